@@ -44,7 +44,7 @@ def run(options: Options, console: Console | None = None, drive: Drive | None = 
     SwarmError
         If ROS is required but missing (before anything is written), the run was aborted, or the disk is full.
     KeyboardInterrupt
-        If the run was interrupted. The run folder is complete up to that point, and the verdict records it.
+        On Ctrl-C, SIGTERM or SIGHUP. The run folder is complete up to that point, and the verdict records it.
     """
     console = console or Console(quiet=True)
     scenario = resolve(options, console.out)

@@ -18,13 +18,15 @@ from swarm_consensus.api.state import SwarmState, state_of
 from swarm_consensus.api.steering import Policy, Steering
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.evaluation import picture
+from swarm_consensus.evaluation.recovery import reporting_full_disk
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.evaluation.video import Film
 from swarm_consensus.robot.state import ExternalInput, Goal
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
-from swarm_consensus.run.folder import create_folder, reporting_full_disk
-from swarm_consensus.run.memory import TickLoop, deferred_interrupts
+from swarm_consensus.run.folder import create_folder
+from swarm_consensus.run.interrupts import deferred_interrupts
+from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.run_record import Run, RunRecord
 

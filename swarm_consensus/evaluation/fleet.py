@@ -64,11 +64,12 @@ def site_paths(series: Mapping[str, Any]) -> Array:
     path: Array = series["path"]
     if "carried" not in series:
         return path
-    shown = path.copy()
-    for tick, robot, off_site in series["carried"].tolist():
-        shown[tick:, robot] = np.nan if off_site else path[tick:, robot]
-        if 0 < tick < len(path) - 1:
-            shown[tick, robot] = np.nan
+    shown, stride = path.copy(), int(series.get("stride", 1))
+    for at, robot, off_site in series["carried"].tolist():
+        row = -(-at // stride)
+        shown[row:, robot] = np.nan if off_site else path[row:, robot]
+        if 0 < row < len(path) - 1:
+            shown[row, robot] = np.nan
     return shown
 
 

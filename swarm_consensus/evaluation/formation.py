@@ -4,17 +4,18 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Sequence
+from copy import copy
 
 import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
+from swarm_consensus.evaluation.running import TIME_TOLERANCE, WorstValue
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import slots_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import led_by, shapes_of
 
-_TIME_TOLERANCE = 1e-9  # s, tolerance for rounded times
 _ROUNDS = 20  # the fit converges in two or three
 _TRIED = 4  # candidate slots for the first robot: those that put the other robots nearest to slots
 
@@ -45,7 +46,7 @@ class FormationJudge:
 
         `position` has shape (n, 3), m, and `alive` shape (n,). `time`, s, selects the current shape.
         """
-        self._slots = self._shapes[bisect_right(self._changes, time + _TIME_TOLERANCE)]
+        self._slots = self._shapes[bisect_right(self._changes, time + TIME_TOLERANCE)]
         if self._leader is not None:
             alive = alive.copy()
             leads, alive[self._leader] = alive[self._leader], False
@@ -94,15 +95,40 @@ class FormationJudge:
         return np.asarray((place - centre - chosen) * judged)
 
 
+class FormationRecord:
+    """The worst formation error at the `judged_times` so far."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self._scenario = scenario
+        self._worst = WorstValue()
+        self._latest: list[tuple[float, float]] = []  # time and error; only the next time tells whether it is judged
+
+    def add(self, times: Sequence[float], errors: Sequence[float]) -> None:
+        """Take the errors, m, of further ticks."""
+        rows = [*self._latest, *zip(times, errors, strict=True)]
+        self._count(self._worst, rows, len(rows) - 1)
+        self._latest = rows[-1:]
+
+    def worst(self, time: float, error: float) -> WorstValue:
+        """Return the worst error and its time, if the run ends at `time` with `error`."""
+        rows, worst = [*self._latest, (time, error)], copy(self._worst)
+        self._count(worst, rows, len(rows))
+        return worst
+
+    def _count(self, worst: WorstValue, rows: Sequence[tuple[float, float]], count: int) -> None:
+        for row in np.flatnonzero(judged_times(self._scenario, np.array(rows)[:, 0])[:count]).tolist():
+            worst.add(rows[row][1], rows[row][0])
+
+
 def judged_times(scenario: Scenario, times: Array) -> NDArray[np.bool_]:
     """Return a mask of the times, (t,) s, at which the formation is evaluated.
 
     Each shape is evaluated from `expect.by_s` after it is due, and at its last tick.
     """
     begins = np.array([0.0, *[shape.at_s for shape in scenario.mission.shapes]])
-    shape = np.searchsorted(begins, times + _TIME_TOLERANCE, side="right") - 1
+    shape = np.searchsorted(begins, times + TIME_TOLERANCE, side="right") - 1
     by = np.inf if scenario.expect.by_s is None else scenario.expect.by_s
-    return np.asarray((times >= begins[shape] + by - _TIME_TOLERANCE) | np.append(np.diff(shape) > 0, True))
+    return np.asarray((times >= begins[shape] + by - TIME_TOLERANCE) | np.append(np.diff(shape) > 0, True))
 
 
 def _assignment(cost: Array) -> tuple[NDArray[np.intp], NDArray[np.intp]]:

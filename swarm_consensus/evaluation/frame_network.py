@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.judge import Judge, Tell
 from swarm_consensus.graph import components
 from swarm_consensus.simulation.record import TickRecord
@@ -29,8 +30,9 @@ class FrameNetwork(Judge):
         self._alive: NDArray[np.bool_] = np.ones(count, dtype=bool)
         self._sure = -1  # tick up to which the network stays connected even if no more frames arrive
         self._parts = 1
-        self._found: list[int] = []  # number of components at each tick
-        self._changes: list[NDArray[np.int_]] = []  # tick, then each robot's component from that tick on, largest first
+        self._found = Column(dtype=np.int64)  # number of components at each tick
+        self._whole, self._most_parts = 0, 0  # ticks with at most one component, and the largest number
+        self._changes = Column(1 + count, dtype=np.int64)  # tick, then each robot's component from then, largest first
         self.first = ""  # time of the first partition and the robots cut off; '' if there was none
 
     def look(self, record: TickRecord) -> None:
@@ -45,6 +47,8 @@ class FrameNetwork(Judge):
         if record.tick > self._sure:
             self._see(record)
         self._found.append(self._parts)
+        self._whole += self._parts <= 1
+        self._most_parts = max(self._most_parts, self._parts)
 
     def _read(self) -> None:
         """Update the delivery times from the pending ticks."""
@@ -74,7 +78,7 @@ class FrameNetwork(Judge):
         sizes = np.bincount(labels)
         part = np.full(len(self._names), -1)
         part[record.alive] = np.argsort(np.argsort(-sizes, kind="stable"))[labels]
-        if not (self._changes and np.array_equal(self._changes[-1][1:], part)):
+        if not (self._changes and np.array_equal(self._changes.last[1:], part)):
             self._changes.append(np.append(record.tick, part))
         if len(sizes) != self._parts and len(sizes) > 1:
             away = np.flatnonzero(record.alive)[labels != sizes.argmax()]
@@ -87,10 +91,10 @@ class FrameNetwork(Judge):
 
     def metrics(self) -> Mapping[str, Any]:
         """Return the fraction of ticks with a connected network, and the largest number of components."""
-        found = np.array(self._found or [1])
-        return {"heard_share": float((found <= 1).mean()), "heard_parts_max": int(found.max())}
+        ticks = len(self._found)
+        share, most = (self._whole / ticks, self._most_parts) if ticks else (1.0, 1)
+        return {"heard_share": share, "heard_parts_max": most}
 
-    def series(self) -> Mapping[str, NDArray[Any]]:
+    def series(self) -> Mapping[str, Column]:
         """Return the number of components at each tick, and the changes of each robot's component."""
-        changes = np.array(self._changes, dtype=np.int64).reshape(-1, 1 + len(self._names))
-        return {"heard_parts": np.array(self._found, dtype=np.int64), "heard_part": changes}
+        return {"heard_parts": self._found, "heard_part": self._changes}

@@ -9,6 +9,7 @@ import msgspec
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.evaluation.column import Column
 from swarm_consensus.simulation.record import TickRecord
 
 Tell: TypeAlias = Callable[[float, str], None]
@@ -43,7 +44,8 @@ class Sheet(msgspec.Struct, frozen=True):
 class Judge:
     """Base class of evaluators. Every method has an empty default; override those that you need.
 
-    An evaluator receives all ticks in order, but in batches, so it lags behind the simulation.
+    An evaluator receives all ticks in order, but in batches, so it lags behind the simulation. ``swarm run``
+    asks for its results every few seconds, so `findings`, `metrics`, `series` and `notes` must not change its state.
     """
 
     def look(self, record: TickRecord) -> None:
@@ -51,6 +53,9 @@ class Judge:
 
     def observe(self, path: Array, time: float) -> None:
         """Process the true positions after each physics step of a period, (s, n, 3) m; `time` is its end, s."""
+
+    def catch_up(self) -> None:
+        """Take a sample that is not yet due, because a final result is asked for."""
 
     def findings(self) -> Iterable[Expectation]:
         """Return the outcomes of the scenario's expectations."""
@@ -60,8 +65,8 @@ class Judge:
         """Return numbers for ``verdict.json``, by name."""
         return {}
 
-    def series(self) -> Mapping[str, NDArray[Any]]:
-        """Return arrays for ``series.npz``, by name."""
+    def series(self) -> Mapping[str, NDArray[Any] | Column]:
+        """Return arrays for ``series.npz``, by name. A `Column` keeps the memory of a long run constant."""
         return {}
 
     def goals(self) -> Mapping[int, tuple[float, float] | None]:

@@ -12,41 +12,32 @@ from swarm_consensus.evaluation.monitor import Monitor
 
 def measures(monitor: Monitor) -> dict[str, Any]:
     """Return the network and motion metrics of a run; None where there was nothing to measure."""
-    series, motion = monitor.series, monitor.motion
+    series, totals, motion = monitor.series, monitor.totals, monitor.motion
     return {
-        "lambda2_min": min(series.lambda2, default=0.0),
-        "lambda2_end": _last(series.lambda2) or 0.0,
-        "lambda2_held_min": min(series.lambda2_held, default=0.0),
-        "lambda2_held_end": _last(series.lambda2_held) or 0.0,
-        "lambda2_estimated_end": _number(median(series.estimated[-1:])),
-        "parts_max": max(series.parts, default=0),
-        "relative_connectivity_min": min(series.connectivity, default=1.0),
-        "links_formed": sum(series.formed),
-        "links_let_go": sum(series.let_go),
-        "order_mean": _mean(motion.order),
-        "polarisation_mean": _mean(motion.polarisation),
-        "velocity_mismatch_mean_m2_s2": _mean(motion.mismatch),
-        "cohesion_radius_max_m": _number(np.fmax.reduce(motion.cohesion, initial=-np.inf)),
-        "cohesion_radius_end_m": _last(motion.cohesion),
-        "deviation_energy_end": _last(motion.energy),
+        "lambda2_min": _number(totals.lambda2) or 0.0,
+        "lambda2_end": _number(series.lambda2.last) or 0.0,
+        "lambda2_held_min": _number(totals.lambda2_held) or 0.0,
+        "lambda2_held_end": _number(series.lambda2_held.last) or 0.0,
+        "lambda2_estimated_end": _median(series.estimated.last),
+        "parts_max": totals.parts,
+        "relative_connectivity_min": totals.connectivity,
+        "links_formed": totals.formed,
+        "links_let_go": totals.let_go,
+        "order_mean": _number(motion.mean_order.value),
+        "polarisation_mean": _number(motion.mean_polarisation.value),
+        "velocity_mismatch_mean_m2_s2": _number(motion.mean_mismatch.value),
+        "cohesion_radius_max_m": _number(motion.largest_cohesion),
+        "cohesion_radius_end_m": _number(motion.cohesion.last),
+        "deviation_energy_end": _number(motion.energy.last),
     }
 
 
-def median(estimated: list[Array]) -> float:
-    """Return the median of the finite values; NaN if there are none."""
-    known = np.concatenate([*estimated, np.zeros(0)])
-    known = known[np.isfinite(known)]
-    return float(np.median(known)) if len(known) else np.nan
+def _median(values: Array | None) -> float | None:
+    """Return the median of the finite values, if there are any."""
+    known = np.zeros(0) if values is None else values[np.isfinite(values)]
+    return float(np.median(known)) if len(known) else None
 
 
-def _mean(values: list[float]) -> float | None:
-    return _number(float(np.nanmean(values))) if np.isfinite(values).any() else None
-
-
-def _last(values: list[float]) -> float | None:
-    return _number(values[-1]) if values else None
-
-
-def _number(value: float) -> float | None:
+def _number(value: float | None) -> float | None:
     """Return None for NaN and infinity, which JSON cannot represent."""
-    return float(value) if np.isfinite(value) else None
+    return float(value) if value is not None and np.isfinite(value) else None

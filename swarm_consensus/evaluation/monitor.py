@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 import numpy as np
 import shapely
@@ -17,17 +17,20 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.evaluation.appointed import judges_of
+from swarm_consensus.evaluation.arrival import ArrivalRecord
+from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.extremes import Extreme, PairBound
 from swarm_consensus.evaluation.fleet import LinkedGroups
-from swarm_consensus.evaluation.formation import FormationJudge
+from swarm_consensus.evaluation.formation import FormationJudge, FormationRecord
 from swarm_consensus.evaluation.frame_network import FrameNetwork
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.evaluation.motion_record import MotionRecord
 from swarm_consensus.evaluation.radio_graph import RadioGraph
+from swarm_consensus.evaluation.running import TIME_TOLERANCE
 from swarm_consensus.evaluation.sight_lines import SightLines
 from swarm_consensus.evaluation.stretch import Ends, Stretch, all_pairs, moments, near_pairs, stretch
 from swarm_consensus.motion.metrics import relative_connectivity
-from swarm_consensus.motion.safety.limits import kind_of_label
+from swarm_consensus.motion.safety.limits import Kind, kind_of_label
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.state import Status
 from swarm_consensus.scenario import Scenario
@@ -38,6 +41,9 @@ from swarm_consensus.scenario.world import top_of
 from swarm_consensus.simulation.physics.takeoff import TakeOff
 from swarm_consensus.simulation.record import TickRecord
 
+KINDS: tuple[Kind, ...] = ("link", "sight", "near", "obstacle", "fence", "floor", "ceiling", "dock")  # of constraint
+SENSED: tuple[Kind, ...] = ("scan", "unseen", "people")  # further kinds, which have a series only if one was active
+_MOST_EVENTS = 2000  # the verdict keeps fewer, but sorts them by time first
 _BATCH = 40  # ticks per batch; in a longer batch robots move so far that few pairs can be ruled out
 
 
@@ -49,24 +55,37 @@ class Event:
     what: str
 
 
-@dataclass(slots=True)
 class Series:
-    """Values per tick, for the report."""
+    """Values per tick for the report, of `count` robots."""
 
-    time: list[float] = field(default_factory=list)  # s
-    lambda2: list[float] = field(default_factory=list)  # of the radio graph of the live robots
-    lambda2_held: list[float] = field(default_factory=list)  # of the graph of maintained links between live robots
-    estimated: list[Array] = field(default_factory=list)  # (n,) each robot's estimate of it; NaN if unknown
-    separation: list[float] = field(default_factory=list)  # m, minimum over the preceding period
-    link: list[float] = field(default_factory=list)  # m, longest maintained link in the preceding period
-    links: list[int] = field(default_factory=list)  # maintained by both ends
-    formed: list[int] = field(default_factory=list)  # links new in this tick
-    let_go: list[int] = field(default_factory=list)  # links pruned while both ends are alive
-    parts: list[int] = field(default_factory=list)  # connected components of the radio graph
-    connectivity: list[float] = field(default_factory=list)  # relative, rank(L) / (n - 1), of the same graph
-    formation: list[float] = field(default_factory=list)  # m, largest distance from a slot; 0 where there are none
-    goal: list[Array] = field(default_factory=list)  # (n,) m, distance to the goal; NaN for failed robots
-    active: list[dict[str, int]] = field(default_factory=list)  # robots per kind of active constraint
+    def __init__(self, count: int) -> None:
+        self.time = Column()  # s
+        self.path = Column(count, 3)  # m, true positions
+        self.lambda2 = Column()  # of the radio graph of the live robots
+        self.lambda2_held = Column()  # of the graph of maintained links between live robots
+        self.estimated = Column(count)  # each robot's estimate of it; NaN if unknown
+        self.separation = Column()  # m, minimum over the preceding period
+        self.link = Column()  # m, longest maintained link in the preceding period
+        self.links = Column(dtype=np.int64)  # maintained by both ends
+        self.formed = Column(dtype=np.int64)  # links new in this tick
+        self.let_go = Column(dtype=np.int64)  # links pruned while both ends are alive
+        self.parts = Column(dtype=np.int64)  # connected components of the radio graph
+        self.connectivity = Column()  # relative, rank(L) / (n - 1), of the same graph
+        self.goal = Column(count)  # m, distance to the goal; NaN for failed robots
+        self.active = {kind: Column(dtype=np.int64) for kind in KINDS}  # robots with an active constraint of a kind
+        self.held = Column(3, dtype=np.int64)  # per change: the tick, and the ends of a link that begins or ends then
+
+
+@dataclass(slots=True)
+class NetworkTotals:
+    """Extremes and sums of the `Series` of the same names."""
+
+    lambda2: float = math.inf
+    lambda2_held: float = math.inf
+    connectivity: float = 1.0
+    parts: int = 0
+    formed: int = 0
+    let_go: int = 0
 
 
 class Monitor:
@@ -80,7 +99,11 @@ class Monitor:
         self._step = 1.0 / (control.rate_hz * substeps)
         self.scenario = scenario
         self.names = tuple(robot.name for robot in robots)
-        self.series = Series()
+        self.series, self.totals = Series(count), NetworkTotals()
+        within, by = scenario.expect.arrived_within_m, scenario.expect.by_s
+        self.arrival = None if within is None else ArrivalRecord.start(count, within)
+        self._deadline = math.inf if by is None else by - TIME_TOLERANCE  # s, from which robots must have arrived
+        self.formation = None if scenario.expect.formation_error_m is None else FormationRecord(scenario)
         self.motion = MotionRecord(scenario.mission.spacing_m)
         self.events: list[Event] = []  # crashes, restarts, and robots marked as lost
         least = scenario.expect.min_separation_m
@@ -96,8 +119,8 @@ class Monitor:
         self.path_length: Array = np.zeros(count)  # m
         self.last: Array = np.array([robot.position for robot in robots]).reshape(count, 3)
         self.status: tuple[Status | None, ...] = (None,) * count  # latest per robot
-        self.frames = FrameNetwork(self.names, round(control.max_age_s * control.rate_hz), self._add_event)
-        self.judges = (self.frames, *judges_of(scenario, robots, self._add_event))
+        self.frames = FrameNetwork(self.names, round(control.max_age_s * control.rate_hz), self.add_event)
+        self.judges = (self.frames, *judges_of(scenario, robots, self.add_event))
         self._sight = SightLines([(wall.polygon, wall.height) for wall in blocking(scenario)])
         self._graph = RadioGraph(count, reach, self._sight)
         self._pairs = all_pairs(self._graph.living)
@@ -139,7 +162,7 @@ class Monitor:
             self._note_power(record)
             self._graph.keep(record.alive)
             self._pairs = all_pairs(self._graph.living)
-        elif len(self._queued) >= 2 * _BATCH:
+        elif self.is_between_batches:
             self.settle()
         self.alive = record.alive
         self._queued.append(record)
@@ -192,6 +215,22 @@ class Monitor:
                 apart, link = next(worst)
                 self._worst = min(self._worst[0], apart), max(self._worst[1], link)
 
+    def catch_up(self) -> None:
+        """Process all queued ticks, and whatever the evaluators sample only now and then."""
+        self.settle()
+        for judge in self.judges:
+            judge.catch_up()
+
+    @property
+    def is_between_batches(self) -> bool:
+        """Whether the next tick begins a new batch anyway, so that `settle` does not affect the rounding of results."""
+        return len(self._queued) >= 2 * _BATCH
+
+    def add_event(self, time: float, what: str) -> None:
+        """Add a line to the run's event list, with its time in s."""
+        if len(self.events) < _MOST_EVENTS:
+            self.events.append(Event(time, what))
+
     @property
     def time(self) -> float:
         """Time of the last physics step, s."""
@@ -204,7 +243,7 @@ class Monitor:
         sent: Sequence[Mapping[int, tuple[float, float] | None]],
     ) -> None:
         """Compute the per-tick series for a batch in which the same robots are alive."""
-        series, living = self.series, self._graph.living
+        series, totals, living = self.series, self.totals, self._graph.living
         position = np.array([record.truth.position for record in records])
         seen = moments(position)
         lambda2, parts = self._graph.update(seen, near_pairs(self._pairs, seen, self.scenario.radio.range_m))
@@ -212,20 +251,45 @@ class Monitor:
             for record, (ends, _, _), count in zip(records, held, parts.tolist(), strict=True):
                 self.split = self.split or self._groups.split(record, ends, count)
         times = [record.time for record in records]
-        series.time += times
-        series.lambda2 += lambda2.tolist()
-        series.parts += parts.tolist()
-        series.connectivity += relative_connectivity(parts, len(living)).tolist()
-        series.lambda2_held += self._links.connectivity([ends for ends, _, _ in held], living).tolist()
-        series.estimated += [*_estimates(records)]
-        series.links += [ends.shape[1] for ends, _, _ in held]
-        series.formed += [formed for _, formed, _ in held]
-        series.let_go += [let_go for _, _, let_go in held]
-        series.goal += [*self._goal_distances(position, sent)]
-        series.formation += [self.formation_error(*each) for each in zip(position, times, strict=True)]
-        series.active += [_kinds(record) for record in records]
+        lambda2_held = self._links.connectivity([ends for ends, _, _ in held], living)
+        connectivity = relative_connectivity(parts, len(living))
+        formed, let_go = [each for _, each, _ in held], [each for _, _, each in held]
+        distance = self._goal_distances(position, sent)
+        series.time.extend(times)
+        series.path.extend(position)
+        series.lambda2.extend(lambda2.tolist())
+        series.parts.extend(parts.tolist())
+        series.connectivity.extend(connectivity.tolist())
+        series.lambda2_held.extend(lambda2_held.tolist())
+        series.estimated.extend(_estimates(records))
+        series.links.extend([ends.shape[1] for ends, _, _ in held])
+        series.formed.extend(formed)
+        series.let_go.extend(let_go)
+        series.goal.extend(distance)
+        series.held.extend(self._links.changes)
+        self._links.changes.clear()
+        self._count_active(records)
+        totals.lambda2 = min(totals.lambda2, float(lambda2.min()))
+        totals.lambda2_held = min(totals.lambda2_held, float(lambda2_held.min()))
+        totals.connectivity = min(totals.connectivity, float(connectivity.min()))
+        totals.parts = max(totals.parts, int(parts.max()))
+        totals.formed += sum(formed)
+        totals.let_go += sum(let_go)
+        if self.arrival is not None:
+            self.arrival = self.arrival.after(np.array(times), distance, self._deadline)
+        if self.formation is not None:
+            self.formation.add(times, [self.formation_error(*each) for each in zip(position, times, strict=True)])
         self.motion.update(position[:, living], np.array([record.truth.velocity for record in records])[:, living])
         self.status, self.radio = records[-1].status, dict(records[-1].radio)
+
+    def _count_active(self, records: Sequence[TickRecord]) -> None:
+        active, counts = self.series.active, [_kinds(record) for record in records]
+        for kind in SENSED:
+            if kind not in active and any(kind in each for each in counts):
+                active[kind] = Column(dtype=np.int64)
+                active[kind].extend([0] * len(active["link"]))
+        for kind, column in active.items():
+            column.extend([each.get(kind, 0) for each in counts])
 
     def _check_steps(self, paths: Sequence[Array], holding: Sequence[Ends]) -> Iterator[tuple[float, float]]:
         """Check every physics step of a batch; return each period's smallest separation and longest link, m."""
@@ -252,11 +316,6 @@ class Monitor:
     def sent(self) -> Mapping[int, tuple[float, float] | None]:
         """The goals set by operators' orders; see `Judge.goals`."""
         return {robot: place for judge in self.judges for robot, place in judge.goals().items()}
-
-    @property
-    def held_changes(self) -> Sequence[tuple[int, int, int]]:
-        """Each tick at which a maintained link began or ended, with its two robots."""
-        return self._links.changes
 
     def goal_distance(self, position: Array) -> Array:
         """Return each robot's horizontal distance to its goal, shape (n,), m; NaN for robots that fail or leave.
@@ -329,9 +388,6 @@ class Monitor:
         names = ", ".join(self.names[i] for i in np.flatnonzero(broken[step]))
         raise SwarmError(f"the physics engine returned a non-finite position at {self._at(step):.3f} s for {names}")
 
-    def _add_event(self, time: float, what: str) -> None:
-        self.events.append(Event(time, what))
-
     def _note_power(self, record: TickRecord) -> None:
         for index in np.flatnonzero(self.alive != record.alive).tolist():
             what = "restarts" if record.alive[index] else "has left" if index in record.leaving else "has failed"
@@ -339,7 +395,7 @@ class Monitor:
                 what = "joins" if record.alive[index] else "has not joined yet"
                 if record.alive[index]:
                     self._late.remove(index)
-            self.events.append(Event(record.time, f"{self.names[index]} {what}"))
+            self.add_event(record.time, f"{self.names[index]} {what}")
             self._lost_by[index] = ()
             if record.alive[index]:
                 self._take_off.begin(index)
@@ -355,7 +411,7 @@ class Monitor:
                 if name not in before:
                     wrong = name in self.names and bool(record.alive[self.names.index(name)])
                     what = f"{self.names[index]} marks {name} as lost{', although it is alive' if wrong else ''}"
-                    self.events.append(Event(record.time, what))
+                    self.add_event(record.time, what)
 
 
 def _goals(scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[Array, NDArray[np.bool_]]:

@@ -98,7 +98,6 @@ class Recorder(TrajectoryDigest):
         self._rate = rate
         self._folder = folder
         self._simulated, self._start = estimates_from is None, estimates_from or 0
-        self._paths: list[Array] = []
         self._file: BinaryIO = tempfile.TemporaryFile() if folder is None else (folder / _RECORDING).open("w+b")  # noqa: SIM115
         self._close = weakref.finalize(self, _release, self._file)
         self._bag = bag.Bag(self._file)
@@ -113,17 +112,12 @@ class Recorder(TrajectoryDigest):
     def record(self, record: TickRecord) -> None:
         """Write one tick."""
         super().record(record)
-        self._paths.append(record.truth.position)
         self._declare_optional(record)
         if self._markers is not None:
             self._markers.look(record)
         now = self._time(record.tick)
         for topic, message in self._messages(record, now):
             self._bag.publish(topic, now, message)
-
-    def paths(self) -> Array:
-        """Return the true positions tick by tick, shape (ticks, n, 3), m."""
-        return np.array(self._paths).reshape(-1, len(self._names), 3)
 
     def write(self, folder: Path, maps: Iterable[tuple[int, Grid]] | None = None) -> None:
         """Finish ``recording.mcap`` and write ``metadata.yaml``. `maps` has the discovered map at some ticks.

@@ -13,14 +13,17 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation import plots
 from swarm_consensus.evaluation.drawing import Plot, svg
 from swarm_consensus.evaluation.judge import Sheet
+from swarm_consensus.evaluation.overview import overview
 from swarm_consensus.evaluation.panels import connectivity, links, order
+from swarm_consensus.evaluation.recovery import recover, reporting_full_disk
 from swarm_consensus.evaluation.replay import linked, own_part, replay, replay_section
-from swarm_consensus.evaluation.series import load_series
+from swarm_consensus.evaluation.series import SeriesFile
 from swarm_consensus.evaluation.verdict import Verdict, from_json
+from swarm_consensus.evaluation.whole_file import replacing
 from swarm_consensus.scenario import Fault, Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.systems import systems_of
+from swarm_consensus.scenario.systems import Shipped, systems_of
 from swarm_consensus.scenario.world import stop_of
 
 _MOST_EVENTS = 40  # shown; verdict.json has them all
@@ -33,29 +36,35 @@ def write_report(folder: str | Path, run: tuple[Scenario, Verdict, plots.Series]
     Parameters
     ----------
     folder
-        Contains ``verdict.json``, ``world.yaml`` and ``series.npz``. ``world.png`` is shown if it exists.
+        Contains ``verdict.json``, ``world.yaml`` and ``series.npz``. ``world.png`` is shown if it exists. The
+        folder of a run that was killed is recovered first.
     run
-        The content of those files, if the caller already has it.
+        What `read_run` returns, if the caller already has it.
 
     Raises
     ------
     InputError
-        If one of the three files is missing or damaged.
+        If one of the three files is missing or damaged, or the run is still going on.
     """
     folder = Path(folder)
     page = _page(folder, *(run or read_run(folder)))
     path = folder / "report.html"
-    path.write_text(page, encoding="utf-8")
+    with reporting_full_disk(folder), replacing(path) as partial_path:
+        partial_path.write_text(page, encoding="utf-8")
     return path
 
 
 def read_run(folder: Path) -> tuple[Scenario, Verdict, plots.Series]:
-    """Read the scenario, verdict and series of a run folder; raise `InputError` if one is missing or damaged."""
+    """Read the scenario, verdict and `overview` of a run folder, after recovering it if its run was killed.
+
+    Raises `InputError` if a file is missing or damaged, or the run is still going on.
+    """
+    recover(folder)
     for name in ("verdict.json", "world.yaml", "series.npz"):
         if not (folder / name).is_file():
             raise InputError([f"{folder}: no run folder, {name} is missing"])
     verdict = from_json((folder / "verdict.json").read_bytes())
-    return load(folder / "world.yaml"), verdict, load_series(folder)
+    return load(folder / "world.yaml"), verdict, overview(SeriesFile(folder))
 
 
 def _page(folder: Path, scenario: Scenario, verdict: Verdict, series: plots.Series) -> str:
@@ -111,7 +120,7 @@ def _verdict_table(verdict: Verdict) -> str:
     whole = "held" if verdict.held else "failed"
     words = "Every expectation held." if verdict.held else "Not every expectation held."
     if not verdict.complete:
-        words = "The run ended early."
+        words = "The run was cut short." if verdict.metrics.get("cut_short") else "The run ended early."
     head = "<tr><th>expectation<th>bound<th>measured<th><th>where"
     return (
         f'<p class="{whole}">{words}</p><div class="scroll"><table class="verdict">{head}{"".join(rows)}</table></div>'
@@ -169,14 +178,15 @@ def _plots(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.Ser
         f'<div class="grid">{paths}{_still(folder)}</div>'
         f'<h3>Safety</h3><div class="grid">{_panels(safety)}</div>'
         f'<h3>Network</h3><div class="grid">{lambda2}{_panels(network)}</div>'
-        f"{_systems(scenario, series)}"
+        f"{_systems(folder, scenario, series)}"
         f'<h3>Motion</h3><div class="grid">{_panels(motion)}</div>'
     )
 
 
-def _systems(scenario: Scenario, series: plots.Series) -> str:
+def _systems(folder: Path, scenario: Scenario, series: plots.Series) -> str:
     """Return each system's plots under its heading."""
-    found = [system.pictures(scenario, series) for system in systems_of(scenario)]
+    whole = SeriesFile(folder) if "stride" in series else series  # a user's plot may index the series by tick
+    found = [each.pictures(scenario, series if isinstance(each, Shipped) else whole) for each in systems_of(scenario)]
     return "".join(f'<h3>{heading}</h3><div class="grid">{_panels(drawn)}</div>' for heading, drawn in found if drawn)
 
 

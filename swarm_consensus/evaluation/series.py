@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import io
+import shutil
+import weakref
 import zlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 from zipfile import ZIP_DEFLATED, BadZipFile, ZipFile
@@ -11,63 +15,130 @@ from zipfile import ZIP_DEFLATED, BadZipFile, ZipFile
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
-from swarm_consensus.evaluation.monitor import Monitor
-from swarm_consensus.motion.safety.limits import Kind
+from swarm_consensus.evaluation.column import Column
+from swarm_consensus.evaluation.monitor import KINDS, SENSED, Monitor
+from swarm_consensus.evaluation.stored_array import PIECE, StoredArray
+from swarm_consensus.evaluation.whole_file import replacing
 from swarm_consensus.simulation.physics.world import Contact
 
 FORMAT = 2  # file format version; increase it when an array is added or changed
-# kinds of constraint
-KINDS: tuple[Kind, ...] = ("link", "sight", "near", "obstacle", "fence", "floor", "ceiling", "dock")
-SENSED: tuple[Kind, ...] = ("scan", "unseen", "people")  # stored only if one was active
 
 
-def series_of(monitor: Monitor, paths: Array, contacts: Sequence[Contact]) -> dict[str, NDArray[np.generic]]:
-    """Return the arrays of a run so far by name, as `load_series` would. docs/report.md describes each one."""
+def series_of(monitor: Monitor, contacts: Sequence[Contact]) -> dict[str, NDArray[Any] | Column]:
+    """Return the arrays of a run so far by name. docs/report.md describes each one."""
     monitor.settle()
-    series, motion, count = monitor.series, monitor.motion, len(monitor.names)
-    kinds = [*KINDS, *[kind for kind in SENSED if any(kind in counts for counts in series.active)]]
-    values: dict[str, Any] = {f"active_{kind}": [counts.get(kind, 0) for counts in series.active] for kind in kinds}
-    for key in ("time", "lambda2", "lambda2_held", "separation", "link", "links", "formed", "let_go", "parts"):
-        values[key] = getattr(series, key)
-    for judge in monitor.judges:
-        values |= judge.series()
-    for key in ("order", "polarisation", "mismatch", "cohesion", "energy"):
-        values[key] = getattr(motion, key)
-    arrays: dict[str, NDArray[np.generic]] = {
+    series, motion = monitor.series, monitor.motion
+    found: dict[str, NDArray[Any] | Column] = {
         "names": np.array(monitor.names),
-        "path": paths,
-        "goal": np.array(series.goal).reshape(-1, count),
-        "estimated": np.array(series.estimated).reshape(-1, count),
-        "connectivity": np.array(series.connectivity),
-        "held": np.array(monitor.held_changes, dtype=np.int64).reshape(-1, 3),
+        "path": series.path,
+        "goal": series.goal,
+        "estimated": series.estimated,
+        "connectivity": series.connectivity,
+        "held": series.held,
         "contact": np.array([contact.time for contact in contacts]),
-        **{key: np.array(value) for key, value in values.items()},
     }
-    return arrays
+    found |= {f"active_{kind}": series.active[kind] for kind in (*KINDS, *SENSED) if kind in series.active}
+    for key in ("time", "lambda2", "lambda2_held", "separation", "link", "links", "formed", "let_go", "parts"):
+        found[key] = getattr(series, key)
+    for judge in monitor.judges:
+        found |= {name: _storable(name, values) for name, values in judge.series().items()}
+    for key in ("order", "polarisation", "mismatch", "cohesion", "energy"):
+        found[key] = getattr(motion, key)
+    return found
 
 
-def save_series(folder: Path, series: Mapping[str, NDArray[np.generic]]) -> None:
+def _storable(name: str, values: NDArray[Any] | Column) -> NDArray[Any] | Column:
+    if isinstance(values, Column):
+        return values
+    array = np.array(values)
+    if array.dtype.hasobject:
+        raise InputError([f"the series '{name}' of an evaluator holds Python objects, must be numbers or text"])
+    return array
+
+
+def save_series(folder: Path, series: Mapping[str, NDArray[Any] | Column | StoredArray]) -> None:
     """Write ``series.npz``, like `numpy.savez_compressed` in half the time; measured data hardly shrinks further."""
-    path, arrays = folder / "series.npz", {"format": np.array(FORMAT), **series}
-    with ZipFile(path, "w", ZIP_DEFLATED, compresslevel=1) as archive:
-        for name, array in arrays.items():
+    with replacing(folder / "series.npz") as path, ZipFile(path, "w", ZIP_DEFLATED, compresslevel=1) as archive:
+        for name, array in {"format": np.array(FORMAT), **series}.items():
             with archive.open(f"{name}.npy", "w", force_zip64=True) as file:
-                np.lib.format.write_array(file, array, allow_pickle=False)
+                if isinstance(array, StoredArray):
+                    header = {
+                        "descr": np.lib.format.dtype_to_descr(array.dtype),
+                        "fortran_order": False,
+                        "shape": array.shape,
+                    }
+                    np.lib.format.write_array_header_1_0(file, header)
+                    shutil.copyfileobj(array.file, file, PIECE)
+                else:
+                    np.lib.format.write_array(file, np.asarray(array, order="C"), allow_pickle=False)
 
 
-def load_series(folder: Path) -> dict[str, NDArray[np.generic]]:
-    """Read ``series.npz``; raise `InputError` if it is damaged or has another format version."""
-    path = folder / "series.npz"
-    try:
-        with np.load(path, allow_pickle=False) as stored:
-            series = {name: stored[name] for name in stored.files}
-    except (ValueError, OSError, EOFError, BadZipFile, zlib.error) as error:
-        raise InputError([f"{path} is damaged: {error}; run the world again"]) from None
-    found = int(series.pop("format", np.array(0)))
-    if found != FORMAT:
-        raise InputError(
-            [f"{path} has format {found}, must be {FORMAT}: another version wrote it; run the world again"]
-        )
-    return series
+def load_series(folder: Path) -> dict[str, NDArray[Any]]:
+    """Read all of ``series.npz``; raise `InputError` if it is damaged or has another format version."""
+    return dict(SeriesFile(folder))
+
+
+class SeriesFile(Mapping[str, NDArray[Any]]):
+    """The ``series.npz`` of a run folder, each array read on first use. It outlives a replacement of the file.
+
+    Raises `InputError` if the file is damaged or has another format version.
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self._path = folder / "series.npz"
+        self._read: dict[str, NDArray[Any]] = {}
+        with self._reporting_damage():
+            self._archive = ZipFile(self._path)
+        weakref.finalize(self, self._archive.close)
+        self._names = [name.removesuffix(".npy") for name in self._archive.namelist()]
+        found = int(self["format"]) if "format" in self else 0
+        if found != FORMAT:
+            repair = "another version wrote it; run the world again"
+            raise InputError([f"{self._path} has format {found}, must be {FORMAT}: {repair}"])
+        self._names.remove("format")
+
+    def __getitem__(self, name: str) -> NDArray[Any]:
+        """Return a whole array."""
+        if name not in self:
+            raise KeyError(name)
+        if name not in self._read:
+            with self._reporting_damage(), self._archive.open(f"{name}.npy") as file:
+                self._read[name] = np.lib.format.read_array(file, allow_pickle=False)
+        return self._read[name]
+
+    def __contains__(self, name: object) -> bool:
+        """Look a name up without reading its array."""
+        return name in self._names
+
+    def __iter__(self) -> Iterator[str]:
+        """Iterate over the names."""
+        return iter(self._names)
+
+    def __len__(self) -> int:
+        """Return the number of arrays."""
+        return len(self._names)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Copy as a dictionary, since an open file cannot be sent to another process."""
+        return dict, (dict(self),)
+
+    def shape(self, name: str) -> tuple[int, ...]:
+        """Return the shape of an array without reading it."""
+        with self.open(name) as array:
+            return array.shape
+
+    @contextmanager
+    def open(self, name: str) -> Iterator[StoredArray]:
+        """Open an array to be read in pieces."""
+        with self._reporting_damage(), self._archive.open(f"{name}.npy") as file:
+            np.lib.format.read_magic(file)
+            shape, is_fortran, dtype = np.lib.format.read_array_header_1_0(file)
+            yield StoredArray(io.BytesIO(self[name].tobytes()) if is_fortran else file, dtype, shape)
+
+    @contextmanager
+    def _reporting_damage(self) -> Iterator[None]:
+        try:
+            yield
+        except (ValueError, KeyError, OSError, EOFError, BadZipFile, zlib.error) as error:
+            raise InputError([f"{self._path} is damaged: {error}; run the world again"]) from None

@@ -9,14 +9,12 @@ from typing import Any
 import msgspec
 import numpy as np
 from msgspec.structs import replace
-from numpy.typing import NDArray
 from rich.markup import escape
 from rich.table import Table
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
+from swarm_consensus.evaluation.arrival import ArrivalRecord
 from swarm_consensus.evaluation.extremes import ROUND_OFF, Extreme, PairBound
-from swarm_consensus.evaluation.formation import judged_times
 from swarm_consensus.evaluation.judge import Expectation
 from swarm_consensus.evaluation.measures import measures
 from swarm_consensus.evaluation.monitor import Event, Monitor
@@ -107,13 +105,16 @@ def judge(
     notes: Sequence[str] = (),
     *,
     complete: bool = True,
+    catch_up: bool = True,
 ) -> Verdict:
     """Evaluate a run after its last tick.
 
     `metrics` and `notes` are added to those of the monitor. A run that is not `complete`, because it was interrupted or
-    aborted, fails whatever it showed until then.
+    aborted, fails whatever it showed until then. Without `catch_up` the evaluation does not affect later results.
     """
     monitor.settle()
+    if catch_up:
+        monitor.catch_up()
     scenario = monitor.scenario
     expect = scenario.expect
     found: list[Expectation] = []
@@ -192,27 +193,28 @@ def _separation(least: float, monitor: Monitor) -> Expectation:
 
 def _arrived(scenario: Scenario, monitor: Monitor) -> Expectation:
     """Require every live robot within the bound from `by_s` on, or else at the end."""
-    within = scenario.expect.arrived_within_m
-    assert within is not None
-    by = scenario.expect.by_s
-    times, distance = _goal_distances(monitor)
-    late = _judged(scenario, times)
-    distance[:-1, list(monitor.sent)] = np.nan  # a goal set by an operator is evaluated only at the end
-    judged, when = distance[late], times[late]
+    assert monitor.arrival is not None
+    by, within = scenario.expect.by_s, monitor.arrival.within
+    found = _at_the_end(monitor, monitor.arrival.forgetting(list(monitor.sent)))  # an ordered goal counts only then
     bound = f"at most {within:g} m" + ("" if by is None else f" from {by:g} s on")
-    if not np.isfinite(judged).any():
+    farthest = found.farthest.max()
+    if not np.isfinite(farthest):
         return Expectation("arrived_within_m", bound, "no robot alive", False)
-    worst = np.unravel_index(np.nanargmax(judged), judged.shape)
-    value = f"{judged[worst]:.3f} m"
-    ordered = ", whose goal was set by an order," if monitor.sent.get(int(worst[1])) else ""
-    detail = f"{monitor.names[worst[1]]}{ordered} at {when[worst[0]]:.2f} s"
-    away = judged > within + ROUND_OFF  # failed robots (NaN) need not arrive
-    if not away.any():
+    worst = int(np.where(found.farthest == farthest, found.farthest_at, np.inf).argmin())
+    value = f"{farthest:.3f} m"
+    ordered = ", whose goal was set by an order," if monitor.sent.get(worst) else ""
+    detail = f"{monitor.names[worst]}{ordered} at {found.farthest_at[worst]:.2f} s"
+    first = found.first_away.min()
+    if np.isinf(first):
         return Expectation("arrived_within_m", bound, value, True, detail)
-    first = int(away.any(axis=1).argmax())
-    names = ", ".join(monitor.names[index] for index in np.flatnonzero(away[first]))
-    detail = f"at {when[first]:.2f} s not arrived: {names}; farthest {detail}{_held_up(monitor.status[worst[1]])}"
+    names = ", ".join(monitor.names[index] for index in np.flatnonzero(found.first_away == first))
+    detail = f"at {first:.2f} s not arrived: {names}; farthest {detail}{_held_up(monitor.status[worst])}"
     return Expectation("arrived_within_m", bound, value, False, detail)
+
+
+def _at_the_end(monitor: Monitor, arrival: ArrivalRecord) -> ArrivalRecord:
+    """Add the positions after the last physics step, which are evaluated whatever the deadline."""
+    return arrival.after(np.array([monitor.time]), monitor.goal_distance(monitor.last)[None], -np.inf)
 
 
 def _held_up(status: Status | None) -> str:
@@ -220,49 +222,25 @@ def _held_up(status: Status | None) -> str:
     return f", blocked by: {status.held_up_by}" if status is not None and status.held_up_by else ""
 
 
-def _judged(scenario: Scenario, times: Array) -> NDArray[np.bool_]:
-    """Return a mask of the times at which arrival is evaluated: from `by_s` on, and the last one."""
-    by = scenario.expect.by_s
-    late = times >= (scenario.duration_s if by is None else by) - 1e-9
-    late[-1] = True
-    return np.asarray(late)
-
-
 def _formation(most: float, monitor: Monitor) -> Expectation:
     """Require every live robot at its slot from `by_s` on, or else at the end, for each shape."""
     by = monitor.scenario.expect.by_s
-    times = np.array([*monitor.series.time, monitor.time])
-    late = judged_times(monitor.scenario, times)
-    error = np.array([*monitor.series.formation, monitor.formation_error(monitor.last, monitor.time)])[late]
-    worst = int(error.argmax())
+    assert monitor.formation is not None
+    worst = monitor.formation.worst(monitor.time, monitor.formation_error(monitor.last, monitor.time))
     each = " of each shape" if monitor.scenario.mission.shapes else ""
     bound = f"at most {most:g} m" + ("" if by is None else f" from {by:g} s{each} on")
     if not monitor.alive.any():
         return Expectation("formation_error_m", bound, "no robot alive", False)
-    held = bool(error[worst] <= most + ROUND_OFF)
-    detail = f"worst at {times[late][worst]:.2f} s"
-    return Expectation("formation_error_m", bound, f"{error[worst]:.3f} m", held, detail)
-
-
-def _goal_distances(monitor: Monitor) -> tuple[Array, Array]:
-    """Times (t,) s and distances to the goal (t, n) m, tick by tick and at the end."""
-    times = np.array([*monitor.series.time, monitor.time])
-    return times, np.array([*monitor.series.goal, monitor.goal_distance(monitor.last)])
+    held = worst.value <= most + ROUND_OFF
+    return Expectation("formation_error_m", bound, f"{worst.value:.3f} m", held, f"worst at {worst.where:.2f} s")
 
 
 def _arrivals(monitor: Monitor) -> dict[str, float | None]:
     """Return the time from which each robot stayed within the bound, s; None if it did not arrive or has failed."""
-    within = monitor.scenario.expect.arrived_within_m
-    if within is None:
+    if monitor.arrival is None:
         return dict.fromkeys(monitor.names)
-    times, distance = _goal_distances(monitor)
-    away = ~(distance <= within + ROUND_OFF)
-    since = len(away) - away[::-1].argmax(axis=0)  # the row after the last one outside the bound
-    since[~away.any(axis=0)] = 0
-    return {
-        name: None if row == len(times) else round(float(times[row]), 6)
-        for name, row in zip(monitor.names, since.tolist(), strict=True)
-    }
+    since = _at_the_end(monitor, monitor.arrival).since.tolist()
+    return {name: None if np.isnan(time) else round(time, 6) for name, time in zip(monitor.names, since, strict=True)}
 
 
 def _events(monitor: Monitor, contacts: Sequence[Contact]) -> tuple[Event, ...]:

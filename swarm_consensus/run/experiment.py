@@ -6,6 +6,7 @@ import logging
 import os
 import sys
 from collections.abc import Callable, Mapping
+from contextlib import closing, suppress
 from pathlib import Path
 
 import numpy as np
@@ -14,10 +15,12 @@ from rich.markup import escape
 from rich.table import Table
 
 from swarm_consensus.errors import InputError, SwarmError
+from swarm_consensus.evaluation.recovery import reporting_full_disk
 from swarm_consensus.evaluation.verdict import table
 from swarm_consensus.evaluation.video import Film
 from swarm_consensus.run.disks import Disks
-from swarm_consensus.run.folder import create_folder, logging_to, reporting_full_disk
+from swarm_consensus.run.folder import create_folder, logging_to
+from swarm_consensus.run.interrupts import deferred_interrupts, discard_output_to_closed_terminal, stop_signals
 from swarm_consensus.run.options import Options, WorldSource
 from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.run.run_record import Run, RunRecord
@@ -50,11 +53,13 @@ def execute(
     simulation = make_engine(options, scenario)
     try:
         folder = create_folder(options.out, scenario.name, options.seed, overwrite=overwrite)
-        with reporting_full_disk(folder):
-            record = RunRecord(options, simulation, disks)
-            record.save_world(folder)
-            with logging_to(folder / "log.txt"):
-                return _run(options, simulation, folder, console, drive, record)
+        with (
+            stop_signals(),
+            reporting_full_disk(folder),
+            logging_to(folder / "log.txt"),
+            closing(RunRecord(options, simulation, disks, folder)) as record,
+        ):
+            return _run(options, simulation, folder, console, drive, record)
     finally:
         simulation.world.close()
 
@@ -166,17 +171,26 @@ def _run(options: Options, simulation: Engine, folder: Path, console: Console, d
             notes += drive(options, simulation, folder)
     except (KeyboardInterrupt, BrokenPipeError, SystemExit) as error:  # Ctrl-C, or stdout was closed
         stopped = error
-        if isinstance(error, KeyboardInterrupt):
-            console.print(f"Stopped at {simulation.time:.2f} s: writing the run folder…", highlight=False)
-        notes.append(f"interrupted at {simulation.time:.2f} s of {scenario.duration_s:g} s")
+    except OSError:
+        if not discard_output_to_closed_terminal():  # the progress bar can notice that before SIGHUP arrives
+            raise
+        stopped = KeyboardInterrupt()
     except SwarmError as error:
         stopped = error
-        notes.append(f"aborted at {simulation.time:.2f} s of {scenario.duration_s:g} s: {error}")
-    verdict = record.verdict(progress.elapsed, notes, complete=stopped is None)
-    film.finish(simulation.time)
-    result = record.save(folder, verdict)
-    for note in notes:
-        logger.warning(note)
+    with deferred_interrupts() as interrupts:
+        when = f"at {simulation.time:.2f} s of {scenario.duration_s:g} s"
+        if stopped is not None:
+            notes.append(f"aborted {when}: {stopped}" if isinstance(stopped, SwarmError) else f"interrupted {when}")
+        if isinstance(stopped, KeyboardInterrupt):
+            with suppress(OSError, SystemExit):  # whatever reads the output may have been stopped too
+                console.print(f"Stopped at {simulation.time:.2f} s: writing the run folder…", highlight=False)
+        verdict = record.verdict(progress.elapsed, notes, complete=stopped is None)
+        film.finish(simulation.time)
+        result = record.save(folder, verdict)
+        for note in notes:
+            logger.warning(note)
+    if interrupts and stopped is None:
+        stopped = KeyboardInterrupt()
     if stopped is not None:
         if not isinstance(stopped, BrokenPipeError | SystemExit):
             console.print(f"Run folder: {folder}", highlight=False, soft_wrap=True)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import errno
 import logging
 import os
 import shutil
@@ -11,14 +10,17 @@ from contextlib import contextmanager, suppress
 from itertools import chain, count
 from pathlib import Path
 
-from swarm_consensus.errors import InputError, SwarmError
+from swarm_consensus.errors import InputError
+from swarm_consensus.evaluation.checkpoints import CHECKPOINTS, claimed
+from swarm_consensus.evaluation.whole_file import PARTIAL
 from swarm_consensus.robot.folder_disk import FOLDER
 
 logger = logging.getLogger("swarm_consensus")
 
 _FIRST = {"world.yaml", "log.txt"}  # written before the first tick
 _FILES = _FIRST | {"verdict.json", "series.npz", "recording.mcap", "metadata.yaml", "report.html"}
-_FILES |= {"world.png", "video.mp4", "map.yaml", "map.pgm"}
+_FILES |= {"world.png", "video.mp4", "map.yaml", "map.pgm", "metadata.tmp", CHECKPOINTS}
+_FILES |= {name + PARTIAL for name in _FILES}
 _created: set[Path] = set()  # the named folders of this process's runs
 
 
@@ -55,10 +57,11 @@ def _holds_a_run(folder: Path) -> bool:
 
 
 def _clear(folder: Path) -> None:
-    if (folder / FOLDER).exists():
-        shutil.rmtree(folder / FOLDER)
-    for name in _FILES:
-        (folder / name).unlink(missing_ok=True)
+    with claimed(folder):  # refuses a run that is still going on
+        if (folder / FOLDER).exists():
+            shutil.rmtree(folder / FOLDER)
+        for name in _FILES:
+            (folder / name).unlink(missing_ok=True)
 
 
 def _claim(parent: Path, name: str) -> Path:
@@ -69,18 +72,6 @@ def _claim(parent: Path, name: str) -> Path:
             path.mkdir()
             return path
     raise AssertionError  # unreachable
-
-
-@contextmanager
-def reporting_full_disk(folder: Path) -> Iterator[None]:
-    """Turn a disk-full error into a `SwarmError` that names the run folder. Files already written are kept."""
-    try:
-        yield
-    except OSError as error:
-        if error.errno not in (errno.ENOSPC, errno.EDQUOT):
-            raise
-        text = f"the disk of {folder} is full, and the run folder is not complete; free space, or name another --out"
-        raise SwarmError(text) from error
 
 
 @contextmanager

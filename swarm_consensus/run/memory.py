@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import gc
-import signal
-import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -16,6 +14,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.state import ExternalInput, TickInput, TickOutput
 from swarm_consensus.run.disks import Disks
+from swarm_consensus.run.interrupts import deferred_interrupts
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.simulation.engine import Engine
 
@@ -139,27 +138,3 @@ def infrequent_collection() -> Iterator[None]:
         yield
     finally:
         gc.set_threshold(*before)
-
-
-@contextmanager
-def deferred_interrupts() -> Iterator[list[int]]:
-    """Defer the first Ctrl-C to the end of the tick, so that no observer sees half a tick. A second one raises.
-
-    This applies only with Python's default handler: a background job ignores SIGINT, and callers may have their own.
-    """
-    noted: list[int] = []
-    in_main = threading.current_thread() is threading.main_thread()  # only that thread receives signals
-    if not in_main or signal.getsignal(signal.SIGINT) is not signal.default_int_handler:
-        yield noted
-        return
-
-    def note(number: int, _: object) -> None:
-        if noted:
-            raise KeyboardInterrupt
-        noted.append(number)
-
-    before = signal.signal(signal.SIGINT, note)
-    try:
-        yield noted
-    finally:
-        signal.signal(signal.SIGINT, before)

@@ -99,7 +99,7 @@ class ProgressLine:
         """Return a summary that fits next to the bar in 80 columns, even for one hour with 100 robots."""
         self._monitor.settle()
         speed, apart = record.time / max(self.elapsed, 1e-9), self._monitor.separation.worst.value
-        lambda2 = self._monitor.series.lambda2[-1] if self._monitor.series.lambda2 else 0.0
+        lambda2 = self._monitor.series.lambda2.last or 0.0
         counts = self._counts(record) if record.alive.all() else []  # there is space for one count
         count, word = counts[0] if counts else (int(record.alive.sum()), "alive")
         parts = [
@@ -114,7 +114,7 @@ class ProgressLine:
     def _text(self, record: TickRecord) -> str:
         self._monitor.settle()
         speed = record.time / max(self.elapsed, 1e-9)
-        lambda2 = self._monitor.series.lambda2[-1] if self._monitor.series.lambda2 else 0.0
+        lambda2 = self._monitor.series.lambda2.last or 0.0
         return (
             f"{record.time:5.1f} of {self._duration:g} s   {speed:4.1f} x real time   lambda2 {lambda2:5.2f}   "
             f"smallest separation {self._monitor.separation.worst.value:5.2f} m   alive {int(record.alive.sum())}"

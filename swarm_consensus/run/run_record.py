@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import logging
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -11,14 +13,19 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus import __version__
+from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation import picture
+from swarm_consensus.evaluation.checkpoints import Checkpoints
 from swarm_consensus.evaluation.judge import Sheet
 from swarm_consensus.evaluation.marker_record import MarkerRecord
 from swarm_consensus.evaluation.monitor import Monitor
+from swarm_consensus.evaluation.overview import overview
 from swarm_consensus.evaluation.recorder import Recorder
+from swarm_consensus.evaluation.recovery import finish, save_map, save_verdict
 from swarm_consensus.evaluation.report import read_run, write_report
-from swarm_consensus.evaluation.series import save_series, series_of
-from swarm_consensus.evaluation.verdict import Verdict, judge, to_json
+from swarm_consensus.evaluation.series import SeriesFile, save_series, series_of
+from swarm_consensus.evaluation.verdict import Verdict, judge
+from swarm_consensus.evaluation.whole_file import replacing
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.memory import infrequent_collection
@@ -28,11 +35,16 @@ from swarm_consensus.scenario.placement import as_placed
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.simulation.engine import Engine
+from swarm_consensus.simulation.record import TickRecord
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-    from swarm_consensus.motion.mapping.grid import Grid
+logger = logging.getLogger(__name__)
+
+CHECKPOINT_S = 2.0  # s of wall time between two checkpoints; half as much again while a batch of ticks is incomplete
+CHECKPOINT_TICKS = 1200  # at most between two checkpoints, which bounds the rows in memory
+_SHARE = 0.05  # of the time, at most, for evaluating checkpoints; a user's evaluator may be slow
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -62,67 +74,127 @@ class Run:
 
 
 def load_run(folder: str | Path) -> Run:
-    """Read a run folder; raise `InputError` if it is incomplete or damaged."""
+    """Read a run folder, after recovering it if its run was killed.
+
+    The arrays of a long run are read on first use. Raises `InputError` if the folder is incomplete or damaged, or if
+    its run is still going on.
+    """
     return _result(Path(folder), *read_run(Path(folder)))
 
 
-def _result(folder: Path, scenario: Scenario, verdict: Verdict, series: Mapping[str, NDArray[Any]]) -> Run:
+def _result(folder: Path, scenario: Scenario, verdict: Verdict, shown: Mapping[str, NDArray[Any]]) -> Run:
+    series = SeriesFile(folder) if "stride" in shown else shown
     sheets = [sheet for system in systems_of(scenario) for sheet in system.sheets(verdict.metrics)]
     return Run(verdict, folder, tuple(sheets), scenario, series)
 
 
-def _save_map(folder: Path, series: Mapping[str, NDArray[Any]]) -> dict[int, Grid]:
-    """Write the discovered map as a Nav2 map, and return it at some ticks for the recording."""
-    from swarm_consensus.evaluation.discovered import final_map, maps_over_time  # noqa: PLC0415 - only with scanners
-
-    if grid := final_map(series):
-        for name, data in grid.nav2_files().items():
-            (folder / name).write_bytes(data)
-    return dict(maps_over_time(series))
-
-
 class RunRecord:
-    """Observes an engine from its first tick. It can be evaluated and saved between any two ticks."""
+    """Observes an engine from its first tick, and can be evaluated between any two ticks.
 
-    def __init__(self, options: Options, engine: Engine, disks: Disks) -> None:
+    With a `folder` it writes the run there while it goes on, in constant memory; end it with `save` and `close`.
+    Without one it keeps the series in memory, and can be saved to any folder at any time.
+    """
+
+    def __init__(self, options: Options, engine: Engine, disks: Disks, folder: Path | None = None) -> None:
         scenario, robots = engine.scenario, engine.robots
         self._options, self._engine, self._disks = options, engine, disks
-        self.scenario = as_placed(scenario, robots)
         self.monitor = Monitor(scenario, robots, engine.world.substeps)
-        self.recorder = Recorder(self.monitor.names, scenario.control.rate_hz, MarkerRecord(scenario, robots))
+        self.recorder = Recorder(self.monitor.names, scenario.control.rate_hz, MarkerRecord(scenario, robots), folder)
         engine.observers += [self.monitor, self.recorder]
+        self._checkpoints: Checkpoints | None = None
+        self._started: float | None = None  # s of wall time, at the first tick
+        self._stored_at, self._stored_ticks = 0.0, 0  # wall time, s, and ticks of the last checkpoint
+        self._pause = 0.0  # s, at least, until the next
+        if folder is not None:
+            self.save_world(folder)
+            self._checkpoints = Checkpoints(folder)
+            self._checkpoint(0)
+            engine.observers.append(self)
+
+    @property
+    def scenario(self) -> Scenario:
+        """The engine's present scenario, with every robot at its start position."""
+        return as_placed(self._engine.scenario, self._engine.robots)
+
+    def record(self, record: TickRecord) -> None:
+        """Note the start of the run."""
+        if self._started is None:
+            self._started, self._pause = time.monotonic(), 0.0
+
+    def observe(self, path: Array) -> None:
+        """Write a checkpoint at the end of a tick, if one is due."""
+        waited, ticks = time.monotonic() - self._stored_at, self._engine.tick + 1
+        is_due = waited >= CHECKPOINT_S or ticks - self._stored_ticks >= CHECKPOINT_TICKS
+        if waited >= self._pause and is_due and (self.monitor.is_between_batches or waited >= 1.5 * CHECKPOINT_S):
+            self._checkpoint(ticks)
+
+    def _checkpoint(self, ticks: int) -> None:
+        """Store the series so far, with the verdict that applies if the process is killed before the next one."""
+        assert self._checkpoints is not None
+        self.monitor.settle()
+        self.recorder.flush()
+        self._stored_at, self._stored_ticks, began = time.monotonic(), ticks, time.thread_time()
+        wall = 0.0 if self._started is None else self._stored_at - self._started
+        metrics, contacts = self._metrics(ticks, wall) | {"cut_short": True}, self._engine.world.contacts
+        note = f"cut short: the run's process did not finish; recovered up to {self.monitor.time:.2f} s"
+        try:
+            verdict = judge(self.monitor, contacts, self._options.seed, metrics, [note], complete=False, catch_up=False)
+            series = series_of(self.monitor, contacts)
+        except Exception as error:  # a user's evaluator may work only at the end
+            logger.warning("no checkpoint at %.2f s: an evaluator raised %r", self.monitor.time, error)
+            return
+        self._pause = (time.thread_time() - began) / _SHARE
+        self._checkpoints.write(verdict, series)
 
     def verdict(self, wall: float, notes: Sequence[str], *, complete: bool) -> Verdict:
         """Evaluate the ticks so far, which took `wall` seconds."""
-        options, engine = self._options, self._engine
-        metrics = {
-            "ticks": engine.tick,
+        engine = self._engine
+        metrics = self._metrics(engine.tick, wall)
+        return judge(self.monitor, engine.world.contacts, self._options.seed, metrics, notes, complete=complete)
+
+    def _metrics(self, ticks: int, wall: float) -> dict[str, Any]:
+        options = self._options
+        return {
+            "ticks": ticks,
             "wall_s": round(wall, 3),
-            "real_time_factor": round(engine.time / max(wall, 1e-9), 3),
+            "real_time_factor": round(ticks / self._engine.scenario.control.rate_hz / max(wall, 1e-9), 3),
             "version": __version__,
             "transport": options.transport,
             "processes": options.processes if options.transport == "dds" else "one",
             "physics": options.physics,
             "trajectory_sha256": self.recorder.digest,
         }
-        return judge(self.monitor, engine.world.contacts, options.seed, metrics, notes, complete=complete)
 
     def series(self) -> dict[str, NDArray[np.generic]]:
-        """Return the arrays over the ticks so far."""
-        return series_of(self.monitor, self.recorder.paths(), self._engine.world.contacts)
+        """Return the arrays over the ticks so far; only without a folder."""
+        self.monitor.catch_up()
+        return {name: np.asarray(each) for name, each in series_of(self.monitor, self._engine.world.contacts).items()}
 
     def save_world(self, folder: Path) -> None:
-        """Write ``world.yaml``, which robots in their own process read before the run."""
-        (folder / "world.yaml").write_text(dump(self.scenario), encoding="utf-8")
+        """Write ``world.yaml``, which robots in their own process read before the run. Repeat it after a change."""
+        with replacing(folder / "world.yaml") as path:
+            path.write_text(dump(self.scenario), encoding="utf-8")
 
     def save(self, folder: Path, verdict: Verdict) -> Run:
-        """Write the verdict, the series, the robots' disks, the discovered map, the recording and the report."""
-        (folder / "verdict.json").write_bytes(to_json(verdict))
-        series = self.series()
-        save_series(folder, series)
-        self._disks.keep(folder / FOLDER, self.monitor.names)
-        maps = _save_map(folder, series) if "map_tiles" in series else None
+        """Write the robots' disks, the series, the discovered map, the recording, the verdict and the report."""
+        scenario = self.scenario
+        self._disks.keep(folder / FOLDER, self.monitor.names)  # before the last checkpoint, which means "complete"
         with infrequent_collection():
-            self.recorder.write(folder, maps and maps.items())
-            write_report(folder, (self.scenario, verdict, series))
-        return _result(folder, self.scenario, verdict, series)
+            if self._checkpoints is None:
+                save_series(folder, self.series())
+                self.recorder.write(folder, save_map(folder))
+                save_verdict(folder, verdict)
+            else:
+                self.recorder.flush()
+                self.recorder.close()
+                self._checkpoints.write(verdict, series_of(self.monitor, self._engine.world.contacts))
+                finish(folder, scenario.control.rate_hz)
+            shown = overview(SeriesFile(folder))
+            write_report(folder, (scenario, verdict, shown))
+        return _result(folder, scenario, verdict, shown)
+
+    def close(self) -> None:
+        """Release the folder. If `save` has not finished it, it can be recovered from then on."""
+        self.recorder.close()
+        if self._checkpoints is not None:
+            self._checkpoints.close()

@@ -54,7 +54,7 @@ def test_a_jammed_robot_is_its_own_component_until_its_frames_arrive_again() -> 
         (2.0, "frames connect all robots again"),
     ]
     assert air.network.metrics() == {"heard_share": pytest.approx(25 / 30), "heard_parts_max": 2}
-    assert air.network.series()["heard_parts"].tolist() == [1] * 15 + [2] * 5 + [1] * 10
+    assert np.array(air.network.series()["heard_parts"]).tolist() == [1] * 15 + [2] * 5 + [1] * 10
 
 
 def test_a_robot_that_only_receives_is_cut_off() -> None:

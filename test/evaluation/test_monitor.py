@@ -79,7 +79,7 @@ def moved(robot: int, x: float, y: float = 0.0) -> np.ndarray:
 def test_a_stationary_swarm_meets_every_expectation() -> None:
     monitor = watched([START] * 4)
     assert failed(monitor) == []
-    assert monitor.series.lambda2 == [pytest.approx(1.0)]  # a path of three
+    assert np.array(monitor.series.lambda2).tolist() == [pytest.approx(1.0)]  # a path of three
 
 
 @pytest.mark.parametrize(
@@ -272,7 +272,8 @@ def test_what_is_looked_at_together_is_found_as_step_by_step(steps: int) -> None
     verdicts = [judge(monitor, (), 0, {}) for monitor in (at_once, singly)]
     assert verdicts[0] == verdicts[1]
     assert 0.0 < verdicts[0].metrics["connected_share"] < 1.0
-    assert (at_once.series.lambda2, at_once.series.separation) == (singly.series.lambda2, singly.series.separation)
+    np.testing.assert_array_equal(at_once.series.lambda2, singly.series.lambda2)
+    np.testing.assert_array_equal(at_once.series.separation, singly.series.separation)
     apart = np.linalg.norm(path[:, [0, 0, 1]] - path[:, [1, 2, 2]], axis=2)  # by hand, of all pairs at all steps
     assert at_once.separation.worst.value == pytest.approx(apart.min())
     assert at_once.link.worst.value == pytest.approx(apart[:, [0, 2]].max())  # a and c hold no link

@@ -9,6 +9,7 @@ import pytest
 from msgspec import structs
 
 from swarm_consensus.evaluation import plots
+from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.drawing import svg
 from swarm_consensus.evaluation.measures import measures
 from swarm_consensus.evaluation.monitor import Monitor
@@ -60,6 +61,10 @@ def record(
     )
 
 
+def rows(column: Column) -> list:
+    return np.array(column).tolist()
+
+
 def watched(*records: TickRecord, scenario: Scenario = SCENARIO) -> Monitor:
     monitor = Monitor(scenario, place(scenario, np.random.default_rng(0)), substeps=4)
     for item in records:
@@ -71,7 +76,16 @@ def watched(*records: TickRecord, scenario: Scenario = SCENARIO) -> Monitor:
 def test_robots_are_counted_by_the_kinds_of_limits_that_hold_them_back() -> None:
     two = replace(STATUS, active=("link b", "link c", "obstacle 1"))
     told = structs.replace(record(), status=(two, replace(STATUS, active=("link a",)), None))
-    assert watched(told).series.active == [{"link": 2, "obstacle": 1}]
+    counts = {kind: column.last for kind, column in watched(told).series.active.items() if column.last}
+    assert counts == {"link": 2, "obstacle": 1}
+
+
+def test_a_sensed_constraint_has_a_series_from_the_start_once_it_is_active() -> None:
+    monitor = watched(record(), record())
+    assert "scan" not in monitor.series.active
+    monitor.record(structs.replace(record(), status=(replace(STATUS, active=("scan",)), None, None)))
+    monitor.settle()
+    assert rows(monitor.series.active["scan"]) == [0, 0, 1]
 
 
 # --- held links
@@ -79,35 +93,35 @@ def test_robots_are_counted_by_the_kinds_of_limits_that_hold_them_back() -> None
 
 def test_the_links_of_the_start_are_not_formed() -> None:
     series = watched(record(ALL), record(ALL)).series
-    assert (series.links, series.formed, series.let_go) == ([3, 3], [0, 0], [0, 0])
+    assert (rows(series.links), rows(series.formed), rows(series.let_go)) == ([3, 3], [0, 0], [0, 0])
 
 
 def test_links_are_formed_and_let_go_by_both_ends_saying_so() -> None:
     half = ({1, 2}, {0, 2}, {1})  # only a still says that it holds ac
     series = watched(record(CHAIN), record(half), record(ALL), record(half), record(CHAIN)).series
-    assert series.links == [2, 2, 3, 2, 2]
-    assert series.formed == [0, 0, 1, 0, 0]
-    assert series.let_go == [0, 0, 0, 1, 0]
-    assert series.lambda2_held == pytest.approx([1.0, 1.0, 3.0, 1.0, 1.0])  # a path, a ring
+    assert rows(series.links) == [2, 2, 3, 2, 2]
+    assert rows(series.formed) == [0, 0, 1, 0, 0]
+    assert rows(series.let_go) == [0, 0, 0, 1, 0]
+    assert rows(series.lambda2_held) == pytest.approx([1.0, 1.0, 3.0, 1.0, 1.0])  # a path, a ring
 
 
 def test_a_tick_without_a_frame_changes_no_link() -> None:
     series = watched(record(ALL), record(({1, 2}, None, {0, 1})), record(ALL)).series
-    assert (series.links, series.formed, series.let_go) == ([3, 3, 3], [0, 0, 0], [0, 0, 0])
+    assert (rows(series.links), rows(series.formed), rows(series.let_go)) == ([3, 3, 3], [0, 0, 0], [0, 0, 0])
 
 
 def test_links_of_a_failed_robot_end_without_counting_as_pruned() -> None:
     dead = record(({1, 2}, {0, 2}, None), alive=(True, True, False))
     back = record(({1}, {0}, set()))
     series = watched(record(ALL), dead, back, record(ALL)).series
-    assert (series.links, series.formed, series.let_go) == ([3, 1, 1, 3], [0, 0, 0, 2], [0, 0, 0, 0])
-    assert series.lambda2_held == pytest.approx([3.0, 2.0, 0.0, 3.0])
+    assert (rows(series.links), rows(series.formed), rows(series.let_go)) == ([3, 1, 1, 3], [0, 0, 0, 2], [0, 0, 0, 0])
+    assert rows(series.lambda2_held) == pytest.approx([3.0, 2.0, 0.0, 3.0])
 
 
 def test_the_graph_of_held_links_is_not_the_radio_graph() -> None:
     series = watched(record(CHAIN)).series  # all three hear each other
-    assert series.lambda2 == pytest.approx([3.0])
-    assert series.lambda2_held == pytest.approx([1.0])
+    assert rows(series.lambda2) == pytest.approx([3.0])
+    assert rows(series.lambda2_held) == pytest.approx([1.0])
 
 
 def test_estimates_are_those_that_robots_tell() -> None:
@@ -124,22 +138,22 @@ def test_only_the_living_are_measured() -> None:
     apart = PLACES * [1.0, 1.0, 0.0]
     east, west = [1.0, 0.0, 0.0], [-1.0, 0.0, 0.0]
     all_three = watched(record(velocity=np.array([east, east, west]), places=apart)).motion
-    assert all_three.order == pytest.approx([-1.0 / 3.0])  # pairs 1, -1, -1
-    assert all_three.cohesion == pytest.approx([2.0])
+    assert rows(all_three.order) == pytest.approx([-1.0 / 3.0])  # pairs 1, -1, -1
+    assert rows(all_three.cohesion) == pytest.approx([2.0])
     two = watched(record(velocity=np.array([east, east, west]), alive=(True, True, False), places=apart)).motion
-    found = np.array([two.order, two.polarisation, two.mismatch, two.cohesion])
+    found = np.array([rows(each) for each in (two.order, two.polarisation, two.mismatch, two.cohesion)])
     np.testing.assert_allclose(found, [[1.0], [1.0], [0.0], [1.0]], atol=1e-12)
 
 
 def test_a_lattice_is_measured_where_the_mission_names_its_spacing() -> None:
-    assert watched(record()).motion.energy == []
+    assert rows(watched(record()).motion.energy) == []
     lattice = Scenario(
         **{name: getattr(SCENARIO, name) for name in ("file_version", "name", "bounds_m", "radio", "robots")},
         mission=Mission(behaviour="flocking", spacing_m=1.9),
         duration_s=1.0,
     )
     # two edges of 2.0 m, 0.1 m too long; 4 m is beyond 1.2 d
-    assert watched(record(), scenario=lattice).motion.energy == pytest.approx([2 * (0.1 / 1.9) ** 2 / 3])
+    assert rows(watched(record(), scenario=lattice).motion.energy) == pytest.approx([2 * (0.1 / 1.9) ** 2 / 3])
 
 
 def test_of_a_run_without_a_tick_there_is_nothing_to_tell() -> None:

@@ -11,8 +11,8 @@ import pytest
 
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError, SwarmError
-from swarm_consensus.evaluation.recorder import Recorder
-from swarm_consensus.run.folder import create_folder, logger, logging_to, reporting_full_disk
+from swarm_consensus.evaluation.recovery import reporting_full_disk
+from swarm_consensus.run.folder import create_folder, logger, logging_to
 
 
 def test_a_folder_is_made_with_its_parents(tmp_path: Path) -> None:
@@ -90,7 +90,7 @@ def test_full_disk_during_recording_gives_a_clear_error(
     def write(*_: object) -> None:
         raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
-    monkeypatch.setattr(Recorder, "write", write)
+    monkeypatch.setattr("swarm_consensus.evaluation.recorder.recover", write)
     run = ["run", "jobs", "--transport", "memory", "--physics", "kinematic", "--duration", "1"]
     assert main([*run, "--out", str(tmp_path / "run")]) == 2
     assert f"swarm: the disk of {tmp_path / 'run'} is full" in capsys.readouterr().err

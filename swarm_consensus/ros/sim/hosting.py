@@ -6,7 +6,7 @@ import gc
 import signal
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from types import FrameType
 from typing import Literal
 
@@ -20,6 +20,7 @@ from swarm_consensus.ros.scenery import WorldView
 from swarm_consensus.ros.sim.lockstep import Lockstep
 from swarm_consensus.ros.sim.process_manager import ProcessManager
 from swarm_consensus.ros.sim.realtime import RealTime
+from swarm_consensus.run.interrupts import deferred_interrupts, discard_output_to_closed_terminal
 from swarm_consensus.simulation.engine import Engine
 
 STALL_S = 120.0  # s, maximum time without a new tick; longer than every other timeout
@@ -59,19 +60,24 @@ def host(
     simulation.observers.append(WorldView(node, simulation))
     processes = make_processes(loop)
     driver = (Lockstep if pace == "fast" else RealTime)(node, simulation, processes, loop)
-    try:
-        with _progress(simulation, node, stall):
-            driver.start()
-            gc.freeze()  # objects created so far are permanent: exclude them from garbage collection
-            loop.run()
-    finally:
-        if loop.signal is not None:
-            sys.stderr.write("Stopping the robots…\n")  # the nodes take a moment to exit
-        gc.unfreeze()
-        processes.close()
-        loop.close()
-        node.destroy_node()
-    if loop.signal is not None:
+    with deferred_interrupts() as interrupts:  # outside `loop.run`, so that no signal interrupts the clean-up
+        try:
+            with _progress(simulation, node, stall):
+                driver.start()
+                gc.freeze()  # objects created so far are permanent: exclude them from garbage collection
+                if not interrupts:
+                    loop.run()
+        finally:
+            if loop.signal is not None:
+                interrupts.append(loop.signal)
+                discard_output_to_closed_terminal()
+                with suppress(OSError):
+                    sys.stderr.write("Stopping the robots…\n")  # the nodes take a moment to exit
+            gc.unfreeze()
+            processes.close()
+            loop.close()
+            node.destroy_node()
+    if interrupts:
         raise KeyboardInterrupt
     return tuple(driver.fleet.notes)
 

@@ -15,7 +15,6 @@ Exit status: 0 all expectations passed; 1 one failed; 2 invalid input; 130 inter
 from __future__ import annotations
 
 import shutil
-import signal
 import sys
 import time
 from collections.abc import Mapping
@@ -87,8 +86,6 @@ def _host(options: Options, simulation: Engine, folder: Path) -> tuple[str, ...]
     try:
         return host(simulation, lambda _: ForeignProcesses(), options.pace, parameters=used)
     finally:
-        # launch sends SIGTERM 5 s after Ctrl-C, and writing the report may take longer
-        signal.signal(signal.SIGTERM, signal.SIG_IGN)
         if disks.is_dir():
             _take_over(disks, folder / FOLDER)
 

@@ -6,9 +6,8 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 import numpy as np
-from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -21,7 +20,7 @@ class BatteryJudge(Judge):
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         self._expect, self._tell = scenario.expect, tell
         self._names = tuple(robot.name for robot in robots)
-        self.charge: list[Array] = []  # per tick: state of charge, (n,), 0 to 1
+        self.charge = Column(len(robots))  # per tick: state of charge, (n,), 0 to 1
         self.dry: dict[str, float] = {}  # by robot: when its battery ran empty, s
         self.lowest = np.ones(len(robots))  # (n,), 0 to 1
 
@@ -50,6 +49,6 @@ class BatteryJudge(Judge):
             "run_dry": len(self.dry),
         }
 
-    def series(self) -> dict[str, NDArray[Any]]:
+    def series(self) -> dict[str, Column]:
         """Return ``charge`` for ``series.npz``: the state of charge, (t, n), 0 to 1."""
-        return {"charge": np.array(self.charge).reshape(-1, len(self._names))}
+        return {"charge": self.charge}

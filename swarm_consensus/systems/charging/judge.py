@@ -14,6 +14,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -41,7 +42,7 @@ class DockJudge(Judge):
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         self._scenario, self._tell = scenario, tell
         self._names = tuple(robot.name for robot in robots)
-        self.on: list[list[int]] = []  # per tick: number of robots on each dock
+        self.on = Column(len(scenario.docks))  # per tick: number of robots on each dock
         self.most_over = 0  # largest excess over a dock's capacity
         self.over: str = ""  # when it occurred, and which robots
         self.stale = 0
@@ -204,11 +205,11 @@ class DockJudge(Judge):
             found["patrol_longest_s"] = round(self.longest, 3)
         return found
 
-    def series(self) -> dict[str, NDArray[Any]]:
+    def series(self) -> dict[str, Column]:
         """Return ``dock_on`` for ``series.npz``: the number of robots on each dock, (t, docks)."""
         if not self._scenario.docks:
             return {}
-        return {"dock_on": np.array(self.on, dtype=float).reshape(-1, len(self._scenario.docks))}
+        return {"dock_on": self.on}
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:

@@ -6,6 +6,7 @@ choice is the one in its own frame; speeds and fields are ground truth.
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
@@ -15,7 +16,9 @@ from numpy.typing import NDArray
 from scipy.optimize import brentq, minimize_scalar
 
 from swarm_consensus.arrays import Array, length
+from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.evaluation.running import TIME_TOLERANCE, WorstValue
 from swarm_consensus.optimization.cruise import Cruise
 from swarm_consensus.scenario import Choice, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -34,9 +37,10 @@ class ChoiceTrack:
     """The history of one choice, per tick."""
 
     name: str
-    value: list[Array] = field(default_factory=list)  # (n, k) robots' values, NaN if failed
-    best: list[Array] = field(default_factory=list)  # (k,) centralised optimum for the running robots
-    error: list[float] = field(default_factory=list)  # largest distance of a running robot's value from it
+    value: Column  # (n, k) robots' values, NaN if failed
+    best: Column  # (k,) centralised optimum for the running robots
+    error: Column = field(default_factory=Column)  # largest distance of a running robot's value from it
+    worst: WorstValue = field(default_factory=WorstValue)  # error and its time, among the ticks that are evaluated
 
 
 class PolicyJudge:
@@ -47,7 +51,7 @@ class PolicyJudge:
         self.cruises: list[Cruise] = [cruise_of(choice, robot.name, robot.speed) for robot in robots]
         self._weights = [interest_of(choice, robot.name).weight for robot in robots]
         self._best: dict[bytes, float] = {}  # by mask of running robots
-        self.track = ChoiceTrack(choice.name)
+        self.track = ChoiceTrack(choice.name, Column(len(robots), 1), Column(1))
 
     def best(self, alive: NDArray[np.bool_]) -> float:
         """Return the optimal speed for the running robots, m/s."""
@@ -85,7 +89,7 @@ class PolicyJudge:
 
     def series(self) -> dict[str, Array]:
         """Return each robot's own optimum and regret, for the report."""
-        last = self.track.best[-1][0] if self.track.best else np.nan
+        last = self.track.best.last[0] if self.track.best else np.nan
         count = len(self.cruises)
         return {
             f"alone_{self.choice.name}": np.array([cruise.best for cruise in self.cruises]),
@@ -113,7 +117,7 @@ class MapJudge:
         self.true = strength(choice.field, np.c_[flat, np.zeros(len(flat))])
         self._central = np.zeros(orders.basis.size)
         self._last: Array = np.zeros((count, len(self._central)))
-        self.track = ChoiceTrack(choice.name)
+        self.track = ChoiceTrack(choice.name, Column(count, 2), Column(2))
 
     def look(self, record: TickRecord, reported: Sequence[tuple[float, ...]]) -> None:
         """Record one tick."""
@@ -172,8 +176,9 @@ class PowerJudge:
     def __init__(self, choice: Choice, orders: Sequence[Power]) -> None:
         self.choice = choice
         self._orders = tuple(orders)
-        self.track = ChoiceTrack(choice.name)
-        self.total: list[float] = []  # W
+        self.track = ChoiceTrack(choice.name, Column(len(orders)), Column(len(orders)))
+        self.total = Column()  # W
+        self.peak = 0.0  # W
         self.over: tuple[float, float] | None = None  # time of the first overload, s, and the peak, W
 
     def look(self, record: TickRecord, reported: Sequence[tuple[float, ...]]) -> None:
@@ -181,6 +186,7 @@ class PowerJudge:
         assert record.drawn is not None, "a world with a charger gives power"
         total, limit = float(record.drawn.sum()), self.choice.limit_w or 0.0
         self.total.append(total)
+        self.peak = max(self.peak, total)
         if total > limit * (1.0 + _ROUND_OFF):
             self.over = (record.time, total) if self.over is None else (self.over[0], max(self.over[1], total))
         best = self._best(record)
@@ -206,12 +212,34 @@ class PowerJudge:
         price = brentq(lambda each: drawn(each).sum() - limit, 0.0, highest, xtol=1e-13)
         return drawn(float(price))
 
-    def series(self) -> dict[str, Array]:
+    def series(self) -> dict[str, Column]:
         """Return the total power per tick, W, for the report."""
-        return {f"total_{self.choice.name}": np.array(self.total)}
+        return {f"total_{self.choice.name}": self.total}
 
 
 AnyChoice: TypeAlias = PolicyJudge | MapJudge | PowerJudge
+
+
+class TopSpeeds:
+    """Each robot's top speed over 1 s, outside tasks, minus the optimal common speed at the time."""
+
+    def __init__(self, count: int, rate: int) -> None:
+        self._path: deque[Array] = deque(maxlen=rate + 1)
+        self._since_task = np.full(count, np.inf)  # ticks; a robot does a task at its own speed
+        self._has_counted = False
+        self.over: Array | None = None  # (n,) m/s; -inf: on a task throughout. The latest until a tick `counts`.
+
+    def look(self, record: TickRecord, best: float, *, counts: bool) -> None:
+        """Take a tick, with its optimal speed in m/s."""
+        path = self._path
+        path.append(record.truth.position)
+        on_task = [status is not None and bool(status.errand) for status in record.status]
+        self._since_task = np.where(on_task, 0.0, self._since_task + 1.0)
+        if counts and not self._has_counted:
+            self._has_counted, self.over = True, None
+        if len(path) == path.maxlen and counts == self._has_counted:
+            over = np.where(self._since_task < len(path), -np.inf, length(path[-1] - path[0]) - best)
+            self.over = np.maximum(self.over, over) if counts and self.over is not None else over
 
 
 class ChoiceJudge(Judge):
@@ -220,10 +248,9 @@ class ChoiceJudge(Judge):
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         self._scenario = scenario
         self._names = [robot.name for robot in robots]
-        self._time: list[float] = []
-        self._alive: list[NDArray[np.bool_]] = []
-        self._position: list[Array] = []
-        self._on_task: list[list[bool]] = []  # whether each robot is on a task, which it does at its own speed
+        self._alive: NDArray[np.bool_] = np.zeros(0, dtype=bool)
+        self._since = 0.0  # s, of the start, or the last crash or restart
+        self._speeds = TopSpeeds(len(robots), scenario.control.rate_hz)
         self._reported: list[tuple[tuple[float, ...], ...] | None] = [None] * len(
             robots
         )  # latest of each running robot
@@ -240,10 +267,10 @@ class ChoiceJudge(Judge):
                 self.judges.append(PowerJudge(choice, [order for order in each if isinstance(order, Power)]))
 
     def look(self, record: TickRecord) -> None:
-        self._time.append(record.time)
-        self._alive.append(record.alive)
-        self._position.append(record.truth.position)
-        self._on_task.append([status is not None and bool(status.errand) for status in record.status])
+        if len(self._alive) and not np.array_equal(record.alive, self._alive):
+            self._since = record.time
+        self._alive, expect = record.alive, self._scenario.expect
+        late = expect.chosen_after_s is not None and record.time >= self._since + expect.chosen_after_s - TIME_TOLERANCE
         self._reported = [
             (old if each is None else each) if alive else None
             for each, old, alive in zip(record.choices, self._reported, record.alive.tolist(), strict=True)
@@ -251,69 +278,48 @@ class ChoiceJudge(Judge):
         for place, judge in enumerate(self.judges):
             reported = [() if each is None or place >= len(each) else each[place] for each in self._reported]
             judge.look(record, reported)
+            judge.track.worst.add(judge.track.error.last, record.time, counts=late)
+            if expect.flown_within_m_s is not None and judge.choice.name == self._scenario.mission.agreed_speed:
+                self._speeds.look(record, judge.track.best.last[0], counts=late)
 
     def findings(self) -> Iterator[Expectation]:
-        expect, late = self._scenario.expect, self._late()
+        expect = self._scenario.expect
         for judge in self.judges:
             name, unit = judge.choice.name, f" {judge.choice.unit}".rstrip()
             if name in expect.chosen_within:
-                yield self._chosen(judge, expect.chosen_within[name], unit, late)
+                yield self._chosen(judge, expect.chosen_within[name], unit)
             if expect.overloaded is not None and isinstance(judge, PowerJudge):
                 yield self._overloaded(judge, expect.overloaded)
             if name in expect.mapped_within and isinstance(judge, MapJudge):
-                bound, alive = expect.mapped_within[name], self._alive[-1] if self._alive else np.zeros(0, dtype=bool)
-                error = judge.error_to_truth(alive)
+                bound, error = expect.mapped_within[name], judge.error_to_truth(self._alive)
                 words = f"at most {bound:g}{unit} from the true field, root mean square"
                 yield Expectation(f"mapped_within {name}", words, f"{error:.3g}{unit}", error <= bound, "")
             if expect.flown_within_m_s is not None and name == self._scenario.mission.agreed_speed:
-                yield self._flown(judge, expect.flown_within_m_s, late)
+                yield self._flown(expect.flown_within_m_s)
 
-    def _late(self) -> NDArray[np.bool_]:
-        """Return a mask of the ticks long enough after the start and each crash or restart; at least the last tick."""
-        wait = self._scenario.expect.chosen_after_s
-        late = np.zeros(len(self._time), dtype=bool)
-        since, before = 0.0, self._alive[0] if self._alive else np.zeros(0, dtype=bool)
-        for row, (time, alive) in enumerate(zip(self._time, self._alive, strict=True)):
-            if not np.array_equal(alive, before):
-                since, before = time, alive
-            late[row] = wait is not None and time >= since + wait - 1e-9
-        if not late.any():
-            late[-1:] = True
-        return late
-
-    def _chosen(self, judge: AnyChoice, bound: float, unit: str, late: NDArray[np.bool_]) -> Expectation:
+    def _chosen(self, judge: AnyChoice, bound: float, unit: str) -> Expectation:
         name, wait = f"chosen_within {judge.choice.name}", self._scenario.expect.chosen_after_s
         words = f"at most {bound:g}{unit} from the central optimum"
         words += "" if wait is None else f", from {wait:g} s after the start and after each change"
-        error, times = np.array(judge.track.error)[late], np.array(self._time)[late]
-        if not len(error) or np.isnan(error).any():
+        worst = judge.track.worst
+        if np.isnan(worst.value):
             return Expectation(name, words, "a robot reports no value", False, "")
-        worst = int(error.argmax())
-        return Expectation(
-            name, words, f"{error[worst]:.2g}{unit}", bool(error[worst] <= bound), f"at {times[worst]:.2f} s"
-        )
+        return Expectation(name, words, f"{worst.value:.2g}{unit}", worst.value <= bound, f"at {worst.where:.2f} s")
 
     def _overloaded(self, judge: PowerJudge, wanted: bool) -> Expectation:
         limit, over = judge.choice.limit_w or 0.0, judge.over
         bound = f"more than {limit:g} W at some physics step" if wanted else f"never more than {limit:g} W"
-        value = f"{max(judge.total, default=0.0):.3f} W"
+        value = f"{judge.peak:.3f} W"
         detail = "" if over is None else f"first at {over[0]:.2f} s"
         return Expectation("overloaded", bound, value, (over is not None) == wanted, detail)
 
-    def _flown(self, judge: AnyChoice, bound: float, late: NDArray[np.bool_]) -> Expectation:
+    def _flown(self, bound: float) -> Expectation:
         """Compare each running robot's top speed over 1 s, outside tasks, with the optimal common speed at the time."""
         name, words = "flown_within_m_s", f"top speed at most {bound:g} m/s from the optimal common speed"
-        span = self._scenario.control.rate_hz
-        rows = np.flatnonzero(late)
-        rows = rows[rows >= span]
-        alive = self._alive[-1] if self._alive else np.zeros(0, dtype=bool)
-        if not len(rows) or not alive.any():
+        alive = self._alive
+        if self._speeds.over is None or not alive.any():
             return Expectation(name, words, "nobody flew", False, "")
-        path, best = np.array(self._position), np.array(judge.track.best)[:, :1]
-        over = length(path[rows] - path[rows - span]) - best[rows]
-        tasks = np.cumsum(self._on_task, axis=0)
-        over[(tasks[rows] > tasks[rows - span]) | np.array(self._on_task)[rows - span]] = -np.inf
-        over = over[:, alive].max(axis=0)
+        over = self._speeds.over[alive]
         over[np.isinf(over)] = 0.0  # on a task throughout
         worst = int(abs(over).argmax())
         who = np.array(self._names)[alive][worst]
@@ -322,7 +328,9 @@ class ChoiceJudge(Judge):
     def metrics(self) -> dict[str, Any]:
         """Return the final errors and each robot's regret."""
         found: dict[str, Any] = {
-            "choice_error_end": {judge.choice.name: judge.track.error[-1] for judge in self.judges if judge.track.error}
+            "choice_error_end": {
+                judge.choice.name: judge.track.error.last for judge in self.judges if judge.track.error
+            }
         }
         for judge in self.judges:
             if isinstance(judge, PolicyJudge):
@@ -330,14 +338,14 @@ class ChoiceJudge(Judge):
                 found[f"cost_of_agreeing_{judge.choice.name}"] = dict(zip(self._names, losses, strict=True))
         return found
 
-    def series(self) -> dict[str, Array]:
+    def series(self) -> dict[str, Array | Column]:
         """Return, per choice, choice (t, n, k), best (t, k), choice_error (t,) and its plot data for ``series.npz``."""
-        found: dict[str, Array] = {}
+        found: dict[str, Array | Column] = {}
         for judge in self.judges:
             name = judge.choice.name
-            found[f"choice_{name}"] = np.array(judge.track.value)
-            found[f"best_{name}"] = np.array(judge.track.best)
-            found[f"choice_error_{name}"] = np.array(judge.track.error)
+            found[f"choice_{name}"] = judge.track.value
+            found[f"best_{name}"] = judge.track.best
+            found[f"choice_error_{name}"] = judge.track.error
             found |= judge.series()
         return found
 

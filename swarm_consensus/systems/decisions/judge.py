@@ -13,6 +13,7 @@ from typing import Any
 import numpy as np
 
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.evaluation.running import WorstValue
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
@@ -39,8 +40,7 @@ class DecisionsJudge(Judge):
         self.proven: dict[tuple[str, str], dict[str, None]] = {}
         self.wrong = ""  # the first safety violation
         self._alive = np.ones(len(robots), dtype=bool)
-        # per tick, for the honest robot farthest from the meeting point: time, s, distance, m, name, and what blocks it
-        self._apart: list[tuple[float, float, str, str]] = []
+        self._apart = WorstValue()  # m, of honest robots from the meeting point; with time, name and what blocks it
         points = [decision.name for decision in scenario.decisions if decision.about == "meeting_point"]
         self._point = points[-1] if points else ""
 
@@ -84,14 +84,17 @@ class DecisionsJudge(Judge):
         """Record the largest horizontal distance of an honest robot from the meeting point."""
         place = self._first.get(self._point)
         living = [robot for robot in self._honest if record.alive[robot]]
+        late = record.time >= self._by() - _ROUND_OFF
         if place is None or not living:
-            self._apart.append((record.time, math.inf, "no meeting point decided" if living else "nobody lives", ""))
+            self._apart.add(
+                math.inf, (record.time, "no meeting point decided" if living else "nobody lives", ""), counts=late
+            )
             return
         distance = np.hypot(*(record.truth.position[living, :2] - np.array([float(x) for x in place.split()])).T)
         worst = int(distance.argmax())
         status = record.status[living[worst]]
         why = "" if status is None else status.held_up_by
-        self._apart.append((record.time, float(distance[worst]), self._names[living[worst]], why))
+        self._apart.add(float(distance[worst]), (record.time, self._names[living[worst]], why), counts=late)
 
     # verdict
 
@@ -123,8 +126,8 @@ class DecisionsJudge(Judge):
         return Expectation("decided_alike", bound, reported or "nothing", found == wanted, detail)
 
     def _met(self, within: float) -> Expectation:
-        judged = [each for each in self._apart if each[0] >= self._by() - _ROUND_OFF] or self._apart[-1:]
-        time, distance, who, why = max(judged, key=lambda each: each[1], default=(0.0, math.inf, "no tick", ""))
+        worst = self._apart
+        distance, (time, who, why) = (worst.value, worst.where) if worst.where else (math.inf, (0.0, "no tick", ""))
         bound = f"at most {within:g} m from {self._by():g} s on"
         held = distance <= within
         detail = f"{who} at {time:.2f} s{f', blocked by: {why}' if why and not held else ''}"

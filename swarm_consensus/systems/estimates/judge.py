@@ -15,7 +15,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
+from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.evaluation.running import TIME_TOLERANCE, WorstValue
 from swarm_consensus.scenario import Quantity, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
@@ -31,10 +33,14 @@ class EstimateHistory:
 
     quantity: Quantity
     honest: NDArray[np.bool_]  # (n,) robots that do not falsify it
-    value: list[Array] = field(default_factory=list)  # (n, d) estimates, NaN for failed robots
-    spread: list[float] = field(default_factory=list)  # largest coordinate difference between honest estimates
-    mean: list[Array] = field(default_factory=list)  # (d,) mean true input of the running honest robots
-    error: list[float] = field(default_factory=list)  # largest distance of an honest estimate from that mean
+    value: Column  # (n, d) estimates, NaN for failed robots
+    mean: Column  # (d,) mean true input of the running honest robots
+    spread: Column = field(default_factory=Column)  # largest coordinate difference between honest estimates
+    error: float = np.nan  # latest largest distance of an honest estimate from that mean
+    # with their times, from `by_s` on:
+    widest: WorstValue = field(default_factory=WorstValue)  # spread
+    narrowest: WorstValue = field(default_factory=WorstValue)  # negative spread
+    worst_error: WorstValue = field(default_factory=WorstValue)
     low: Array | None = None  # (d,) smallest honest estimate at a start or restart
     high: Array | None = None
     left: tuple[float, str] | None = None  # time, s, and robot of the first excursion from the range
@@ -49,12 +55,17 @@ class EstimatesJudge(Judge):
         self._robots = tuple(robots)
         self._sizes = sizes(scenario)
         self._digest = hashlib.sha256()
-        self._time: list[float] = []
+        self._by = np.inf if scenario.expect.by_s is None else scenario.expect.by_s - TIME_TOLERANCE
         self._before: Array = np.full((len(robots), sum(self._sizes)), np.nan)
         lies = {(lie.robot, lie.quantity) for lie in scenario.lies}
         self.courses = [
-            EstimateHistory(each, np.array([(robot.name, each.name) not in lies for robot in robots], dtype=bool))
-            for each in scenario.quantities
+            EstimateHistory(
+                each,
+                np.array([(robot.name, each.name) not in lies for robot in robots], dtype=bool),
+                Column(len(robots), size),
+                Column(size),
+            )
+            for each, size in zip(scenario.quantities, self._sizes, strict=True)
         ]
 
     def look(self, record: TickRecord) -> None:
@@ -65,7 +76,6 @@ class EstimatesJudge(Judge):
             elif alive:
                 row[:] = old  # a robot that sent no frame keeps its last value
         self._digest.update(reported.tobytes())
-        self._time.append(record.time)
         edges = np.cumsum([0, *self._sizes])
         for course, start, end in zip(self.courses, edges[:-1], edges[1:], strict=True):
             self._note(course, reported[:, start:end], np.isnan(self._before[:, start]), record)
@@ -77,10 +87,15 @@ class EstimatesJudge(Judge):
         true = inputs(course.quantity, self._robots, record.truth.position)
         begun = course.mean and course.quantity.law in AT_START
         course.value.append(value)
-        course.mean.append(course.mean[0] if begun else true[living].mean(axis=0) if living.any() else true[0] * np.nan)
+        course.mean.append(
+            course.mean.last if begun else true[living].mean(axis=0) if living.any() else true[0] * np.nan
+        )
         among = value[judged]
-        course.spread.append(float(np.ptp(among, axis=0).max()) if len(among) else np.nan)
-        course.error.append(float(length(among - course.mean[-1]).max()) if len(among) else np.nan)
+        spread = float(np.ptp(among, axis=0).max()) if len(among) else np.nan
+        course.spread.append(spread)
+        course.error = float(length(among - course.mean.last).max()) if len(among) else np.nan
+        for worst, each in ((course.widest, spread), (course.narrowest, -spread), (course.worst_error, course.error)):
+            worst.add(each, record.time, counts=record.time >= self._by)
         self._box(course, value, judged, judged & new, record.time)
 
     def _box(
@@ -105,66 +120,55 @@ class EstimatesJudge(Judge):
         expect = self._scenario.expect
         for course in self.courses:
             name, unit = course.quantity.name, f" {course.quantity.unit}".rstrip()
-            for field_, table, series in (
-                ("agreed_within", expect.agreed_within, course.spread),
-                ("mean_within", expect.mean_within, course.error),
+            for field_, table, worst in (
+                ("agreed_within", expect.agreed_within, course.widest),
+                ("mean_within", expect.mean_within, course.worst_error),
             ):
                 if name in table:
-                    yield self._compared(f"{field_} {name}", table[name], series, unit, most=True)
+                    yield self._compared(f"{field_} {name}", table[name], worst, unit, most=True)
             if name in expect.apart_by:
-                yield self._compared(f"apart_by {name}", expect.apart_by[name], course.spread, unit, most=False)
+                yield self._compared(f"apart_by {name}", expect.apart_by[name], course.narrowest, unit, most=False)
             if name in expect.honest_range:
                 detail = f"first at {course.left[0]:.2f} s, {course.left[1]}" if course.left else ""
                 value = f"{course.farthest:.3g}{unit} outside" if course.left else "inside"
                 bound = "inside the initial range of the honest values"
                 yield Expectation(f"honest_range {name}", bound, value, course.left is None, detail)
 
-    def _judged(self, series: Sequence[float]) -> tuple[Array, Array]:
-        """Return the times and values from `by_s` on, and at least the last one."""
-        by = self._scenario.expect.by_s
-        times = np.array(self._time)
-        late = times >= (self._scenario.duration_s if by is None else by) - 1e-9
-        late[-1:] = True
-        return times[late], np.array(series)[late]
-
     def _bound(self, words: str) -> str:
         by = self._scenario.expect.by_s
         return words + ("" if by is None else f" from {by:g} s on")
 
-    def _compared(self, name: str, bound: float, series: Sequence[float], unit: str, *, most: bool) -> Expectation:
-        """Check a series against an upper bound, or a lower one if `most` is False."""
-        times, values = self._judged(series)
+    def _compared(self, name: str, bound: float, worst: WorstValue, unit: str, *, most: bool) -> Expectation:
+        """Check a value against an upper bound, or its negative against a lower one if `most` is False."""
         words = self._bound(f"at {'most' if most else 'least'} {bound:g}{unit}")
-        if np.isnan(values).any() or not len(values):
+        if np.isnan(worst.value):
             return Expectation(name, words, "no robot reports a value", False, "")
-        worst = int(values.argmax() if most else values.argmin())
-        held = bool(values[worst] <= bound if most else values[worst] >= bound)
-        detail = f"{'worst' if most else 'least'} at {times[worst]:.2f} s"
-        return Expectation(name, words, f"{values[worst]:.3g}{unit}", held, detail)
+        value = worst.value if most else -worst.value
+        held = value <= bound if most else value >= bound
+        detail = f"{'worst' if most else 'least'} at {worst.where:.2f} s"
+        return Expectation(name, words, f"{value:.3g}{unit}", held, detail)
 
     def metrics(self) -> dict[str, Any]:
         """Return the final spreads and errors, and a digest of all values for bit-exact comparison."""
         names = [course.quantity.name for course in self.courses]
         return {
-            "spread_end": dict(zip(names, [_last(course.spread) for course in self.courses], strict=True)),
-            "mean_error_end": dict(zip(names, [_last(course.error) for course in self.courses], strict=True)),
+            "spread_end": dict(zip(names, [_number(course.spread.last) for course in self.courses], strict=True)),
+            "mean_error_end": dict(zip(names, [_number(course.error) for course in self.courses], strict=True)),
             "values_sha256": self._digest.hexdigest(),
         }
 
-    def series(self) -> dict[str, Array]:
+    def series(self) -> dict[str, Array | Column]:
         """Return, per quantity, value (t, n, d), spread (t,), mean (t, d) and honest (n,) for ``series.npz``."""
-        found: dict[str, Array] = {}
+        found: dict[str, Array | Column] = {}
         for course in self.courses:
-            name, size = course.quantity.name, self._sizes[self.courses.index(course)]
-            found[f"value_{name}"] = np.array(course.value).reshape(-1, len(self._robots), size)
-            found[f"spread_{name}"] = np.array(course.spread)
-            found[f"mean_{name}"] = np.array(course.mean).reshape(-1, size)
+            name = course.quantity.name
+            found |= {f"value_{name}": course.value, f"spread_{name}": course.spread, f"mean_{name}": course.mean}
             found[f"honest_{name}"] = course.honest.astype(float)
         return found
 
 
-def _last(series: Sequence[float]) -> float | None:
-    return None if not series or np.isnan(series[-1]) else series[-1]
+def _number(value: float | None) -> float | None:
+    return None if value is None or np.isnan(value) else value
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:

@@ -21,8 +21,10 @@ class JobsJudge(Judge):
         self._scenario, self._jobs = scenario, job_config_of(scenario)
         self.effects: dict[tuple[str, int], list[float]] = {}  # by job and occurrence: times of its effects, s
         self.refused = 0  # attempts that the executor rejected
+        self._ticks = 0
 
     def look(self, record: TickRecord) -> None:
+        self._ticks = record.tick + 1
         for effect in record.observed(Effect):
             if effect.verdict == "go":
                 self.effects.setdefault((effect.job, effect.number), []).append(record.time)
@@ -38,7 +40,7 @@ class JobsJudge(Judge):
 
     def _done(self, within: float) -> Expectation:
         """Check that each occurrence due early enough took effect once and in time, and that no other did."""
-        end = self._scenario.duration_s
+        end = self._ticks / self._scenario.control.rate_hz
         due, slowest, where, wrong = 0, 0.0, "", ""
         known = set()
         for name, times in self._jobs.schedules:

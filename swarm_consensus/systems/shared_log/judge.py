@@ -27,6 +27,7 @@ from swarm_consensus.systems.shared_log.layout import layout_of
 from swarm_consensus.systems.shared_log.status import LogStatus
 
 REPORT_S = 0.5  # s, status period over DDS
+_COMPARED = 2000  # digests kept; each covers all entries before it, so a later comparison finds an older difference
 
 
 @dataclass(slots=True)
@@ -54,9 +55,11 @@ class LogJudge(Judge):
         self._rate = scenario.control.rate_hz
         # s: lifetime of a message already in transit, plus the age of a status over DDS
         self._settling = orders.mesh.lifetime / self._rate + REPORT_S
+        self._end_s = 0.0  # of the latest tick
         self._interval: _Interval | None = None
         self._topology: tuple[object, ...] = ()  # active partitions and running robots in the previous tick
         self._digests: dict[tuple[int, int], tuple[str, int]] = {}  # by log and index: first digest, and its robot
+        self._highest = ((0, 0), "")  # log and index, and the digest there
         self._leaders: dict[tuple[int, int], str] = {}  # by log and term
         self.commit: NDArray[np.int_] = np.zeros(len(robots), dtype=int)  # as each robot last reported
         self.alive: NDArray[np.bool_] = np.ones(len(robots), dtype=bool)
@@ -70,7 +73,7 @@ class LogJudge(Judge):
 
     def look(self, record: TickRecord) -> None:
         self._note_changes(record)
-        self.alive = record.alive
+        self.alive, self._end_s = record.alive, record.time + 1.0 / self._rate
         for robot, status in enumerate(record.status):
             reported = status.report_of(LogStatus) if status is not None else None
             if status is None or reported is None or not record.alive[robot]:
@@ -90,6 +93,10 @@ class LogJudge(Judge):
 
     def _compare(self, time: float, robot: int, index: tuple[int, int], digest: str) -> None:
         first, who = self._digests.setdefault(index, (digest, robot))
+        if index > self._highest[0] or not self._highest[1]:
+            self._highest = index, first
+        if len(self._digests) > _COMPARED:
+            del self._digests[next(iter(self._digests))]
         if first != digest:
             self._contradict(time, f"{self._names[who]} and {self._names[robot]} differ at entry {index[1]}")
 
@@ -187,17 +194,16 @@ class LogJudge(Judge):
 
     def _resumes(self, most: float) -> Expectation:
         interval, slowest, when = self._interval, self.slowest, self.slowest_when
-        if interval is not None and interval.waiting and self._scenario.duration_s - interval.since > most:
+        if interval is not None and interval.waiting and self._end_s - interval.since > most:
             slowest, when = math.inf, f"never after {interval.what} at {interval.since:.2f} s"
         bound = f"at most {most:g} s after each change"
         return Expectation("resumes_within_s", bound, f"{slowest:.2f} s", slowest <= most, when)
 
     def metrics(self) -> dict[str, Any]:
-        index = max(self._digests, default=(0, 0))
         return {
             "log_commits": int(self.commit.max(initial=0)),
             "log_terms": self.terms,
-            "log_digest": self._digests[index][0] if self._digests else "",
+            "log_digest": self._highest[1],
             "log_slowest_resume_s": round(self.slowest, 3),
             **(
                 {"log_stopped": "; ".join(f"{who}: {why}" for who, why in self.stopped.items())} if self.stopped else {}

@@ -10,6 +10,7 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.motion.mapping.merge import Layer, SharedLayers
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, TILE, Cells, Key
@@ -49,7 +50,8 @@ class SharedMapJudge(Judge):
         self._tiles: dict[Key, Cells] = {}
         self._on_floor: dict[Key, NDArray[np.bool_]] = {}
         self._known: dict[Key, int] = {}  # cells of the floor
-        self._changes: list[tuple[int, Key, Cells]] = []  # tick, and a tile from then on
+        self._changes = Column(3, dtype=np.int64)  # tick and key of a tile
+        self._versions = Column(TILE, TILE, dtype=np.uint8)  # its cells from then on
         self._bytes, self._ticks = np.zeros(len(robots)), np.zeros(len(robots))
         self._outvoted: frozenset[Layer] = frozenset()
         self._tick = 0
@@ -63,8 +65,10 @@ class SharedMapJudge(Judge):
         if record.tick % round(SAMPLE_S * self._rate) == 0:
             self._sample()
 
-    def findings(self) -> Iterator[Expectation]:
+    def catch_up(self) -> None:
         self._sample()
+
+    def findings(self) -> Iterator[Expectation]:
         known, least, most = self._known_share(), self._expect.map_known_share, self._expect.map_wrong_share
         if least is not None:
             yield Expectation("map_known_share", f"at least {least:g}", f"{known:.4f}", known >= least)
@@ -73,7 +77,6 @@ class SharedMapJudge(Judge):
             yield Expectation("map_wrong_share", f"at most {most:g}", f"{wrong:.4f}", wrong <= most)
 
     def metrics(self) -> Mapping[str, Any]:
-        self._sample()
         rates = self._bytes * self._rate / np.maximum(self._ticks, 1)
         found = {
             "known_share": round(self._known_share(), 4),
@@ -84,12 +87,8 @@ class SharedMapJudge(Judge):
         }
         return {"shared_map": found}
 
-    def series(self) -> Mapping[str, NDArray[Any]]:
-        self._sample()
-        return {
-            "map_changes": np.array([(tick, *key) for tick, key, _ in self._changes], dtype=np.int64).reshape(-1, 3),
-            "map_tiles": np.array([cells for *_, cells in self._changes], dtype=np.uint8).reshape(-1, TILE, TILE),
-        }
+    def series(self) -> Mapping[str, Column]:
+        return {"map_changes": self._changes, "map_tiles": self._versions}
 
     def _known_share(self) -> float:
         """Return the share of the floor that is known; exact for the tiles in the map, and by area for the others."""
@@ -119,7 +118,8 @@ class SharedMapJudge(Judge):
                     self._on_floor[key] = shapely.contains_xy(self._floor, *_centres(key))
                     self._beyond -= self._floor.intersection(shapely.box(*SIDE * np.add(2 * key, (0, 0, 1, 1)))).area
                 self._tiles[key], self._known[key] = cells, int(np.count_nonzero(cells[self._on_floor[key]]))
-                self._changes.append((self._tick, key, cells))
+                self._changes.append((self._tick, *key))
+                self._versions.append(cells)
         for robot, _ in sorted(layers.outvoted() - self._outvoted):
             self._tell(time, f"the map of {self._names[robot]} contradicts the others and is ignored")
         self._outvoted = layers.outvoted()

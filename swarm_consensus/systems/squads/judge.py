@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 import numpy as np
-from numpy.typing import NDArray
 
+from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.robot.state import Status
 from swarm_consensus.scenario import Scenario
@@ -26,7 +26,7 @@ class SquadsJudge(LogJudge):
         self._squad: dict[int, int] = {}  # as each robot last reported
         self.moves = 0  # robots that changed squads
         self._current = np.full((2, len(robots)), -1.0)  # each robot's squad, and the barrier of its global state
-        self._series: list[NDArray[np.float64]] = []  # per tick
+        self._series = {"squad": Column(len(robots)), "barrier": Column(len(robots))}
 
     def look(self, record: TickRecord) -> None:
         super().look(record)
@@ -37,7 +37,8 @@ class SquadsJudge(LogJudge):
                 self._note_state(record.time, robot, int(float(reported["barrier"])), str(reported["root"]))
                 self._current[:, robot] = float(reported["squad"]), float(reported["barrier"])
         self._current[:, ~record.alive] = -1.0
-        self._series.append(self._current.copy())
+        for column, row in zip(self._series.values(), self._current.copy(), strict=True):
+            column.append(row)
 
     def _log_of(self, status: Status) -> int:
         return int(float(status.systems["squads"]["squad"]))
@@ -70,10 +71,9 @@ class SquadsJudge(LogJudge):
         squads = {"squads": len({*self._squad.values()}), "squad_moves": self.moves}
         return {**super().metrics(), **squads, "barriers": len(self.roots.keys() - {0})}
 
-    def series(self) -> dict[str, NDArray[Any]]:
+    def series(self) -> dict[str, Column]:
         """Return ``squad`` and ``barrier`` for ``series.npz``, (t, n); -1 for a failed robot."""
-        history = np.array(self._series).reshape(-1, 2, len(self._names))
-        return {"squad": history[:, 0], "barrier": history[:, 1]}
+        return self._series
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:
