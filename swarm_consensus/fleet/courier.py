@@ -21,7 +21,7 @@ AGAIN_S = 0.25  # between two transmissions
 SETTLE_S = 2.0  # after a refusal, for which another robot may still accept
 _SEALS: dict[str, Sealing] = {"seal:=identity": "identity", "seal:=group": "group", "seal:=none": "none"}
 _DONE: dict[WordKind, str] = {
-    "away": "{name} is away: the robots do not wait for it or avoid its place. It joins again when it is started",
+    "away": "{name} is away: the robots do not wait for it or avoid its place",
     "parked": "{name} is parked: the robots outside the parking areas do not wait for it",
     "retire": "{name} is retired and never joins again",
 }
@@ -90,7 +90,7 @@ class Courier:
         self._refused_at: float | None = None
         self._ahead: float | None = None  # s, of this clock relative to the last frame; None: no frame yet
         self._rejected = False  # a frame could not be verified
-        self._sim_time = sim_time
+        self._sim_time, self._is_retired = sim_time, name in record.retired
 
     def packets(self, now: float) -> list[bytes]:
         """Return the packets to send now."""
@@ -130,6 +130,8 @@ class Courier:
     def confirmations(self) -> list[str]:
         """Return a sentence for each accepted word."""
         lines = [_DONE[kind].format(name=self._name) for kind in self.accepted]
+        if self.accepted == ["away"] and not self._is_retired:
+            lines[0] += ". It joins again when it is started"
         if self.accepted == ["retire"]:
             lines.append(f"Once it is off the site, run 'swarm fleet away {self._name}': until then it is an obstacle")
         return lines

@@ -27,7 +27,7 @@ radio: {{range_m: 60}}
 control: {{starts: anywhere, rate_hz: 10, lost_after_s: 3}}
 robots:
 {robots}
-operators: [{{name: ada, role: administrator}}]
+operators: [{{name: ada, role: administrator}}, {{name: bob, role: commander}}]
 security: {{seal: identity}}
 agreement: {{}}
 mission: {{behaviour: go_to, goal_m: [190, 0]}}
@@ -114,12 +114,16 @@ class Days:
     def word(self, start: str, robot: str, options: str = "", status: int = 0) -> str:
         return self.desk(f"{documented(start, robot)} {options} --wait {PATIENCE_S}", status)
 
-    def first_day(self) -> None:
-        """The world file has no positions; all robots start and move."""
+    def deploy(self) -> None:
+        """Make the folders from a world file without positions, and copy them to the founders."""
         entries = "\n".join(f"  - {{name: {name}, vehicle: turtlebot}}" for name in self.founders)
         (self.site.folder / DESK / "site.yaml").write_text(WORLD.format(robots=entries))
         copies = [documented("rsync", robot) for robot in self.founders]
         self.desk(" && ".join([documented("swarm fleet make"), *copies]))
+
+    def first_day(self) -> None:
+        """All robots start and move."""
+        self.deploy()
         for number, robot in enumerate(self.founders):
             self.power(robot, 0.0, SPACING_M * number)
         self.start(self.founders)

@@ -5,9 +5,11 @@ All names contain this process's PID, and `Lab.close` removes everything. Nothin
 
 from __future__ import annotations
 
+import ctypes
 import os
 import subprocess
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 
 SIDES = ("one", "two")
@@ -57,6 +59,18 @@ class Lab:
         inside = ["ip", "netns", "exec", self._name(machine), *command]
         with log.open("ab") as file:
             return subprocess.Popen(inside, env={**os.environ, **environment}, stdout=file, stderr=file)
+
+    @contextmanager
+    def inside(self, machine: str) -> Iterator[None]:
+        """Put the calling thread on a machine's network. The sockets that it creates meanwhile stay there."""
+        setns = ctypes.CDLL(None).setns  # os.setns needs Python 3.12
+        with Path("/proc/thread-self/ns/net").open() as own, Path("/run/netns", self._name(machine)).open() as other:
+            if setns(other.fileno(), 0):
+                raise LabError(f"cannot enter the network of {machine}")
+            try:
+                yield
+            finally:
+                setns(own.fileno(), 0)
 
     def close(self) -> None:
         """Remove everything. All processes must have exited."""

@@ -265,6 +265,15 @@ def test_running_robots_accept_an_added_robot_and_still_know_it_after_a_restart(
     assert ("e", "retired") in robots.status["b"].members
 
 
+def test_a_retired_robot_that_is_away_is_not_promised_to_join_again(fleet: Path) -> None:
+    robots = Robots(fleet, "ab")
+    for joins in (True, False):
+        courier = Courier(fleet, "c", ["away"])
+        robots.run(6.0, courier)
+        assert ("joins again" in courier.confirmations()[0]) == joins
+        note_retired(fleet, "c")
+
+
 def test_words_reach_robots_in_simulated_time(fleet: Path) -> None:
     robots = Robots(fleet, "ab")
     robots.tick = 0
