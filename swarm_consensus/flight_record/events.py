@@ -117,13 +117,19 @@ class GoalChecked(Event, tag=5):
     goal: Goal
 
 
+class MapRead(Event, tag=7):
+    """The node asked for the discovered map, which fills a cache that the robot uses too."""
+
+    most: Natural | None  # cells; None: the default
+
+
 class Ended(Event, tag=6):
     """The node has shut down."""
 
     clean: bool  # it was told to leave, and no call has raised
 
 
-AnyEvent: TypeAlias = Booted | Ticked | Ordered | Switched | Queried | GoalChecked | Ended
+AnyEvent: TypeAlias = Booted | Ticked | Ordered | Switched | Queried | GoalChecked | MapRead | Ended
 
 
 def software() -> dict[str, str]:

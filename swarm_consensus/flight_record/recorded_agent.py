@@ -62,7 +62,7 @@ class RecordedAgent(Agent):
     ) -> None:
         self._sink, self._recorded = sink, 0
         self._answered: list[Answer] = []  # during the present call
-        self._was_told_to_leave = self._has_raised = False
+        self._was_told_to_leave = self._has_raised = self._is_busy = False
         sink.begin(_header(config, storage is not None, secrets, world, signed))
         tap = self._tap
         if secrets is not None:
@@ -79,9 +79,15 @@ class RecordedAgent(Agent):
 
             if (control := self.part(ExternalControl)) is not None:
                 control.refusal = partial(self._check_goal, control.refusal)  # type: ignore[method-assign]
+        if any(peer.sees for peer in config.roster):
+            from swarm_consensus.systems.shared_map.component import SharedMapComponent  # noqa: PLC0415 - likewise
+
+            if (shared := self.part(SharedMapComponent)) is not None:
+                shared.grid = partial(self._read_map, shared.grid)  # type: ignore[method-assign]
 
     def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
         given = (self._encoded(tick_input), self.unready, report)  # first, since the tick may change its input
+        self._is_busy = True
         try:
             output = super().tick(tick_input, report=report)
         except BaseException as error:
@@ -120,7 +126,13 @@ class RecordedAgent(Agent):
     def _check_goal(self, refusal: Callable[[Goal], str], goal: Goal) -> str:
         return self._call(events.GoalChecked, (goal,), partial(refusal, goal))
 
+    def _read_map(self, grid: Callable[..., _Result], *most: int) -> _Result:
+        return self._call(events.MapRead, (most[0] if most else None,), partial(grid, *most))
+
     def _call(self, kind: type[Event], fields: tuple[Any, ...], call: Callable[[], _Result]) -> _Result:
+        if self._is_busy:  # the agent calls itself, and will do so again in a replay
+            return call()
+        self._is_busy = True
         try:
             result = call()
         except BaseException as error:
@@ -131,7 +143,7 @@ class RecordedAgent(Agent):
 
     def _note(self, tag: object, fields: tuple[Any, ...], error: BaseException | None = None) -> None:
         """Store an event, as the tuple that its class decodes. The last thing that a call does."""
-        self._has_raised = self._has_raised or error is not None
+        self._is_busy, self._has_raised = False, self._has_raised or error is not None
         answers, self._answered = self._answered, []
         number, self._recorded = self._recorded, self._recorded + 1
         if any(type(each) is Raw and not each for each in (*fields[:1], *[answer.value for answer in answers])):

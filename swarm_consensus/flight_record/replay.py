@@ -32,6 +32,7 @@ from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import group_secret
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.systems.external.component import ExternalControl
+from swarm_consensus.systems.shared_map.component import SharedMapComponent
 
 _ERRORS = {kind.__name__: kind for kind in (StorageError, KeyFault, BundleFault)}
 _FROM_OUTSIDE = ("KeyboardInterrupt", "MemoryError")
@@ -192,6 +193,9 @@ class _Replay:
             case events.GoalChecked():
                 if (control := agent.part(ExternalControl)) is not None:
                     control.refusal(event.goal)
+            case events.MapRead():
+                if (shared := agent.part(SharedMapComponent)) is not None:
+                    shared.grid(*([] if event.most is None else [event.most]))
             case events.Ended():
                 self.result.ended = True
                 agent.close()
