@@ -238,7 +238,7 @@ class ArmsAtBoot(Agent):
 
     def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
         output = super().tick(tick_input, report=report)
-        if not self._started:
+        if not self._start.started:
             output.status.armed = "armed"
         return output
 

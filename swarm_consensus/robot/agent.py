@@ -40,10 +40,10 @@ from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.ledger import Ledger, Seat
 from swarm_consensus.robot.link_security import LinkSecurity
 from swarm_consensus.robot.local_orders import LocalOrder
-from swarm_consensus.robot.membership import LEAVING, RETIRED, Membership
+from swarm_consensus.robot.membership import RETIRED, Membership
 from swarm_consensus.robot.navigation import PathPlanner
-from swarm_consensus.robot.neighbours import FIRST_STEPS, Neighbours
-from swarm_consensus.robot.odometry_checks import UNUSED, astray, start_tolerance, twist_fault, usable
+from swarm_consensus.robot.neighbours import Neighbours
+from swarm_consensus.robot.odometry_checks import UNUSED, twist_fault, usable
 from swarm_consensus.robot.pass_through import PassThrough
 from swarm_consensus.robot.perception import Perception
 from swarm_consensus.robot.progress_monitor import ProgressMonitor, blocker
@@ -52,7 +52,7 @@ from swarm_consensus.robot.roll_call import RollCall
 from swarm_consensus.robot.safety import Safety
 from swarm_consensus.robot.sortie import SortieControl
 from swarm_consensus.robot.stall_monitor import GENTLE, StallMonitor
-from swarm_consensus.robot.start_check import StartCheck
+from swarm_consensus.robot.start_up import StartUp
 from swarm_consensus.robot.state import STOP, Odometry, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason, VehicleState
 from swarm_consensus.robot.supervisor import ALONE, cut_off, is_alone, out_of_contact
@@ -132,17 +132,12 @@ class Agent:
         self._radio = Transceiver(
             config, self._link_security, self._components, requests, self._roll_call, self._membership
         )
-        self._leaves: Hold | None = None  # set once it shuts down
-        self._announced: Vector | None = None  # m, its position when it last announced its start
-        self._handed_over = False  # the components are ready for a shutdown
         self._now = -1  # tick
-        self._misplaced: Hold | None = None  # set while its odometry contradicts its start pose
-        self._start_check = StartCheck(config) if config.anywhere else None
-        self._started = False  # that check has passed
         self._reserves = False  # the setpoint is below the hovering vehicle, to reserve the landing column
         self._cut_off: Hold | None = None
         self._way_out: tuple[int, Vector] | None = None  # the drone that it gives way to, and the velocity to do so
         self._body = Body(config)
+        self._start = StartUp(config, self._roll_call, self._membership, self._body, self._sortie, self._components)
         self._pass_through = PassThrough(config, self._body.traits) if self._components.take_commands else None
         self._perception = Perception(config, self._safety.lookout) if config.vehicle.scanners else None
         self._no_scan: Hold | None = None
@@ -151,7 +146,6 @@ class Agent:
         self.sensed: Odometry | None = None  # the usable odometry of this tick
         self._blind = ""  # status text for missing odometry
         self._reference: Point | None = None
-        self._began: Point | None = None  # its first setpoint, where the others assume it until they receive it
         self._velocity: Vector = (0.0, 0.0, 0.0)  # m/s, of the setpoint in this tick
         self._active: tuple[Limit, ...] = ()  # the constraints that were active
         self._pose: VehiclePose | None = None
@@ -174,16 +168,12 @@ class Agent:
 
     def leave(self) -> None:
         """Stop, and prepare a clean shutdown. Go on calling `tick` until `has_left`, for at most `LEAVE_S`."""
-        self._leaves = self._leaves or LEAVING
-        if self._membership is not None:
-            self._membership.leave()
+        self._start.leave()
 
     @property
     def has_left(self) -> bool:
         """Whether the other robots can do without this one after `leave`, or after it was retired."""
-        if self._membership is None or self._context is None:
-            return self._leaves is not None
-        return self._membership.has_left(self._now, self._handed_over)
+        return self._start.has_left(self._context is not None, self._now)
 
     @property
     def is_retired(self) -> bool:
@@ -257,9 +247,11 @@ class Agent:
         odometry = self.sensed = None if pose is None else pose.odometry
         neighbours = self._wake(tick, pose)
         notes = self._radio.receive(neighbours, tick_input.frames, tick, self._arbiter.topic)
-        if self._membership is not None and pose is not None and not self._membership.out and self._leaves is None:
-            self._place(self._membership, neighbours, pose)  # after the frames that can admit it in this tick
-        self._components.act(self._reference.array if self._started and self._reference is not None else None)
+        if self._membership is not None and pose is not None:  # after the frames that can admit it in this tick
+            scans = () if self._context is None else self._context.scans
+            placed = self._start.place(pose, neighbours, scans, self._no_scan, tick)
+            self._reference = self._reference if placed is None else placed
+        self._components.act(self._reference.array if self._start.started and self._reference is not None else None)
         if self._active_orders.take_change():
             self._geofence.order(self._active_orders.area)
             self._arbiter.reconfigure()
@@ -287,22 +279,11 @@ class Agent:
         )
         if self._perception is not None:
             self._scan(self._perception, context, tick_input)
-        if self._membership is None:
-            self._roll_call.observe(neighbours, tick)
-        else:
-            self._take_part(self._membership, neighbours)
-        if self._started:
+        self._start.observe(neighbours, tick)
+        if self._start.started:
             self._arbiter.observe(context)
             self._components.observe(context)
         self._update_life_cycle(context)
-
-    def _take_part(self, membership: Membership, neighbours: Neighbours) -> None:
-        """Advance the membership protocol. A retired drone leaves once it has landed."""
-        if membership.is_retired and (self._sortie.vehicle.state is None or not self._sortie.life.active):
-            membership.leave()
-        membership.observe(neighbours, self._now, self._started)
-        if membership.is_leaving:
-            self._handed_over, self._leaves = self._components.leave(), RETIRED if membership.is_retired else LEAVING
 
     def _grow(self) -> None:
         """Extend all parts by the robot that was appended to the roster."""
@@ -320,7 +301,7 @@ class Agent:
         body, safety = self._body, self._safety
         context.scans = perception.receive(context.tick, tick_input.scans)
         is_off = body.off is not None
-        if body.away or not self._started or is_off != (safety.outline is None) or (is_off and context.scans):
+        if body.away or not self._start.started or is_off != (safety.outline is None) or (is_off and context.scans):
             perception.forget()
         own = RobotPlace(*body.rests) if is_off else context.neighbours.here
         perception.update(context.scans, own, safety.clearance, 0.0 if safety.margin is None else safety.margin.widest)
@@ -330,7 +311,7 @@ class Agent:
         """Return the vehicle's pose; or None, and note why there is none."""
         pose, fault = usable(tick_input.odometry), tick_input.fault
         if pose is not None:  # the first setpoint is the stopping point; a drone may be falling or flown fast
-            most = math.inf if self._started or self._dims == 3 else 2.0 * self.config.vehicle.speed
+            most = math.inf if self._start.started or self._dims == 3 else 2.0 * self.config.vehicle.speed
             fault = twist_fault(pose, self._body.traits, most)
         self._blind = f"{UNUSED}: {fault}" if fault else "odometry stale"
         return None if fault else pose
@@ -353,8 +334,8 @@ class Agent:
             decision = self._regain(held, neighbours)
         else:
             decision = held
-        if self._began is not None and not self._roll_call.out:
-            decision = self._stay_near(decision)
+        if self._membership is None and not self._roll_call.out:
+            decision = self._start.stay_near(decision, self._reference, self._geofence.band[0], tick)
         command = self._move(pose, decision)
         if self._perception is not None:
             if pose is not None and (held is None or held.cause is ALONE):  # a stop also forbids turning
@@ -378,29 +359,9 @@ class Agent:
             self._radio.sequence = tick  # one frame per tick, so no sequence number from before a restart is reused
         if self._membership is not None:
             self._deadlock.follow(self.config, self._membership.ledger)
-        elif not self._started and pose is not None:
-            fault, self._reference = astray(pose.odometry, self.config), self._body.begin(pose)
-            if not fault and self._misplaced is not None:
-                self.neighbours.liveness.wait_to_be_heard(tick)
-            self._started, self._misplaced = not fault, Hold(Reason.MISPLACED, fault) if fault else None
-            self._began = None if self.config.start is None else self._reference
+        elif not self._start.started and pose is not None:
+            self._reference = self._start.begin(pose, self.neighbours, tick)
         return self.neighbours
-
-    def _place(self, membership: Membership, neighbours: Neighbours, pose: VehiclePose) -> None:
-        """Take the start from the odometry, which may still be corrected, until the others have acknowledged it."""
-        check, known, vehicle = self._start_check, self._announced, self.config.vehicle
-        assert check is not None
-        fault = check.fault(pose, neighbours, () if self._context is None else self._context.scans)
-        tolerance = start_tolerance(vehicle.reach, vehicle.localisation[0])
-        if known is not None and self._started and not fault and math.dist(known, pose.position) <= tolerance:
-            return
-        self._reference, self._announced = self._body.begin(pose), pose.position
-        if known is not None and (self._started or not fault):
-            membership.announce(self._now)
-            self._sortie.forget_start()
-        self._started, self._misplaced = not fault, Hold(check.reason, fault) if fault else None
-        if check.reason is Reason.NO_SCAN and self._no_scan is not None:  # it says what is wrong with the scanner
-            self._misplaced = self._no_scan
 
     def _check_vehicle(self, pose: VehiclePose | None, neighbours: Neighbours) -> None:
         """Check that the vehicle is under control and within its tracking error bound: the others rely on both."""
@@ -408,7 +369,7 @@ class Agent:
         body, sortie = self._body, self._sortie
         adrift, vehicle, column = body.adrift, sortie.vehicle, sortie.column
         away = "" if vehicle.hold is None else vehicle.hold.text
-        body.uncontrolled = sortie.uncontrolled or not self._started
+        body.uncontrolled = sortie.uncontrolled or not self._start.started
         if column is None:
             self._reference = body.update(away, pose, self._reference, self._geofence.band[0], sortie.unpowered)
         else:
@@ -418,9 +379,9 @@ class Agent:
                 self._deadlock.stay(self._now)
         if self._dims == 2:
             self._stall.update(None if away else pose)
-        claim = body.recovery.claim
-        if vehicle.horizontal or vehicle.vertical or claim or not self._started or neighbours.bounds.reports:
-            neighbours.report_bounds(self._now + 1, vehicle.horizontal, vehicle.vertical, not self._started, claim)
+        claim, misplaced = body.recovery.claim, not self._start.started
+        if vehicle.horizontal or vehicle.vertical or claim or misplaced or neighbours.bounds.reports:
+            neighbours.report_bounds(self._now + 1, vehicle.horizontal, vehicle.vertical, misplaced, claim)
         if body.adrift != adrift:
             neighbours.links.suspend(body.adrift)
         room = body.berth if body.recovery.active else body.room  # the setpoint may enter the margin for the jump
@@ -432,11 +393,11 @@ class Agent:
         """Advance the life cycle, and check whether a drone needs the space that this robot is in."""
         assert self._reference is not None
         sortie, neighbours, band = self._sortie, context.neighbours, self._geofence.band
-        unfit = self._misplaced or (Hold(Reason.PREFLIGHT, self.unready) if self.unready else None)
+        unfit = self._start.misplaced or (Hold(Reason.PREFLIGHT, self.unready) if self.unready else None)
         membership, unheard = self._membership, self._no_scan
         if membership is None:
             self._cut_off = cut_off(neighbours, self.names, context.tick)
-            unheard = unheard if self._roll_call.out else self._unacknowledged()
+            unheard = unheard if self._roll_call.out else self._start.unacknowledged(context.tick)
         else:
             self._cut_off = membership.hold or out_of_contact(neighbours, self.names, context.tick)
             unfit = RETIRED if membership.is_retired else unfit
@@ -460,12 +421,12 @@ class Agent:
     def _hold(self, odometry: Odometry | None, neighbours: Neighbours, tick: int) -> TickDecision | None:
         """Return the decision to stop, or None if the robot may move."""
         sortie, vehicle = self._sortie, self._sortie.vehicle.hold
-        if sortie.stops or odometry is None or self._leaves is not None:
-            return _holding(self._leaves or (sortie.halted if sortie.stops else None) or self._unlocated())
+        if sortie.stops or odometry is None or self._start.leaves is not None:
+            return _holding(self._start.leaves or (sortie.halted if sortie.stops else None) or self._unlocated())
         if vehicle is not None:
             return _holding(sortie.life.hold or vehicle)
-        if self._misplaced is not None or self.unready:
-            return _holding(self._misplaced or Hold(Reason.PREFLIGHT, self.unready))
+        if self._start.misplaced is not None or self.unready:
+            return _holding(self._start.misplaced or Hold(Reason.PREFLIGHT, self.unready))
         descends = self._active_orders.descends
         urgent = descends or self._way_out is not None  # overrides the mission's reasons to wait
         ordered = sortie.hold(neighbours) or (None if urgent else _of_system(self._components.reason_to_hold(True)))
@@ -580,25 +541,6 @@ class Agent:
         x, y, _ = spatial(self._planner.past_known(here.array[:2], np.array(self._body.rests[:2])))
         return shortened((x - here.numbers[0]) / self._period, (y - here.numbers[1]) / self._period, 0.0, self._speed)
 
-    def _stay_near(self, decision: TickDecision) -> TickDecision:
-        """Until all robots know of this one, keep it within a few steps of its start and do not let it take off."""
-        config = self.config
-        if self._began is None or self._reference is None or not _moves(decision.velocity):
-            return decision
-        ahead = config.period + config.vehicle.silence  # s for which the vehicle may continue on one command
-        aloft = self._dims == 2 or self._reference.numbers[2] >= self._geofence.band[0]
-        (x, y, z), (u, v, w), began = self._reference.numbers, decision.velocity, self._began.numbers
-        x, y, z = x + ahead * u - began[0], y + ahead * v - began[1], z + ahead * w - began[2]
-        if aloft and norm(x, y, z) <= FIRST_STEPS * self._speed:
-            return decision
-        cause = self._unacknowledged()
-        return TickDecision(cause.text, desired=decision.desired, cause=cause)
-
-    def _unacknowledged(self) -> Hold:
-        name, ignored = self.names[self._roll_call.unaware], self._roll_call.is_ignored(self._now)
-        why = ": no robot accepts its frames; the world files or the keys may differ (swarm preflight)" * ignored
-        return Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}{why}", name)
-
     def _constraints(self, neighbours: Neighbours) -> Constraints:
         """Collect this tick's constraints. Those of systems do not keep a robot in the path of a descending drone."""
         constraints = self._safety.limits(neighbours, self._components.closed())
@@ -666,8 +608,8 @@ class Agent:
             or self._sortie.stops
             or self._active_orders.uncertain
             or self._sortie.unpowered
-            or not self._started
-            or self._leaves is not None
+            or not self._start.started
+            or self._start.leaves is not None
         ):
             return STOP
         body, regains = self._body, decision.regains
