@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from dataclasses import replace
+
 import numpy as np
 import pytest
 from robot.conftest import Orders
@@ -11,6 +14,7 @@ from swarm_consensus.network.frame import Heard, Sighting, Sightings, pack_ids
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.states import Fix, LifeState, VehicleState
 
 HERE = (0.0, 0.0, 1.0)
 
@@ -104,3 +108,12 @@ def test_reception_without_maintained_links_is_that_of_the_robots_in_range(order
     for radio_range, expected in ((6.0, 0.5), (2.0, None)):  # the other robot is 3 m away
         table = Neighbours(orders(redundancy=0, radio_range=radio_range), boot=0)
         assert receptions(table, {1: 2}, range(81)) == expected
+
+
+def test_status_has_the_reception_and_the_drivers_report(orders: Orders, at: Callable[..., TickInput]) -> None:
+    report = VehicleState(LifeState.IN_SWARM, Fix.GLITCH, 1.5, 0.7)
+    agent = Agent(orders())
+    first = agent.tick(at(0)).status
+    last = [agent.tick(replace(at(tick), vehicle=report)).status for tick in range(1, 41)][-1]
+    assert (first.vehicle, first.reception) == (None, None)
+    assert (last.vehicle, last.reception) == (report, 0.0)  # no frame of its linked neighbour has arrived
