@@ -30,6 +30,7 @@ from swarm_consensus.cli.parser import (
 )
 from swarm_consensus.cli.preflight import add_preflight
 from swarm_consensus.cli.replay import add_replay
+from swarm_consensus.cli.report import add_report
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.run.options import Physics
 
@@ -84,9 +85,7 @@ def build_parser() -> argparse.ArgumentParser:
     _add_import(subcommands.add_parser("import", help="create a world file from a map"))
     schema = subcommands.add_parser("schema", help="print the JSON schema of world files, for editors")
     schema.set_defaults(command=_schema)
-    report = subcommands.add_parser("report", help="regenerate the HTML report of a run")
-    report.add_argument("folder", metavar="DIR", help="run folder")
-    report.set_defaults(command=_report)
+    add_report(subcommands.add_parser("report", help="write the HTML report of a run, or of flight records"))
     add_replay(subcommands)
     add_coordination(subcommands)
     add_fleet(subcommands)
@@ -317,13 +316,6 @@ def _schema(_: argparse.Namespace) -> int:
     from swarm_consensus.cli.schema import schema  # noqa: PLC0415
 
     sys.stdout.write(json.dumps(schema(), indent=1) + "\n")
-    return SUCCESS
-
-
-def _report(args: argparse.Namespace) -> int:
-    from swarm_consensus.evaluation.report import write_report  # noqa: PLC0415
-
-    sys.stdout.write(f"{write_report(args.folder)}\n")
     return SUCCESS
 
 

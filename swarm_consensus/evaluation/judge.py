@@ -25,9 +25,12 @@ class Expectation(msgspec.Struct, frozen=True):
     held: bool
     detail: str = ""  # time of the first violation and the robots involved
     open: bool = False  # the run ended early, and the expectation could still have been met
+    measured: bool = True  # False: the flight records of a real sortie cannot show it; `held` is then False too
 
     def mark(self, complete: bool) -> str:
         """Return the label of the outcome. In an incomplete run a pass is provisional."""
+        if not self.measured:
+            return "not measured"
         if self.held:
             return "held" if complete else "so far"
         return "open" if self.open else "FAILED"

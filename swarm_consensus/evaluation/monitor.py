@@ -23,6 +23,7 @@ from swarm_consensus.evaluation.extremes import Extreme, PairBound
 from swarm_consensus.evaluation.fleet import LinkedGroups
 from swarm_consensus.evaluation.formation import FormationJudge, FormationRecord
 from swarm_consensus.evaluation.frame_network import FrameNetwork
+from swarm_consensus.evaluation.judge import Judge
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.evaluation.motion_record import MotionRecord
 from swarm_consensus.evaluation.radio_graph import RadioGraph
@@ -120,7 +121,7 @@ class Monitor:
         self.last: Array = np.array([robot.position for robot in robots]).reshape(count, 3)
         self.status: tuple[Status | None, ...] = (None,) * count  # latest per robot
         self.frames = FrameNetwork(self.names, round(control.max_age_s * control.rate_hz), self.add_event)
-        self.judges = (self.frames, *judges_of(scenario, robots, self.add_event))
+        self.judges = (self.frames, *self._appoint(robots))
         self._sight = SightLines([(wall.polygon, wall.height) for wall in blocking(scenario)])
         self._graph = RadioGraph(count, reach, self._sight)
         self._pairs = all_pairs(self._graph.living)
@@ -144,6 +145,9 @@ class Monitor:
         self._queued: list[TickRecord | Array] = []  # unprocessed ticks, each followed by its path
         self._steps_each = substeps  # physics steps in each of those paths
         self._worst = (np.inf, 0.0)  # m, separation and link since the last tick
+
+    def _appoint(self, robots: Sequence[PlacedRobot]) -> tuple[Judge, ...]:
+        return judges_of(self.scenario, robots, self.add_event)
 
     def record(self, record: TickRecord) -> None:
         """Queue one tick. A change in which robots are alive, leave or may land ends the batch, as does carrying."""

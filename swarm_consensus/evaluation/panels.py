@@ -41,8 +41,9 @@ def connectivity(axes: Axes, series: Series) -> None:
     bins = np.arange(0, len(time), -(-len(time) // _BAND_POINTS))
     band = np.fmin.reduceat(low, bins), np.fmax.reduceat(high, bins)
     axes.fill_between(time[bins], *band, color=ORANGE, alpha=0.3, linewidth=0, label="range of estimates")
-    axes.plot(time, series["lambda2"], ":", color=GREY, label="radio graph, true")
-    axes.plot(time, series["lambda2_held"], color=BLUE, label="maintained links, true")
+    basis = "recorded" if "label" in series else "true"
+    axes.plot(time, series["lambda2"], ":", color=GREY, label=f"radio graph, {basis}")
+    axes.plot(time, series["lambda2_held"], color=BLUE, label=f"maintained links, {basis}")
     axes.plot(time, middle, "--", color=ORANGE, label="median estimate")
     time_axes(axes, "lambda2")
 

@@ -113,6 +113,7 @@ def _paths(axes: Axes, scenario: Scenario, series: Series) -> None:
     axes.plot([], [], "o", color=GREY, markerfacecolor="white", label="start")
     if (failed & np.isfinite(x[-1])).any():
         label = "switched off" if scenario.control.starts == "anywhere" else "failed"
+        label = "last known position" if "label" in series else label
         axes.plot(x[-1, failed], y[-1, failed], "X", color=BLACK, markersize=7, zorder=3, label=label)
 
 

@@ -7,12 +7,13 @@ folder is the bag. ``metadata.yaml`` is written last; a folder without it needs 
 from __future__ import annotations
 
 import hashlib
+import math
 import shutil
 import tempfile
 import weakref
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from itertools import islice
+from itertools import compress, islice
 from pathlib import Path
 from typing import TYPE_CHECKING, BinaryIO
 
@@ -77,7 +78,7 @@ class Recorder(TrajectoryDigest):
         The run folder. With None, the messages go to a temporary file until `write` names a folder.
     estimates_from
         For a real sortie, the Unix time of tick 0, ns. The poses are then the robots' own estimates, and there is no
-        topic ``ground_truth``.
+        topic ``ground_truth``. NaN in a record means that the robot has no such message.
     """
 
     def __init__(
@@ -169,9 +170,9 @@ class Recorder(TrajectoryDigest):
         for name, true, measured, command, alive in zip(self._names, *rows, strict=True):
             if self._simulated:
                 yield f"/{name}/ground_truth", bag.odometry(now, name, true)
-            if self._simulated or alive:
+            if self._simulated or not math.isnan(measured[0]):
                 yield f"/{name}/odom", bag.odometry(now, name, measured)
-            if alive:
+            if alive if self._simulated else not math.isnan(command[0]):
                 yield f"/{name}/cmd_vel", bag.command(now, name, command)
         if record.values:
             yield "/values_spread", bag.numbers(_spreads(record.values))
@@ -180,7 +181,8 @@ class Recorder(TrajectoryDigest):
                 if parts is not None:
                     yield f"/{name}/{topic}", bag.numbers([each for part in parts for each in part])
         if record.tick % max(1, self._rate // _MARKERS_HZ) == 0:
-            yield "/tf", bag.transforms(now, self._names, truth)
+            known = [True] * len(truth) if self._simulated else record.alive.tolist()
+            yield "/tf", bag.transforms(now, [*compress(self._names, known)], [*compress(truth, known)])
             if self._markers is not None:
                 yield from self._marker_messages(self._markers, record)
         if _is_status_tick(record.tick, self._rate):
@@ -190,7 +192,7 @@ class Recorder(TrajectoryDigest):
         bag = self._serialise
         statuses = []
         for i, (name, status) in enumerate(zip(self._names, record.status, strict=True)):
-            if record.charge is not None:
+            if record.charge is not None and not math.isnan(record.charge[i]):
                 yield f"/{name}/battery", bag.battery(now, name, float(record.charge[i]))
             if status is not None:
                 statuses.append(bag.diagnostic(name, int(status.is_stopped), status.text, _values(status)))

@@ -15,6 +15,7 @@ from swarm_consensus.evaluation.drawing import Plot, svg
 from swarm_consensus.evaluation.judge import Sheet
 from swarm_consensus.evaluation.overview import overview
 from swarm_consensus.evaluation.panels import connectivity, links, order
+from swarm_consensus.evaluation.real_site import without_script
 from swarm_consensus.evaluation.recovery import recover, reporting_full_disk
 from swarm_consensus.evaluation.replay import linked, own_part, replay, replay_section
 from swarm_consensus.evaluation.series import SeriesFile
@@ -64,13 +65,15 @@ def read_run(folder: Path) -> tuple[Scenario, Verdict, plots.Series]:
         if not (folder / name).is_file():
             raise InputError([f"{folder}: no run folder, {name} is missing"])
     verdict = from_json((folder / "verdict.json").read_bytes())
-    return load(folder / "world.yaml"), verdict, overview(SeriesFile(folder))
+    scenario = load(folder / "world.yaml")
+    return without_script(scenario) if verdict.label else scenario, verdict, overview(SeriesFile(folder))
 
 
 def _page(folder: Path, scenario: Scenario, verdict: Verdict, series: plots.Series) -> str:
-    title = html.escape(f"{scenario.name}, seed {verdict.seed}")
+    title = html.escape(verdict.title)
+    about = _real_summary(scenario, verdict) if verdict.label else summary(scenario)
     parts = [
-        f"<h1>{title}</h1><p>{html.escape(scenario.description)}</p><p><small>{html.escape(summary(scenario))}</small>",
+        f"<h1>{title}</h1><p>{html.escape(scenario.description)}</p><p><small>{html.escape(about)}</small>",
         *(f'<p class="note">{html.escape(note)}</p>' for note in verdict.notes),
         "<h2>Verdict</h2>" + _verdict_table(verdict) + _sheets(scenario, verdict),
         _replay(verdict, scenario, series),
@@ -88,10 +91,9 @@ def _page(folder: Path, scenario: Scenario, verdict: Verdict, series: plots.Seri
 
 def summary(scenario: Scenario) -> str:
     """Summarise the robots, radio, mission, duration and faults in one line."""
-    kinds = Counter(robot.vehicle for robot in scenario.robots)
     radio = scenario.radio
     parts = [
-        ", ".join(f"{count} {kind}{'s' if count > 1 else ''}" for kind, count in sorted(kinds.items())),
+        _vehicles(scenario),
         f"radio range {radio.range_m:g} m, {radio.loss:.0%} loss, {1000 * radio.delay_s:g} ms delay",
         *(["walls block the radio"] if radio.walls == "block" else []),
         f"mission {scenario.mission.behaviour}",
@@ -106,6 +108,17 @@ def summary(scenario: Scenario) -> str:
     return "; ".join(parts) + "."
 
 
+def _real_summary(scenario: Scenario, verdict: Verdict) -> str:
+    """Summarise a real sortie, which has neither the world's simulated radio nor its duration."""
+    mission, duration = scenario.mission.behaviour, _number(verdict.metrics.get("duration_s"))
+    return f"{_vehicles(scenario)}; radio range {scenario.radio.range_m:g} m; mission {mission}; {duration} s."
+
+
+def _vehicles(scenario: Scenario) -> str:
+    kinds = Counter(robot.vehicle for robot in scenario.robots)
+    return ", ".join(f"{count} {kind}{'s' if count > 1 else ''}" for kind, count in sorted(kinds.items()))
+
+
 def _fault(fault: Fault) -> str:
     return f"{fault.robot} {'crashes' if fault.shutdown_s is None else 'shuts down'} at {stop_of(fault):g} s"
 
@@ -113,12 +126,14 @@ def _fault(fault: Fault) -> str:
 def _verdict_table(verdict: Verdict) -> str:
     rows = [
         f"<tr><td>{html.escape(e.name)}<td>{html.escape(e.bound)}<td>{html.escape(e.value)}"
-        f'<td class="{"held" if e.held else "" if e.open else "failed"}">{e.mark(verdict.complete)}'
+        f'<td class="{"held" if e.held else "" if e.open or not e.measured else "failed"}">{e.mark(verdict.complete)}'
         f"<td><small>{linked(e.detail)}</small>"
         for e in verdict.expectations
     ]
     whole = "held" if verdict.held else "failed"
     words = "Every expectation held." if verdict.held else "Not every expectation held."
+    if verdict.complete and verdict.label and not verdict.has_failure:
+        whole, words = "", f"No measured expectation failed, according to {html.escape(verdict.label)}."
     if not verdict.complete:
         words = "The run was cut short." if verdict.metrics.get("cut_short") else "The run ended early."
     head = "<tr><th>expectation<th>bound<th>measured<th><th>where"
@@ -157,10 +172,9 @@ def _plots(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.Ser
         ("Smallest separation", plot(plots.separation, _touching(scenario))),
         ("Longest maintained link", plot(plots.over_time, "link", "m", [(scenario.radio.range_m, "radio range")])),
     ]
-    network: list[tuple[str, Plot]] = [
-        ("Links maintained, formed and pruned", plot(links)),
-        ("Frames", partial(plots.frames, counts=verdict.metrics.get("frames", {}))),
-    ]
+    network: list[tuple[str, Plot]] = [("Links maintained, formed and pruned", plot(links))]
+    if "frames" not in verdict.unmeasured:
+        network.append(("Frames", partial(plots.frames, counts=verdict.metrics.get("frames", {}))))
     motion = [
         ("Distance to the goal", plot(plots.goal_distance)),
         ("Active constraints", plot(plots.active_constraints)),
@@ -173,7 +187,8 @@ def _plots(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.Ser
     if len(series["energy"]):
         motion.append(("Deviation energy from the lattice", plot(plots.over_time, "energy", "energy / d²")))
     paths = _figure("Paths", svg(partial(plots.ground_plan, scenario=scenario, series=series), 8.4, 5.4), wide=True)
-    lambda2 = _figure("Algebraic connectivity, true and estimated", svg(plot(connectivity), 10.8, 2.8), wide=True)
+    caption = "Algebraic connectivity" if verdict.label else "Algebraic connectivity, true and estimated"
+    lambda2 = _figure(caption, svg(plot(connectivity), 10.8, 2.8), wide=True)
     return (
         f'<div class="grid">{paths}{_still(folder)}</div>'
         f'<h3>Safety</h3><div class="grid">{_panels(safety)}</div>'
@@ -218,13 +233,16 @@ def _still(folder: Path) -> str:
 
 def _events(verdict: Verdict) -> str:
     if not verdict.events:
-        return "<p>None: no robot failed, and there was no contact or violation."
+        return "<p>None." if verdict.label else "<p>None: no robot failed, and there was no contact or violation."
+    most = len(verdict.events) if verdict.label else _MOST_EVENTS
     rows = "".join(
         f'<tr><td><a href="#replay" data-at="{event.time:.2f}">{event.time:.2f} s</a><td>{html.escape(event.what)}'
-        for event in verdict.events[:_MOST_EVENTS]
+        for event in verdict.events[:most]
     )
-    more = len(verdict.events) - _MOST_EVENTS
+    more = len(verdict.events) - most
     rest = f"<p><small>and {more} more, in verdict.json</small>" if more > 0 else ""
+    if verdict.label:
+        rest = "<p><small>Events beyond the first 200 are in log.txt.</small>"
     return f'<div class="scroll"><table>{rows}</table></div>{rest}'
 
 
@@ -235,6 +253,7 @@ def _numbers(verdict: Verdict) -> str:
             continue  # has a table of its own
         several = isinstance(value, dict)
         text = ", ".join(f"{key} {_number(each)}" for key, each in value.items()) if several else _number(value)
+        text = "not measured" if name in verdict.unmeasured else text
         rows.append(f"<tr><td>{html.escape(name)}<td>{html.escape(text)}")
     return f'<div class="scroll"><table>{"".join(rows)}</table></div>'
 

@@ -63,6 +63,20 @@ class Verdict(msgspec.Struct, frozen=True):
     notes: tuple[str, ...] = ()  # caveats, such as a crashed process, a weakened guarantee or an interruption
     complete: bool = True  # False if the run ended early
     events: tuple[Event, ...] = ()  # crashes, restarts, contacts and violations, in time order
+    label: str = ""  # what the results are based on, if that is not the ground truth of a simulation
+    unmeasured: tuple[str, ...] = ()  # metrics that are None because they cannot be known
+
+    @property
+    def title(self) -> str:
+        """The world with the seed, or for a real sortie with its start and its label."""
+        if self.label:
+            return f"{self.scenario}, {self.metrics.get('start')}: {self.label}"
+        return f"{self.scenario}, seed {self.seed}"
+
+    @property
+    def has_failure(self) -> bool:
+        """True if an expectation was measured and not met."""
+        return any(each.measured and not each.held for each in self.expectations)
 
     @property
     def held(self) -> bool:
@@ -72,7 +86,9 @@ class Verdict(msgspec.Struct, frozen=True):
     def __str__(self) -> str:
         """Return the outcome, one line per expectation, and the notes."""
         outcome = "held" if self.held else "FAILED" if self.complete else "not complete"
-        lines = [f"{self.scenario}, seed {self.seed}: {outcome}"]
+        if outcome == "FAILED" and not self.has_failure:
+            outcome = "held as far as measured"
+        lines = [f"{self.title}: {outcome}"]
         for each in self.expectations:
             detail = f"; {each.detail}" if each.detail else ""
             lines.append(f"  {each.mark(self.complete):6}  {each.name}: {each.value} (expected {each.bound}){detail}")
@@ -252,10 +268,11 @@ def _events(monitor: Monitor, contacts: Sequence[Contact]) -> tuple[Event, ...]:
         (monitor.separation.broken, "closer than the minimum separation: "),
         (monitor.outside, "outside the geofence or the altitude band: "),
     )
-    found = [*(Event(first.time, what + ", ".join(first.robots)) for first, what in firsts if first), *monitor.events]
+    found = [Event(first.time, what + ", ".join(first.robots)) for first, what in firsts if first]
+    found += sorted(monitor.events, key=lambda event: event.time)[: _MOST_EVENTS - len(found)]
     remaining = max(_MOST_EVENTS - len(found), 0)  # contacts come last: there may be thousands
     found += [Event(c.time, f"{c.first} touches {c.second}") for c in contacts[:remaining]]
-    return tuple(sorted(found, key=lambda event: event.time)[:_MOST_EVENTS])
+    return tuple(sorted(found, key=lambda event: event.time))
 
 
 def _metrics(monitor: Monitor, contacts: Sequence[Contact]) -> dict[str, Any]:
@@ -279,11 +296,9 @@ def _metrics(monitor: Monitor, contacts: Sequence[Contact]) -> dict[str, Any]:
 
 def table(verdict: Verdict) -> Table:
     """Return the verdict as a table for the terminal."""
-    shown = Table(
-        "expectation", "bound", "measured", "", "where", title=f"{escape(verdict.scenario)}, seed {verdict.seed}"
-    )
+    shown = Table("expectation", "bound", "measured", "", "where", title=escape(verdict.title))
     for each in verdict.expectations:
-        colour = "green" if each.held else "yellow" if each.open else "bold red"
+        colour = "green" if each.held else "yellow" if each.open or not each.measured else "bold red"
         mark = f"[{colour}]{each.mark(verdict.complete)}[/]"  # colour is not the only cue
         shown.add_row(escape(each.name), escape(each.bound), escape(each.value), mark, escape(each.detail))
     return shown

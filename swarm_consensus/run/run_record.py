@@ -70,7 +70,7 @@ class Run:
 
     def __repr__(self) -> str:
         """Summarise the run in one line."""
-        return f"<Run {self.verdict.scenario}, seed {self.verdict.seed}, held={self.verdict.held}, in {self.folder}>"
+        return f"<Run {self.verdict.title}, held={self.verdict.held}, in {self.folder}>"
 
 
 def load_run(folder: str | Path) -> Run:

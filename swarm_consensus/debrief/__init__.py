@@ -1,0 +1,1 @@
+"""The report of a real sortie, made from the flight records of its robots."""
