@@ -79,6 +79,7 @@ COMPILED = (
     "robot/progress_monitor.py",
     "robot/roll_call.py",
     "robot/stall_monitor.py",
+    "robot/start_up.py",
     "robot/safety.py",
     "robot/sortie.py",
     "robot/tracking_monitor.py",

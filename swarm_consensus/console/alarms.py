@@ -17,6 +17,7 @@ class Concern(NamedTuple):
     kind: str
     level: Literal["warning", "error"]
     text: str
+    latches: bool = True  # False: it is part of every start, and needs no acknowledgement once it has ended
 
 
 @dataclass(slots=True)
@@ -47,7 +48,7 @@ class Alarms:
             alarm.concern, alarm.seen = concern, now
             alarm.raised = alarm.raised or concern.level == "error" or now - alarm.since >= RAISE_S
         for key, alarm in list(self._alarms.items()):
-            is_over = alarm.acknowledged and now - alarm.seen >= SETTLE_S
+            is_over = (alarm.acknowledged or not alarm.concern.latches) and now - alarm.seen >= SETTLE_S
             if key not in present and (is_over or not alarm.raised):
                 del self._alarms[key]
 

@@ -37,10 +37,11 @@ def concerns(name: str, status: Status) -> Iterator[Concern]:
     state, reason = status.state, status.reason
     if state in _UNCONTROLLED:
         yield Concern(name, state.value, "error", f"{state.value}: {status.text}")
-    elif reason in _SERIOUS or status.faulty:
+    elif status.faulty or (reason in _SERIOUS and state not in _UNREADY):  # a receiver has no fix at power-on
         yield Concern(name, reason.value, "error", status.text)
     elif state in _UNREADY and reason is not Reason.LEFT:
-        yield Concern(name, "preflight", "warning", f"not ready: {status.text}")
+        yield Concern(name, "preflight", "warning", f"not ready: {status.text}", latches=False)
+        return
     elif _is_held_up(status):
         yield Concern(name, "stopped", "warning", status.text)
     if status.vehicle is not None and status.vehicle.fix is not Fix.GOOD and reason is not Reason.GNSS:

@@ -32,6 +32,7 @@ class GivenOrder:
     time: float  # s, when it was given
     ruling: Ruling | None = None  # the latest ruling; final if it has a log index
     obeyed: set[int] = field(default_factory=set)  # robots that have executed it at any time
+    replaced: set[int] = field(default_factory=set)  # robots that have reported a newer order on the same subject
 
 
 @dataclass(slots=True)
@@ -126,10 +127,13 @@ class OrderBook:
     def update(self, status: Mapping[int, Status]) -> None:
         """Record which robots report that they have executed each order."""
         for robot, report in status.items():
-            entries = set() if report.orders is None else {each.index for each in report.orders.obeyed} - {0}
+            obeyed = () if report.orders is None else report.orders.obeyed
+            newest = {ABOUT.get(each.action): each.index for each in obeyed}
             for order in self._given:
-                if order.ruling is not None and order.ruling.index in entries:
-                    order.obeyed.add(robot)
+                if order.ruling is not None and order.ruling.index:
+                    index = newest.get(ABOUT.get(order.ruling.action), 0)
+                    if index >= order.ruling.index:
+                        (order.obeyed if index == order.ruling.index else order.replaced).add(robot)
 
     def concerns(self, now: float) -> Iterator[Concern]:
         """Yield an alarm if the order that was sent last has had no ruling for long."""
@@ -153,6 +157,7 @@ class OrderBook:
             if report.orders is not None and report.orders.denied.startswith(denied) and robot not in order.obeyed
         }
         allowed = ruling is not None and ruling.index > 0 and ruling.allowed
+        answered = order.obeyed | order.replaced | refused
         return {
             "number": order.number,
             "words": order.words,
@@ -161,9 +166,7 @@ class OrderBook:
             "why": "" if ruling is None else ruling.why,
             "obeyed": [names[robot] for robot in recipients if robot in order.obeyed],
             "refused": [names[robot] for robot in recipients if robot in refused],
-            "silent": [names[robot] for robot in recipients if robot not in order.obeyed and robot not in refused]
-            if allowed
-            else [],
+            "silent": [names[robot] for robot in recipients if allowed and robot not in answered],
         }
 
     def _state(self, order: GivenOrder) -> str:

@@ -56,6 +56,16 @@ def test_a_halt_is_accepted_while_the_order_queue_is_full() -> None:
     assert not book.give("halt", order("halt"), 0.0)
 
 
+def test_a_robot_that_reports_only_the_next_order_is_not_silent_for_ever() -> None:
+    book = OrderBook("alice", 3)
+    book.give("goto", order("goto", Goto([1.0, 2.0])), 0.0)
+    book.due()
+    book.answer(Ruling(7, "alice", "goto", True, ""))
+    book.update({0: told(7), 1: told(8)})
+    (line,) = book.lines(NAMES, {}, 3.0)
+    assert (line["obeyed"], line["silent"]) == (["a"], ["c"])
+
+
 def drain(book: OrderBook) -> list[Body]:
     """Allow each request in turn, and return them in the order in which they were sent."""
     sent: list[Body] = []

@@ -136,6 +136,14 @@ def test_an_alarm_stays_until_it_has_ended_and_is_acknowledged() -> None:
     assert alarms(failsafe, 2 * SETTLE_S) == [(second, True, True)]
 
 
+def test_a_normal_start_leaves_no_alarm_to_acknowledge() -> None:
+    air = Airwaves()
+    air.status[0] = replace(MOVING, mode="no position", state=LifeState.BOOTING, reason=Reason.GNSS)
+    assert [alarm["level"] for alarm in air.run(SILENT_S + RAISE_S + 0.5, every=10)["alarms"]] == ["warning"]
+    air.status[0] = replace(MOVING, state=LifeState.READY)
+    assert air.run(SETTLE_S + 1.0, every=10)["alarms"] == []
+
+
 def test_silence_is_an_alarm_unless_the_robot_has_left() -> None:
     air = Airwaves()
     air.run(1.0)
