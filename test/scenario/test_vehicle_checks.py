@@ -85,6 +85,11 @@ def test_invalid_vehicle_is_rejected(fields: str, sentence: str) -> None:
     assert any(problem.startswith(sentence) for problem in found), found
 
 
+def test_the_speed_that_a_refusal_suggests_is_accepted() -> None:
+    text = described("kind: multirotor, speed_m_s: 3.6, tracking_m: 0.3")  # in floating point, 0.6 * 0.3 * 20 < 3.6
+    assert parse(text, "site.yaml").vehicles["mine"].speed_m_s == 3.6
+
+
 @pytest.mark.parametrize(
     ("sections", "sentence"),
     [

@@ -66,7 +66,7 @@ def _speed_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:
     """In one tick, a setpoint may lead by only a share of the tracking error bound, which limits the speed."""
     model, rate = model_of(scenario, name), scenario.control.rate_hz
     reached = pace(model, model.speed, rate)
-    if reached < model.speed:
+    if reached < model.speed and not math.isclose(reached, model.speed):
         least = model.tracking * model.speed / reached
         yield (
             f"{path}.speed_m_s is {model.speed:g}, but tracking_m {model.tracking:g} at control.rate_hz {rate} "
