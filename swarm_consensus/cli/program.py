@@ -28,6 +28,7 @@ from swarm_consensus.cli.parser import (
     seeds,
     whole,
 )
+from swarm_consensus.cli.play import add_play
 from swarm_consensus.cli.preflight import add_preflight
 from swarm_consensus.cli.replay import add_replay
 from swarm_consensus.cli.report import add_report
@@ -76,6 +77,7 @@ def build_parser() -> argparse.ArgumentParser:
     parser.add_argument("--version", action="version", version=f"swarm_consensus {__version__}")
     subcommands = parser.add_subparsers(metavar="COMMAND", required=True, parser_class=Parser)
     _add_run(subcommands.add_parser("run", help="simulate a world and evaluate its expectations"))
+    add_play(subcommands)
     worlds = subcommands.add_parser("worlds", help="list the worlds that can be run by name")
     worlds.set_defaults(command=_worlds)
     check = subcommands.add_parser("check", help="validate world files and list every problem")

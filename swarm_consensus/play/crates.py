@@ -38,10 +38,10 @@ class Crates:
         """Put one down at a place, m, and return who cannot see it, as a sentence; or raise `InputError`."""
         engine, point, half = self._engine, shapely.Point(x, y), 0.5 * self._side
         if not shapely.Polygon(fence_corners(engine.scenario.bounds_m)).covers(point):
-            raise InputError([f"[{x:.1f}, {y:.1f}] is outside the geofence; click inside it"])
+            raise InputError([f"{at(x, y)} is outside the geofence; click inside it"])
         solid = [each for each in engine.scenario.obstacles if is_present(each, engine.time) and not each.keep_out]
         if any(shapely.Polygon(each.polygon_m).covers(point) for each in solid):
-            raise InputError([f"there is an obstacle at [{x:.1f}, {y:.1f}] already; click on free ground"])
+            raise InputError([f"there is an obstacle at {at(x, y)} already; click on free ground"])
         corners = [[round(x + i * half, 2), round(y + j * half, 2)] for i, j in ((-1, -1), (1, -1), (1, 1), (-1, 1))]
         self._require_clearance(shapely.Polygon(corners))
         self.present = self.present | {engine.put_down(corners, self._height): corners}
@@ -51,7 +51,7 @@ class Crates:
         """Take away the one at or nearest to a place, m; or raise `InputError`."""
         away = {index: shapely.Polygon(each).distance(shapely.Point(x, y)) for index, each in self.present.items()}
         if min(away.values(), default=math.inf) > self._side:
-            raise InputError([f"you have dropped no obstacle at [{x:.1f}, {y:.1f}]; the world's own ones stay"])
+            raise InputError([f"you have dropped no obstacle at {at(x, y)}; the world's own ones stay"])
         nearest = min(away, key=away.__getitem__)
         self._engine.take_away(nearest)
         self.present = {index: each for index, each in self.present.items() if index != nearest}
@@ -81,3 +81,8 @@ class Crates:
 def listed(names: list[str], most: int = 3) -> str:
     """Join names for a sentence, and count those beyond `most`."""
     return ", ".join(names[:most]) + (f" and {len(names) - most} more" if len(names) > most else "")
+
+
+def at(x: float, y: float) -> str:
+    """Format a place, m, without a negative zero."""
+    return f"[{round(x, 1) + 0.0:.1f}, {round(y, 1) + 0.0:.1f}]"

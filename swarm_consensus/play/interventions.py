@@ -8,13 +8,13 @@ from collections.abc import Callable
 
 from swarm_consensus.console.actions import Action, ActionRequest
 from swarm_consensus.errors import InputError
-from swarm_consensus.play.crates import Crates, listed
+from swarm_consensus.play.crates import Crates, at, listed
 from swarm_consensus.robot.notices import NoticeOutcome
 from swarm_consensus.scenario.placement import separation
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.notices import SentNotice
 
-_GROUP = "Simulation"
+GROUP = "Simulation"
 _SHOWN_S = 10.0  # for which the page reports a contact
 _REPEAT_S = 1.0  # after which a refused notice is sent again
 
@@ -38,12 +38,12 @@ class Interventions:
     def actions(self) -> list[Action]:
         locked = self._between_ticks
         found = [
-            Action("drop_obstacle", "Drop obstacle", _GROUP, locked(self._drop), "point"),
-            Action("remove_obstacle", "Remove obstacle", _GROUP, locked(self._remove), "point"),
-            Action("cut_radio", "Cut radio", _GROUP, locked(self._cut), "robots"),
-            Action("restore_radio", "Restore radio", _GROUP, locked(self._restore), "robots"),
-            Action("switch_off", "Switch off", _GROUP, locked(self._switch_off), "robots"),
-            Action("switch_on", "Switch on", _GROUP, locked(self._switch_on), "robots"),
+            Action("drop_obstacle", "Drop obstacle", GROUP, locked(self._drop), "point"),
+            Action("remove_obstacle", "Remove obstacle", GROUP, locked(self._remove), "point"),
+            Action("cut_radio", "Cut radio", GROUP, locked(self._cut), "robots"),
+            Action("restore_radio", "Restore radio", GROUP, locked(self._restore), "robots"),
+            Action("switch_off", "Switch off", GROUP, locked(self._switch_off), "robots"),
+            Action("switch_on", "Switch on", GROUP, locked(self._switch_on), "robots"),
         ]
         fleet = [
             Action("away", "Carry away", "Fleet", locked(self._away), "robot"),
@@ -94,12 +94,12 @@ class Interventions:
 
     def _drop(self, request: ActionRequest) -> tuple[str, str]:
         x, y = request.point or (0.0, 0.0)
-        return f"dropped an obstacle at [{x:.1f}, {y:.1f}]", self._crates.drop(x, y)
+        return f"dropped an obstacle at {at(x, y)}", self._crates.drop(x, y)
 
     def _remove(self, request: ActionRequest) -> tuple[str, str]:
         x, y = request.point or (0.0, 0.0)
         self._crates.remove(x, y)
-        return f"removed the obstacle at [{x:.1f}, {y:.1f}]", ""
+        return f"removed the obstacle at {at(x, y)}", ""
 
     def _cut(self, request: ActionRequest) -> tuple[str, str]:
         robots = self._chosen(request, lambda robot: robot not in self._engine.radio_cut, "the radio is cut already")
@@ -143,7 +143,7 @@ class Interventions:
         place: list[float] = self._taken_from.get(robot) or placed.position[:2].tolist()
         for other, position in zip(engine.robots, engine.world.truth().position, strict=True):
             if math.dist(place, position[:2]) < separation(placed.model, other.model):
-                where = f"[{place[0]:.1f}, {place[1]:.1f}]"
+                where = at(*place)
                 raise InputError([f"{placed.name} comes back at {where}, where {other.name} is; send that one away"])
         return place
 

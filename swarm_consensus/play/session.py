@@ -8,11 +8,12 @@ from typing import Any
 
 import numpy as np
 
+from swarm_consensus.console.actions import Action, ActionRequest
 from swarm_consensus.console.background import Background
 from swarm_consensus.console.journal import journal_for_page
 from swarm_consensus.console.station import Station
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.play.interventions import Interventions
+from swarm_consensus.play.interventions import GROUP, Interventions
 from swarm_consensus.play.overheard_map import OverheardMap
 from swarm_consensus.play.playable import playable
 from swarm_consensus.play.preflight import SimulatedPreflight
@@ -29,6 +30,7 @@ from swarm_consensus.systems.operators.station import OperatorStation, desk
 from swarm_consensus.systems.shared_log import live
 
 STATUS_PER_S = 2  # as a robot's node publishes it
+_WITHOUT_GOALS = ("patrol", "coverage")  # behaviours that an order restores completely
 
 
 class Session:
@@ -73,6 +75,8 @@ class Session:
             placed, engine.robots, _side(placed, world.operator), world.operator, lambda: engine.time
         )
         self.station.actions = self.interventions.actions()
+        if world.operator and placed.mission.behaviour in _WITHOUT_GOALS:
+            self.station.actions.append(Action("back_to_mission", "Back to mission", GROUP, self._back_to_mission))
         self.station.extras = self._scenery
         self._crowd = Crowd(placed.pedestrians) if placed.pedestrians else None
         self._preflights = [SimulatedPreflight(agent, 0.0) for agent in self.loop.agents]
@@ -91,9 +95,9 @@ class Session:
             ticking = zip(self.loop.agents, inputs, strict=True)
             self.outputs = [agent.tick(each) if each else None for agent, each in ticking]
             self._measure(inputs)
+            self.loop.finish(self.outputs)
             self._receive(reached)
             self._read_journal(reached)
-            self.loop.finish(self.outputs)
             self.interventions.update()
             notices = (self.watch_only, self.pace_notice, self.interventions.notice())
             self.station.notice = " ".join(filter(None, notices))
@@ -106,6 +110,12 @@ class Session:
     def close(self) -> None:
         """Release the physics engine."""
         self.engine.world.close()
+
+    def _back_to_mission(self, _: ActionRequest) -> str:
+        behaviour = self._placed.mission.behaviour
+        if refusal := self.station.give(["behaviour", behaviour], []):
+            raise SwarmError(refusal)
+        return f"Ordered the behaviour {behaviour} for all robots."
 
     def _measure(self, inputs: tuple[TickInput | None, ...]) -> None:
         now = self.engine.time

@@ -11,7 +11,7 @@ from pathlib import Path
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.run.terminal import terminal
 
-MADE = {"picture", "reference"}  # these rewrite committed files, so they run only when named
+MADE = {"picture", "play_picture", "reference"}  # these rewrite committed files, so they run only when named
 
 
 def run_benchmarks(names: Sequence[str]) -> int:

@@ -165,3 +165,13 @@ def test_the_page_gets_people_and_the_results_of_the_preflight_checks() -> None:
     assert json.loads(json.dumps(session.station.moment()))["people"] == [[4, 0, 0.2]]
     checks = {each["text"]: each["passed"] for each in rows(session)["a"]["preflight"]}
     assert checks == {"odometry": True, "scanner": True, "battery: battery is at 10%: charge it": False}
+
+
+def test_a_robot_that_was_sent_somewhere_goes_back_to_its_patrol() -> None:
+    session = session_of(1, mission={"behaviour": "patrol", "points_m": [[-3, 0], [-3, 1]]})
+    session.station.give(["goto", "0", "0"], ["a"])
+    session.advance(10)
+    assert distance(session, 0, 0, 0) < 0.3
+    act(session, "back_to_mission")
+    session.advance(8)
+    assert session.engine.truth.position[0, 0] < -2.3
