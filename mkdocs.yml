@@ -77,6 +77,7 @@ nav:
       - bases.md
       - calibration.md
       - console.md
+      - how-to/flight-recorder.md
       - behaviours.md
       - cluster.md
   - Explanation:

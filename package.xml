@@ -6,6 +6,7 @@
   <description>Swarm control: robots that move together and agree, over an unreliable radio.</description>
   <maintainer email="maintainers@swarm-consensus.invalid">swarm_consensus maintainers</maintainer>
   <license>Apache-2.0</license>
+  <license>BSD-2-Clause</license>
 
   <exec_depend version_gte="7.1.4">rclpy</exec_depend>
   <exec_depend>builtin_interfaces</exec_depend>

@@ -13,6 +13,7 @@ from swarm_consensus.evaluation.ground_map import map_of
 from swarm_consensus.graph import components
 from swarm_consensus.network.frame import Frame, unpack_ids
 from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.states import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 
@@ -100,7 +101,9 @@ class SwarmPicture:
 
     def gone(self, now: float) -> list[str]:
         """Return 'left', 'away' or 'retired' for each robot that is silent for that reason, and '' for the others."""
-        stages = (self._stages.get(name, "") for name in self.names)
+        # the last robot to shut down has nobody to report it
+        leaving = {self.names[robot]: "left" for robot, status in self.status.items() if status.reason is Reason.LEFT}
+        stages = (self._stages.get(name) or leaving.get(name, "") for name in self.names)
         return [
             stage if stage != "joining" and now - at > SILENT_S else ""
             for stage, at in zip(stages, self._received, strict=True)

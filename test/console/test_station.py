@@ -176,6 +176,15 @@ def test_refused_frames_are_explained(station: dict[str, Any], sender: int, seal
     assert sender == 3 or lists["robots"][sender]["activity"] == "its frames are refused"
 
 
+def test_the_end_of_the_day_raises_no_alarm() -> None:
+    air = Airwaves()
+    air.status = dict.fromkeys(range(3), replace(MOVING, mode="shuts down", reason=Reason.LEFT))
+    air.run(1.0, every=10)
+    air.seals, air.status = {}, {}
+    lists = air.run(SILENT_S + 1.0)
+    assert ([row["activity"] for row in lists["robots"]], lists["alarms"]) == (["shut down"] * 3, [])
+
+
 def test_statuses_without_frames_are_explained() -> None:
     air = Airwaves()
     air.seals = {}
