@@ -15,7 +15,16 @@ import shapely
 
 from swarm_consensus.robot.config import AgentConfig, Peer
 from swarm_consensus.robot.safety import CLEARANCE
-from swarm_consensus.systems.operators.order_syntax import Altitude, Fence, Goto, Waypoints, waypoints, words_of
+from swarm_consensus.systems.operators.order_syntax import (
+    Altitude,
+    Behave,
+    Fence,
+    Goto,
+    Waypoints,
+    Words,
+    waypoints,
+    words_of,
+)
 from swarm_consensus.systems.operators.roles import Order, concerns
 
 _ROUND_OFF = 1e-6  # m
@@ -53,8 +62,17 @@ class Feasibility:
         active = [robot for robot in named if not self._is_retired(robot)]
         if named and not active:
             yield f"it addresses only retired robots, such as {config.roster[named[0]].name}: choose others"
-        if not active or not isinstance(words, Goto | Waypoints | Altitude):
-            return
+        leader = words.robot if isinstance(words, Behave) else None
+        if leader is not None and leader < len(config.roster) and self._is_retired(leader):
+            yield f"{config.roster[leader].name} is retired: choose another robot"
+        if isinstance(words, Behave) and words.name == "patrol" and not len(config.task.points):
+            yield "there is nothing to patrol: the world file needs mission.points_m"
+        if active and isinstance(words, Goto | Waypoints | Altitude):
+            yield from self._motion(given, words, active, fence)
+
+    def _motion(self, given: Order, words: Words, active: Sequence[int], fence: Fence | None) -> Iterator[str]:
+        """Describe why the `active` robots cannot reach a goal, a waypoint or an altitude."""
+        config = self._config
         movers = [config.roster[robot] for robot in reversed(active) if robot != config.task.base]
         sizes = {_Size.of(peer): peer.name for peer in movers}
         if not sizes:
@@ -72,7 +90,7 @@ class Feasibility:
             for point in waypoints(words):
                 spot, where = shapely.Point(point[:2]), place_name(given, point)
                 apart = shapely.LinearRing(corners).distance(spot) if len(corners) else math.inf
-                if apart < size.clearance:
+                if apart < size.clearance - _ROUND_OFF:
                     yield f"{where} is {apart:.2f} m from the fence, must be {_up(size.clearance):g} m for {name}"
                 # without an altitude, a multirotor climbs above a wall that is under its goal
                 z = 0.0 if not size.flies else point[2] if len(point) == 3 else high
@@ -83,7 +101,7 @@ class Feasibility:
         for number in self._obstacles.query(spot, "dwithin", size.clearance).tolist():
             wall, apart = self._config.obstacles[number], self._obstacles.geometries[number].distance(spot)
             above = wall.height + size.clearance
-            if z >= above or apart >= size.clearance:
+            if z >= above - _ROUND_OFF or apart >= size.clearance - _ROUND_OFF:
                 continue
             is_solid = any(each.polygon.tolist() == wall.polygon.tolist() for each in self._config.walls)
             what = "an obstacle" if is_solid else "a keep-out zone"

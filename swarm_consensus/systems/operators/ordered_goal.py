@@ -1,7 +1,7 @@
 """One robot's way to an ordered goal: it advances along a route, and tells when the robot has arrived.
 
 Several robots cannot stand on one point. A robot is therefore also *at* a point if it is next to another robot, and no
-farther from the point than the robots that are nearer to it fill. It passes a waypoint at once in that case.
+farther from the point than the robots that are nearer to it fill.
 
 A robot that has passed a waypoint can, through a maintained link, keep another from reaching it, while that one holds
 it back in turn. Robots therefore broadcast their next waypoint, and the one behind skips its own.
@@ -39,6 +39,7 @@ BESIDE = 0.5  # m beyond their separation, within which two robots are next to e
 STEP = 0.1  # m by which a robot must get nearer to count as making progress
 SETTLED_S = 1.5  # s without progress after which a robot in a crowd has arrived
 HELD_S = 5.0  # s without progress after which a link to a robot ahead makes it skip a waypoint
+DENSE = 0.5  # k robots in hexagonal packing fill this share of sqrt(k) spacings; beside walls, up to all of it
 EVERY_S = 0.2  # s between two checks
 
 
@@ -121,20 +122,24 @@ class OrderedGoal:
         if distance < self._nearest - STEP:
             self._nearest, self._since = distance, context.tick
         stalled = (context.tick - self._since) / self._rate
+        rests = self._settled or stalled >= SETTLED_S
         if len(self._points) == 1:
-            rests = self._settled or stalled >= SETTLED_S
-            self._settled = rests and distance >= THERE and self._is_crowded(context, point, distance)
+            self._settled = rests and distance >= THERE and self._is_crowded(context, point, distance, 1.0)
             robot.progress.at_goal = distance < THERE or self._settled
             return
         is_held = any(limit.kind in ("link", "sight") and limit.robot in self._ahead for limit in context.active)
-        if distance < THERE or (is_held and stalled >= HELD_S) or self._is_crowded(context, point, distance):
+        is_passed = distance < THERE or self._is_crowded(context, point, distance, 1.0 if rests else DENSE)
+        if is_passed or (is_held and stalled >= HELD_S):
             del self._points[0]
             if self._progress is not None:
                 self._store(msgspec.structs.replace(self._progress, passed=self._progress.passed + 1))
             self._aim()
 
-    def _is_crowded(self, context: TickContext, point: Array, distance: float) -> bool:
-        """Return whether other robots fill the space between this one and a point, (3,) m, at a `distance`, m."""
+    def _is_crowded(self, context: TickContext, point: Array, distance: float, share: float) -> bool:
+        """Return whether other robots fill the space between this one and a point, (3,) m, at a `distance`, m.
+
+        k robots fill a radius of `share` sqrt(k) times their spacing.
+        """
         neighbours, places, nearer, spacing = context.neighbours, context.neighbours.places, 0, 0.0
         here, there = context.here.numbers, point.tolist()
         for other in neighbours.placed:
@@ -143,9 +148,9 @@ class OrderedGoal:
             nearer += math.dist(place, there) < distance
             if math.dist(place, here) < apart:
                 spacing = max(spacing, apart)
-        if distance > spacing * math.sqrt(max(nearer, 1)):
+        if distance > share * spacing * math.sqrt(max(nearer, 1)):
             return False
-        return self._robot.planner.guidance.sees(context.reference, point)
+        return bool(self._robot.planner.guidance.sees(context.reference, point))
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Stop `go_to` from pushing on in a crowd. The robot still makes way for others."""

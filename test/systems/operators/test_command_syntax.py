@@ -62,6 +62,11 @@ duration_s: 8
 """
 
 
+def test_waypoints_with_negative_coordinates_are_not_taken_for_options() -> None:
+    words = ["route", "-3,0", "-1.5,-4,2"]
+    assert build_parser().parse_args(["command", *words, "--operator", "ada", "--scenario", "w"]).words == words
+
+
 def test_an_order_that_no_robot_would_take_in_is_refused_before_it_is_sent(tmp_path: Path) -> None:
     """All slots of a formation share one log entry. Half of them have negative x, which looks like an option."""
     places = [f"{x},{y}" for x in (-3, -1, 1, 3) for y in range(-4, 6, 2)]

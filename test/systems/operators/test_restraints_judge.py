@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pickle
 from collections.abc import Sequence
 
 import numpy as np
@@ -119,6 +120,20 @@ def test_where_bodies_go_is_what_counts(
 ) -> None:
     found = Watch().run(moves).verdict()[name]
     assert (found[0], found[2]) == (held, detail)
+
+
+def test_the_judge_does_not_grow_with_ticks(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The log commits in every tick, an order was obeyed late, and a disarmed robot drifts inside the geofence."""
+    monkeypatch.setattr("swarm_consensus.systems.operators.judge.COMMITS", 50)
+    watch = Watch({0: True, 1: True}, (Obeyed(5, "bob", "goto", 20), Obeyed(3, "bob", "goto", 40))).run()
+    sizes = []
+    for tick in range(200, 1001):
+        monkeypatch.setitem(SETTLED, 1000 + tick, tick / 20.0)
+        watch._look(tick, tick / 20.0, np.array([[tick / 400.0, 0.0, 0.06], [2.0, 0.0, 1.0]]))
+        if tick in (400, 1000):
+            sizes.append(len(pickle.dumps({**vars(watch.judge), "_tell": None, "_record": None})))
+    assert sizes[1] <= sizes[0] + 100  # bytes; a single number for each tick would take 5,400
+    assert not watch.verdict()["disarmed_within_s"][0]
 
 
 def test_how_a_disarmed_robot_falls_when_its_power_fails_is_not_judged() -> None:

@@ -16,8 +16,20 @@ from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.seal import Identity
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.identity import Freshness, Person, Trust
+from swarm_consensus.robot.state import Obeyed
 from swarm_consensus.systems.operators.commands import bring, read_line
-from swarm_consensus.systems.operators.order_syntax import Behave, Fence, Form, Goto, OrderValidator, changed, order
+from swarm_consensus.systems.operators.in_force import in_force
+from swarm_consensus.systems.operators.order_syntax import (
+    Altitude,
+    Behave,
+    Fence,
+    Form,
+    Goto,
+    OrderValidator,
+    Waypoints,
+    changed,
+    order,
+)
 from swarm_consensus.systems.operators.orders import AROUND, MAGIC, OrderDesk, packet_of, read_answer
 from swarm_consensus.systems.operators.roles import PURPOSE, Body, Grant, Order, Request, Revoke, _covered, sign
 
@@ -138,6 +150,60 @@ def test_an_order_of_a_newer_station_that_nobody_here_can_read_does_not_fill_the
     for _ in range(40):
         robot.run(packet, ticks=10)
     assert len(robot.desk.machine.lines) == 1
+
+
+def in_force_on(robot: Robot) -> list[tuple[str, int]]:
+    return [(each["action"], each["index"]) for each in in_force({0: robot.desk.status("armed", "")})]
+
+
+def test_a_halt_is_in_force_before_it_commits_and_until_it_is_lifted() -> None:
+    robot = Robot().run(said(order("halt", robots=[0])), log=False)
+    assert robot.desk.status("armed", "").obeyed == (Obeyed(0, "bob", "halt", 0, to_all=False),)
+    robot.settle(order("halt", robots=[0]), BOB, 1)
+    assert in_force_on(robot.run(ticks=10, log=False)) == [("halt", 1)]
+    robot.settle(order("resume"), BOB, 2)
+    assert in_force_on(robot.run(ticks=10, log=False)) == []
+
+
+ROUTE = order("route", Waypoints.through([[1, 1], [2, 1, 1.5]]))
+FORM = order("formation", Form([[0.0, 0.0], [1.0, 0.0], [2.0, 0.0]]))
+
+
+@pytest.mark.parametrize(
+    ("orders", "applying"),
+    [
+        ([GOTO, order("behaviour", Behave("coverage"))], ["behaviour"]),
+        ([order("behaviour", Behave("coverage")), GOTO], ["goto"]),
+        ([GOTO, FORM], ["goto", "formation"]),
+        ([FORM, GOTO], ["formation", "goto"]),
+        ([FORM, ROUTE], ["route"]),
+        ([ROUTE, order("altitude", Altitude(2.0)), GOTO], ["altitude", "goto"]),
+        ([order("home"), order("arm")], ["arm"]),
+        ([order("arm"), order("land")], ["arm", "land"]),
+        ([order("halt"), order("arm")], ["halt", "arm"]),
+    ],
+)
+def test_replaced_orders_are_not_in_force(orders: list[Order], applying: list[str]) -> None:
+    robot = Robot()
+    for number, each in enumerate(orders, 1):
+        robot.settle(each, ALICE, number)
+    assert [action for action, _ in in_force_on(robot.run(ticks=10))] == applying
+
+
+def test_restored_orders_have_their_points_and_their_authors_name() -> None:
+    corners = [(-3.0, -3.0), (3.0, -3.0), (3.0, 3.0), (-3.0, 3.0)]
+
+    def settle(robot: Robot) -> Robot:
+        robot.settle(Grant(EVE.public.raw, "eve", "commander"), ALICE, 1)
+        robot.settle(order("fence", Fence(corners, (0.5, 2.0))), EVE, 1)
+        robot.settle(ROUTE, BOB, 1)
+        return robot.run(ticks=10)
+
+    restarted = Robot(behind=True, disk=settle(Robot()).disk)
+    route = Obeyed(3, "bob", "route", 0, True, ((1.0, 1.0), (2.0, 1.0, 1.5)))
+    assert restarted.desk.status("armed", "").obeyed[1] == route
+    fence = Obeyed(2, "eve", "fence", 0, True, tuple(corners), (0.5, 2.0))
+    assert settle(restarted).desk.status("armed", "").obeyed == (fence, route)
 
 
 def test_halt_is_obeyed_at_once_and_lifted_only_through_the_log() -> None:
