@@ -9,7 +9,7 @@ The record holds no copy of the robot's storage and no private key. It holds the
 from __future__ import annotations
 
 import platform
-from importlib.metadata import version
+from importlib import import_module
 from typing import Annotated, Any, Literal, TypeAlias, get_origin
 
 import msgspec
@@ -85,8 +85,9 @@ class Ticked(Event, tag=1):
     report: bool  # whether a status was requested
     command: VelocityCommand | None  # None if the tick raised
     frame: bytes
-    status: Status | None
-    reports: dict[str, str]  # `Status.reports` as status keys; the reader puts them back
+    packed_status: Raw  # decoded apart, so that a status which this version cannot read loses no input
+    reports: dict[str, str]  # `Status.reports` as status keys
+    status: Status | None = None  # not stored: the reader makes it from those two
 
     def __post_init__(self) -> None:
         odometry = self.input.odometry
@@ -138,7 +139,7 @@ def software() -> dict[str, str]:
         "swarm_consensus": __version__,
         "processor": platform.machine(),
         "Python": platform.python_version(),
-        **{name: version(name) for name in ("numpy", "scipy", "shapely")},
+        **{name: import_module(name).__version__ for name in ("numpy", "scipy", "shapely")},
         "compiled": "yes" if compiled.RUNS else "no",
     }
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from swarm_consensus.block_file import BlockWriter, packed
 from swarm_consensus.flight_record.events import KIND, SUFFIX, VERSION
 
-DEFAULT_MB, LEAST_MB = 2000, 10
+DEFAULT_MB, LEAST_MB = 3000, 10
 RESERVE = 250_000_000  # bytes of the disk that stay free; five times what the preflight check requires
 SEGMENTS = 64  # in a full folder
 BRIEF_S = 60.0  # duration of a session's first segment, so that the file names tell which sessions were brief

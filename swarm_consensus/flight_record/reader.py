@@ -12,11 +12,12 @@ from swarm_consensus.block_file import BlockFileError, BlockReader
 from swarm_consensus.errors import UNREADABLE, SwarmError
 from swarm_consensus.flight_record.events import KIND, SUFFIX, VERSION, AnyEvent, SessionHeader, Ticked, decoder
 from swarm_consensus.plugins import restricted
+from swarm_consensus.robot.state import Status
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.systems import read_reports
 
-_HEADER, _EVENTS = decoder(SessionHeader), decoder(list[AnyEvent])
+_HEADER, _EVENTS, _STATUS = decoder(SessionHeader), decoder(list[AnyEvent]), decoder(Status | None)
 
 
 class FlightRecordError(SwarmError):
@@ -102,6 +103,16 @@ def read_sessions(*paths: Path) -> tuple[list[FlightSession], list[str]]:
     return [FlightSession(header, tuple(by_name[session])) for session, header in headers.items()], skipped
 
 
+def _status(tick: Ticked) -> Status | None:
+    try:
+        status: Status | None = _STATUS.decode(tick.packed_status)
+        if status is not None and tick.reports:
+            status.reports = read_reports(tick.reports)
+    except (*UNREADABLE, KeyError, TypeError):
+        return None
+    return status
+
+
 def _events(path: Path) -> Iterator[AnyEvent | RecordGap]:
     try:
         reader = BlockReader(path, KIND, VERSION)
@@ -109,12 +120,12 @@ def _events(path: Path) -> Iterator[AnyEvent | RecordGap]:
         next(blocks, None)
         for block in blocks:
             for event in _EVENTS.decode(block):
-                if isinstance(event, Ticked) and event.status is not None and event.reports:
-                    event.status.reports = read_reports(event.reports)
+                if isinstance(event, Ticked):
+                    event.status = _status(event)
                 yield event
     except BlockFileError as error:  # a running recorder may have deleted it
         yield RecordGap(str(error))
-    except (*UNREADABLE, KeyError, TypeError) as error:
+    except UNREADABLE as error:
         yield RecordGap(f"{path}: an event is unreadable: {error}", True)
     else:
         if reader.damage:

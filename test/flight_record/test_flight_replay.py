@@ -84,6 +84,7 @@ def test_commands_and_frames_are_identical_and_no_secret_is_stored(world: str, t
     session = record(scenario, tmp_path)[0]
     result = replay(session)
     assert (result.ticks, result.difference, result.frames, result.ended) == (2 * session.header.rate, "", "", True)
+    assert all(tick.status is not None for tick in session.ticks())
     content = b"".join(BlockReader(session.segments[0], KIND, VERSION))
     assert not any(secret in content or secret.hex().encode() in content for secret in secrets_of(scenario))
 
