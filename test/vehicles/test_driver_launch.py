@@ -6,6 +6,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
+
+from swarm_consensus.errors import InputError
 
 pytest.importorskip("launch", reason="launch and launch_ros are not installed")
 pytest.importorskip("launch_ros", reason="launch and launch_ros are not installed")
@@ -93,3 +96,12 @@ def test_a_known_base_brings_its_topics_and_parameters(base: str, topics: dict[s
 def test_invalid_launch_arguments_are_reported(arguments: dict[str, str], said: str) -> None:
     with pytest.raises(Exception, match=said):
         launched(**arguments)
+
+
+def test_the_flight_recorder_gets_its_arguments_with_their_types() -> None:
+    node = launched(record="false", record_folder="2024", record_mb="50")["robot_node"]
+    told = yaml.full_load(Path(node._Node__expanded_parameter_arguments[-1][0]).read_text())
+    given = next(iter(told.values()))["ros__parameters"]
+    assert (given["record"], given["record_folder"], given["record_mb"]) == (False, "2024", 50)
+    with pytest.raises(InputError, match="record_mb:=2G"):
+        launched(record_mb="2G")

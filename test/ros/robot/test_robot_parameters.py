@@ -25,6 +25,7 @@ from swarm_consensus.ros.robot.robot_parameters import (
     RobotParameters,
     Seal,
     check_parameters,
+    is_recorded,
     load_agent,
     warning,
 )
@@ -435,3 +436,11 @@ def test_missing_fleet_key_only_disables_notices_and_is_reported(tmp_path: Path)
     assert "fleet.pub is not among the keys" in " ".join(robot_node.notes(orders, load_agent(orders).config))
     key_files.new_key(tmp_path, "fleet")
     assert "fleet.pub" not in " ".join(robot_node.notes(orders, load_agent(orders).config))
+
+
+def test_only_a_real_robot_records_by_default_and_its_limit_is_checked() -> None:
+    given = {"scenario": "world.yaml", "robot": "a"}
+    cases = [{}, {"record": False}, {"pace": "lockstep"}, {"seal": "simulated"}, {"seal": "simulated", "record": True}]
+    assert [is_recorded(check_parameters(given | more, "/")) for more in cases] == [True, False, False, False, True]
+    with pytest.raises(SwarmError, match="record_mb is 0, must be at least 10"):
+        check_parameters(given | {"record_mb": 0}, "/")
