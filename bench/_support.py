@@ -1,6 +1,7 @@
-"""Importing this module makes test/support importable, for benchmarks that use the tests' protocol simulator."""
+"""Importing this module makes the tests' helpers importable, such as the protocol simulator and the browser."""
 
 import sys
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).parents[1] / "test" / "support"))
+TESTS = Path(__file__).parents[1] / "test"
+sys.path += [str(TESTS / "support"), str(TESTS)]

@@ -11,7 +11,8 @@ from pathlib import Path
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.run.terminal import terminal
 
-MADE = {"picture", "play_picture", "reference"}  # these rewrite committed files, so they run only when named
+# These rewrite committed files, so they run only when named.
+MADE = {"console_screenshots", "picture", "play_picture", "reference"}
 
 
 def run_benchmarks(names: Sequence[str]) -> int:

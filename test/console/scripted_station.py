@@ -95,7 +95,7 @@ class BusyStation(ScriptedStation):
         count, turn = len(self.places), self.moments / 50.0
         polar = [(1.0 + 3.5 * robot / count, turn + robot) for robot in range(count)]
         self.places = [(round(r * math.cos(angle), 2), round(r * math.sin(angle), 2)) for r, angle in polar]
-        return super().moment()
+        return super().moment() | {"number": self.moments}
 
     def lists(self) -> dict[str, Any]:
         self.updates += 1

@@ -236,6 +236,7 @@ def test_a_halt_waits_for_the_station_and_the_login_and_says_so(in_browser: Any,
             await browser.until("!haltRequest.pending")
             assert station.given == [HALT_ALL]
             assert not await is_visible(browser, "#unsent")
+            assert "code" not in await browser.text("#reply")
             await browser.until(f"{element('#outdated')}.hidden")
 
 
@@ -281,6 +282,14 @@ def test_a_refused_order_shows_the_reason_and_a_refused_halt_stays_unsent(
             await browser.shows("#unsent", "<b>no</b>")
 
 
+def test_a_second_halt_is_sent_although_the_first_is_unanswered(in_browser: Any, station: ScriptedStation) -> None:
+    @in_browser
+    async def _(browser: Browser) -> None:
+        async with visit(browser, console(station)):
+            await browser.value(f"{element('#halt')}.click(); {element('#halt')}.click()")  # no reply fits between
+            assert await received(station, 2) == [HALT_ALL, HALT_ALL]
+
+
 def test_a_proposed_goal_needs_confirmation(in_browser: Any, station: ScriptedStation) -> None:
     station.panels["proposal"] = [1.5, 2.0]
 
@@ -313,6 +322,7 @@ def test_an_alarm_is_acknowledged_only_if_it_was_shown_and_stays_listed(
             await browser.shows("#banner.open[data-level=error]", "no fix")
             await browser.mouse("mouseReleased", place)
             await browser.shows("#alarms li:not(.open)", "battery at 9%")
+            assert "no fix" in await browser.text("#alarms li")  # the urgent one is on top
             assert [alarm["acknowledged"] for alarm in station.panels["alarms"]] == [False, True]
             await browser.click("#alarms .open button")
             await browser.shows("#banner:not(.open)", "2 alarms")

@@ -12,7 +12,7 @@ function byUrgency(one, other) {
 }
 
 export class Alarms {
-  #items = new Map(); // by id, in order of arrival, so that a new alarm moves no button
+  #items = new Map(); // by id
   #open = []; // ids of the unacknowledged alarms, most urgent first
 
   constructor(acknowledge) {
@@ -35,6 +35,7 @@ export class Alarms {
     }
     for (const alarm of alarms) this.#writeItem(alarm, allowed);
     const sorted = [...alarms].sort(byUrgency);
+    this.#arrange(sorted);
     this.#open = sorted.filter((alarm) => !alarm.acknowledged).map((alarm) => alarm.id);
     const [worst] = sorted;
     const count = sorted.length > 1 ? `${sorted.length} alarms · ` : "";
@@ -43,6 +44,16 @@ export class Alarms {
     get("banner").classList.toggle("open", this.#open.length > 0);
     get("acknowledge").hidden = !allowed || !this.#open.length;
     get("acknowledge-all").disabled = get("acknowledge").hidden;
+  }
+
+  /** Put the most urgent alarm on top, except under the mouse, where new alarms are appended and no button moves. */
+  #arrange(sorted) {
+    const list = get("alarms");
+    if (list.matches(":hover") && matchMedia("(hover: hover)").matches) return;
+    sorted.forEach(({ id }, i) => {
+      const item = this.#items.get(id);
+      if (list.children[i] !== item) list.insertBefore(item, list.children[i]);
+    });
   }
 
   /** An alarm that arrives between the press and the release has not been read, and is not acknowledged. */
@@ -64,6 +75,7 @@ export class Alarms {
     const progress = alarm.active ? "active" : "cleared";
     mark(item, alarm.level);
     item.classList.toggle("open", !alarm.acknowledged);
+    item.classList.toggle("active", alarm.active);
     write(title, titleOf(alarm));
     write(note, `${duration(alarm.age)} ago, ${progress}${alarm.acknowledged ? ", acknowledged" : ""}`);
     button.hidden = alarm.acknowledged || !allowed;

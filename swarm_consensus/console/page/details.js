@@ -5,11 +5,11 @@ import { isStale, stateOf } from "./robots.js";
 
 function factsOf(robot, place) {
   const { gnss, link } = robot;
-  const bounds = gnss?.horizontal ? `, ±${fixed(gnss.horizontal, 1)} m, vertical ±${fixed(gnss.vertical, 1)} m` : "";
+  const bounds = ["horizontal", "vertical"].filter((axis) => gnss?.[axis]).map((axis) => `${axis} ±${fixed(gnss[axis], 1)} m`);
   return [
     ["State", robot.reason ? `${stateOf(robot)} (${robot.reason.replaceAll("_", " ")})` : stateOf(robot)],
     ["Position", place ? `${place.slice(0, 3).map((each) => fixed(each, 1)).join(", ")} m` : UNKNOWN],
-    ["GNSS", gnss ? gnss.fix + bounds : UNKNOWN],
+    ["GNSS", gnss ? [gnss.fix, ...bounds].join(", ") : UNKNOWN],
     ["Reception", `here ${percent(link?.station)}, on board ${percent(link?.neighbours)}`],
     ["Links", `${link?.count ?? UNKNOWN} maintained, λ₂ ${fixed(robot.lambda2, 2)}`],
     ["Last heard", robot.age === null ? "never" : `${duration(robot.age)} ago`],

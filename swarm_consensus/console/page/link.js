@@ -21,6 +21,7 @@ export class Link {
     this.changed = changed;
     get("login").addEventListener("submit", (event) => {
       event.preventDefault();
+      write(get("reply"), "", "");
       this.send({ code: get("code").value });
     });
     get("log-out").addEventListener("click", () => {
@@ -80,7 +81,7 @@ export class Link {
     let why = "It is sent as soon as the station is connected.";
     if (this.known) {
       why = "Waiting for the station to accept it.";
-      if (this.#unanswered.at(-1) !== HALT_ALL) this.send(HALT_ALL);
+      this.send(HALT_ALL);
     } else if (this.connected) {
       why = this.commands ? "Log in, and it is sent at once." : "This console is read-only: start it with --operator.";
     }
@@ -95,7 +96,7 @@ export class Link {
       this.#loggingIn = false;
       this.#keep(message.known ? message.token : "");
       get("code").value = "";
-      write(get("reply"), message.why, "error");
+      if (message.why) write(get("reply"), message.why, "error");
     }
     if ("refused" in message) {
       const isHalt = this.#unanswered.shift() === HALT_ALL;

@@ -8,7 +8,12 @@ const OPTIONAL_ALTITUDE = metres("altitude", "Altitude (m)", { placeholder: "unc
 
 // By the order's first word. `words` returns the others.
 const ORDERS = {
-  arm: { label: "Take off", ask: (who) => `Arm ${who} and take off?`, confirm: true },
+  arm: {
+    label: "Take off",
+    ask: (who) => `Arm ${who} and take off?`,
+    hint: "A halted robot also needs Resume.",
+    confirm: true,
+  },
   goto: {
     label: "Go to",
     ask: (who) => `Send ${who} to a goal?`,
@@ -39,7 +44,7 @@ const ORDERS = {
     ask: (who) => `Set the geofence of ${who}?`,
     forAll: true,
     points: { least: 3, most: MOST_POINTS, kind: "fence", hint: "Click each corner on the map." },
-    fields: [metres("low", "Floor (m)", { placeholder: "site's" }), metres("high", "Ceiling (m)", { placeholder: "site's" })],
+    fields: [metres("low", "Floor (m)", { placeholder: "site limit" }), metres("high", "Ceiling (m)", { placeholder: "site limit" })],
     words(corners, { low, high }, [lowest, highest] = []) {
       const band = low || high ? [`${low || lowest}..${high || highest}`] : [];
       return [...corners.map((corner) => corner.join()), ...band];
@@ -77,7 +82,7 @@ export class Orders {
     this.prompt.open({
       question: order.ask(text),
       hint: order.hint,
-      verb: all ? `${order.label}: all ${names.length}` : order.label,
+      verb: all ? `Yes, all ${names.length}` : order.label,
       confirm: all || order.confirm || Boolean(proposed),
       fields: order.fields,
       points: proposed ? { ...order.points, given: [proposed], hint: "Proposed from RViz." } : order.points,

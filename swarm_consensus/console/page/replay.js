@@ -2,7 +2,6 @@
 
 import { get, write, writeEntries } from "./dom.js";
 import { Player } from "./player.js";
-import { showInForce } from "./records.js";
 
 const LEVELS = { held: "ok", FAILED: "error" };
 
@@ -23,7 +22,5 @@ export function showReplay(map, run) {
   entries.forEach(({ at }, i) => {
     if (at !== null) get("verdict").children[i].dataset.at = at; // the player seeks there on a click
   });
-  const player = new Player(map, get("player"), run);
-  player.onSeek = (_, inForce) => showInForce(get("was-in-force"), inForce, run.map.robots);
-  player.seek(0);
+  new Player(map, get("player"), run);
 }
