@@ -36,6 +36,7 @@ $(STAMP): $(SOURCES)
 
 demo: $(STAMP) ## rendezvous of twelve robots with rigid-body physics, one ROS 2 process each
 	$(BIN)/swarm run worlds/rendezvous.yaml
+	@echo "Next: $(BIN)/swarm play"
 
 # Containers often disable the bytecode cache. Every worker and every child process would then compile all modules again.
 test slow: export PYTHONDONTWRITEBYTECODE =
