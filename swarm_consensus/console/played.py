@@ -35,7 +35,9 @@ def play(
     if not len(series["time"]):
         raise InputError([f"{folder}: the run ended before its first tick, so there is nothing to play"])
     run = replay(scenario, verdict, series)
-    app = ConsoleServer(run["map"], None, run=run, background=background(scenario)).app()
+    chosen = background(scenario)
+    run["map"] = {**run["map"], "background": chosen.describe()}
+    app = ConsoleServer(run["map"], None, run=run, background=chosen).app()
     ends = {signal.SIGINT, signal.SIGTERM}
     signal.pthread_sigmask(signal.SIG_BLOCK, ends)  # before the thread, which inherits it
     server = ServerThread(app, address, port)

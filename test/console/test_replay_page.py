@@ -13,6 +13,7 @@ pytest.importorskip("aiohttp")
 
 from aiohttp.test_utils import TestServer
 from console.browser import CHROMIUM, Browser
+from console.map_files import floor_plan
 
 from swarm_consensus.console.server import ConsoleServer
 from swarm_consensus.evaluation.replay import replay
@@ -81,9 +82,10 @@ def test_the_console_plays_the_same_run(folder: Path) -> None:
     asyncio.run(whole())
 
 
-def test_ctrl_c_ends_the_console_while_a_page_is_open(folder: Path) -> None:
+def test_ctrl_c_ends_the_console_while_a_page_shows_the_run_on_a_floor_plan(folder: Path, tmp_path: Path) -> None:
     async def whole() -> tuple[int, str]:
         command = [sys.executable, "-m", "swarm_consensus.cli", "console", str(folder), "--port", "0"]
+        command += ["--floor-plan", str(floor_plan(tmp_path))]
         pipes = {"stdout": asyncio.subprocess.PIPE, "stderr": asyncio.subprocess.PIPE}
         process = await asyncio.create_subprocess_exec(*command, **pipes)
         assert process.stdout is not None
@@ -91,6 +93,8 @@ def test_ctrl_c_ends_the_console_while_a_page_is_open(folder: Path) -> None:
         async with Browser() as browser:
             await browser.open(address)
             await browser.until("document.querySelectorAll('#verdict [data-at]').length > 1")
+            fetched = "performance.getEntriesByName(location.origin + '/background/floor.png')"
+            await browser.until(f"{fetched}[0]?.responseStatus === 200")
             process.send_signal(signal.SIGINT)
             _, said = await asyncio.wait_for(process.communicate(), 60.0)
         return process.returncode or 0, said.decode()

@@ -1,7 +1,5 @@
 // Replays a run on the map, from the data written by `swarm_consensus.evaluation.replay`.
 
-import { orderText } from "./scene.js";
-
 const SPEEDS = [0.5, 1, 2, 5, 10, 30]; // simulated seconds per second
 const BEHIND = 400; // samples per trail
 const BEHIND_ALL = 6000; // samples of all trails together
@@ -43,7 +41,6 @@ export class Player {
       mark.style.left = `${(100 * at) / (this.run.end || 1)}%`;
     });
     this.caption = make("p", {});
-    this.orders = make("p", { className: "in-force", hidden: !this.run.in_force.length });
   }
 
   play() {
@@ -85,7 +82,6 @@ export class Player {
     const [at, what] = run.events.filter(([at]) => at <= this.time + 0.001).pop() || [];
     this.caption.textContent = what ? `${at} s: ${what}` : "";
     const orders = this.inForce();
-    this.orders.textContent = `In force: ${orders.map((order) => this.describe(order)).join("; ") || "no orders"}`;
     this.map.inForce = orders;
     if (run.discovered) this.map.discovered.replace(run.discovered.side, this.tiles());
     this.map.take({ time: this.time, robots: this.robots(), links: this.links(), people: this.people() }, this.trails());
@@ -152,11 +148,6 @@ export class Player {
       if (goal[0] !== null) orders.set(index, { index, action: "goto", points: [goal], robots: [...(orders.get(index)?.robots ?? []), robot] });
     }
     return [...orders.values()];
-  }
-
-  describe(order) {
-    const names = order.robots.map((robot) => this.run.map.robots[robot].name);
-    return order.all ? orderText(order) : `${orderText(order)} for ${names.length > 4 ? `${names.length} robots` : names.join(", ")}`;
   }
 
   trails() {

@@ -89,7 +89,9 @@ export function drawRobots(pen, { plan, moment, chosen, levels, inForce, gone },
       radius += 6;
       pen.circle(at, radius, { stroke: ink, width: 2.5, halo: true });
     }
-    pen[flies ? "circle" : "square"](at, size, { fill, stroke: ink });
+    const shape = flies ? "circle" : "square";
+    if (plan.background?.tiles) pen[shape](at, size + 2, { fill: ground });
+    pen[shape](at, size, { fill, stroke: ink });
     pen.segment(at, [at[0] + 1.8 * size * Math.cos(heading), at[1] - 1.8 * size * Math.sin(heading)], { stroke: ink });
     const detail = silent ? `, ${gone(Math.round(age))}` : flies ? ` · ${(Math.round(10 * z) / 10).toFixed(1)} m` : "";
     const text = `${{ warning: "! ", error: "!! " }[level] ?? ""}${name}${detail}`;
