@@ -21,7 +21,6 @@ from swarm_consensus.scenario.placement import place
 
 STEP_S = 0.25  # s, minimum interval between position samples; the page interpolates
 MOST = 60_000  # position samples of all robots together
-MOST_CHANGES = 20_000  # of links, or of robots' components; beyond it, only the net change per sample is kept
 _MOMENT = re.compile(r"\bat (\d+(?:\.\d+)?) s\b")  # a time in an evaluator's text
 _MODULE_SYNTAX = re.compile(r"^@?import .*|^export ", re.MULTILINE)  # dropped when the files are joined into one
 
@@ -48,8 +47,7 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
     unknown = np.isnan(places).any(axis=2)
     steps = np.diff(np.rint(100.0 * _filled(places, unknown)).astype(int), axis=0, prepend=0)
     sent = series.get("sent", np.zeros((0, 4)))
-    held = _net_links(series.get("held", np.zeros((0, 3), int)), every * stride)
-    parts = _net_parts(series.get("heard_part", np.zeros((0, 1), int)), every * stride)
+    held, parts = series.get("held", np.zeros((0, 3), int)), series.get("heard_part", np.zeros((0, 1), int))
     in_force = map(msgspec.json.decode, series["in_force"].tobytes().splitlines() if "in_force" in series else ())
     return {
         "map": map_of(scenario, place(scenario, np.random.default_rng(0))),
@@ -121,19 +119,6 @@ def _filled(places: Array, unknown: NDArray[np.bool_]) -> Array:
     """Return positions, (samples, robots, 3), with each unknown one replaced by the last known, or else the first."""
     known = np.where(unknown, unknown.argmin(axis=0), np.arange(len(places))[:, None])
     return np.nan_to_num(np.take_along_axis(places, np.maximum.accumulate(known)[..., None], axis=0))
-
-
-def _net_links(held: NDArray[np.int64], ticks: int) -> NDArray[np.int64]:
-    """Thin out many changes of links (tick and both robots): two changes within a sample of `ticks` cancel."""
-    if len(held) <= MOST_CHANGES:
-        return held
-    changes, counts = np.unique(held // (ticks, 1, 1), axis=0, return_counts=True)
-    return np.asarray(changes[counts % 2 == 1] * (ticks, 1, 1))
-
-
-def _net_parts(parts: NDArray[np.int64], ticks: int) -> NDArray[np.int64]:
-    """Thin out many rows of components (tick and one per robot) to the last in each sample of `ticks`."""
-    return parts if parts.size <= MOST_CHANGES else parts[np.diff(parts[:, 0] // ticks, append=-1) != 0]
 
 
 def replay_section(run: Mapping[str, Any]) -> str:

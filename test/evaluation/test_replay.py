@@ -12,7 +12,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from swarm_consensus.evaluation.replay import MOST, MOST_CHANGES, linked, moment_in, replay, replay_section
+from swarm_consensus.evaluation.replay import MOST, linked, moment_in, replay, replay_section
 from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
@@ -95,17 +95,6 @@ def test_samples_without_a_position_are_marked_and_hold_a_known_one(folder: Path
     assert (found["step"], found["label"], found["off"]) == (1.0, "estimates", [[1, 0.25, 0.5]])
     assert found["unknown"] == [[1, 0, 1], [1, 2, 3], [2, 0, 4]]
     assert (found["x"][1], found["z"][1]) == ([100, 0, 0, 100], [300, 0, 0, 0])
-
-
-def test_many_changes_of_the_network_are_thinned_to_their_net_effect(folder: Path) -> None:
-    scenario, verdict, _ = read_run(folder)
-    ticks = np.arange(MOST_CHANGES + 1)  # an odd number of changes leaves the link held
-    series = {"time": np.arange(202) * 10.0, "path": np.zeros((202, 3, 3)), "stride": np.array(100), "off": []}
-    series["held"] = np.column_stack([ticks, 0 * ticks, 0 * ticks + 2])
-    series["heard_part"] = np.column_stack([ticks, 0 * ticks, 0 * ticks, ticks % 2])
-    found = replay(scenario, verdict, series)
-    assert found["links"] == [[2000.0, 0, 2]]
-    assert (len(found["parts"]), found["parts"][-1]) == (201, [2000.0, [0, 0, 0]])
 
 
 def test_a_long_run_of_many_is_thinned(folder: Path) -> None:
