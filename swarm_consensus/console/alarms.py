@@ -57,9 +57,16 @@ class Alarms:
             alarm.acknowledged = alarm.acknowledged or (alarm.raised and alarm.number in numbers)
 
     def lines(self, now: float) -> list[dict[str, Any]]:
-        """Return the alarms for the page: unacknowledged ones first, then errors, then the oldest."""
+        """Return the alarms for the page: unacknowledged ones first, then active ones, errors, and the oldest."""
         raised = [alarm for alarm in self._alarms.values() if alarm.raised]
-        raised.sort(key=lambda alarm: (alarm.acknowledged, alarm.concern.level != "error", alarm.number))
+        raised.sort(
+            key=lambda alarm: (
+                alarm.acknowledged,
+                now - alarm.seen >= SETTLE_S,
+                alarm.concern.level != "error",
+                alarm.number,
+            )
+        )
         return [
             {
                 "id": alarm.number,
