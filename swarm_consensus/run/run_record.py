@@ -103,12 +103,13 @@ class RunRecord:
         engine.observers += [self.monitor, self.recorder]
         self._checkpoints: Checkpoints | None = None
         self._started: float | None = None  # s of wall time, at the first tick
+        self._ticks = 0
         self._stored_at, self._stored_ticks = 0.0, 0  # wall time, s, and ticks of the last checkpoint
         self._pause = 0.0  # s, at least, until the next
         if folder is not None:
             self.save_world(folder)
             self._checkpoints = Checkpoints(folder)
-            self._checkpoint(0)
+            self._checkpoint()
             engine.observers.append(self)
 
     @property
@@ -117,25 +118,26 @@ class RunRecord:
         return as_placed(self._engine.scenario, self._engine.robots)
 
     def record(self, record: TickRecord) -> None:
-        """Note the start of the run."""
+        """Count the ticks, since an observer may lag behind the engine."""
+        self._ticks = record.tick + 1
         if self._started is None:
             self._started, self._pause = time.monotonic(), 0.0
 
     def observe(self, path: Array) -> None:
         """Write a checkpoint at the end of a tick, if one is due."""
-        waited, ticks = time.monotonic() - self._stored_at, self._engine.tick + 1
-        is_due = waited >= CHECKPOINT_S or ticks - self._stored_ticks >= CHECKPOINT_TICKS
+        waited = time.monotonic() - self._stored_at
+        is_due = waited >= CHECKPOINT_S or self._ticks - self._stored_ticks >= CHECKPOINT_TICKS
         if waited >= self._pause and is_due and (self.monitor.is_between_batches or waited >= 1.5 * CHECKPOINT_S):
-            self._checkpoint(ticks)
+            self._checkpoint()
 
-    def _checkpoint(self, ticks: int) -> None:
+    def _checkpoint(self) -> None:
         """Store the series so far, with the verdict that applies if the process is killed before the next one."""
         assert self._checkpoints is not None
         self.monitor.settle()
         self.recorder.flush()
-        self._stored_at, self._stored_ticks, began = time.monotonic(), ticks, time.thread_time()
+        self._stored_at, self._stored_ticks, began = time.monotonic(), self._ticks, time.thread_time()
         wall = 0.0 if self._started is None else self._stored_at - self._started
-        metrics, contacts = self._metrics(ticks, wall) | {"cut_short": True}, self._engine.world.contacts
+        metrics, contacts = self._metrics(self._ticks, wall) | {"cut_short": True}, self._engine.world.contacts
         note = f"cut short: the run's process did not finish; recovered up to {self.monitor.time:.2f} s"
         try:
             verdict = judge(self.monitor, contacts, self._options.seed, metrics, [note], complete=False, catch_up=False)
