@@ -52,7 +52,7 @@ class Column:
         """Return the number of rows ever added."""
         return self._moved + len(self._rows)
 
-    def __array__(self, dtype: DTypeLike = None, copy: bool | None = None) -> NDArray[Any]:
+    def __array__(self, dtype: DTypeLike | None = None, copy: bool | None = None) -> NDArray[Any]:
         """Return all rows; raise `SwarmError` if some have been taken."""
         if self._moved:
             raise SwarmError(

@@ -84,6 +84,10 @@ def svg(plot: Plot, width: float = 5.4, height: float = 2.8) -> str:
             background.set_visible(False)
         canvas: Any = FigureCanvasSVG(figure)
         canvas.print_svg(text, metadata=dict.fromkeys(("Date", "Creator", "Format", "Type")))
+        for axes in figure.axes:  # a figure is a reference cycle, and would keep its points until the next collection
+            for line in axes.get_lines():
+                line.set_data([], [])
+                line.recache()
     image = text.getvalue()[text.getvalue().index("<svg") :]
     image = re.sub(rf"""<g id=(["']){_HOVER}(.*?)\1>""", r"<g><title>\2</title>", image)
     image = re.sub(r'<g id="[^"]*"', "<g", image)  # the plots of a page would repeat these ids

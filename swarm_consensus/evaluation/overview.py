@@ -15,8 +15,8 @@ from numpy.typing import NDArray
 from swarm_consensus.evaluation.series import SeriesFile
 from swarm_consensus.evaluation.stored_array import StoredArray
 
-SAMPLES = 36_000  # rows times robots, within these limits on the rows:
-FEWEST_ROWS, MOST_ROWS = 2000, 6000
+SAMPLES = 30_000  # rows times robots, within these limits on the rows:
+FEWEST_ROWS, MOST_ROWS = 600, 6000
 _MOST_TILES = 3000  # versions of map tiles, besides the last of each
 _MOST_LINK_CHANGES = 20_000
 _LINK_WINDOWS = 250  # times at which the links change if they do so more often

@@ -123,6 +123,11 @@ class SeriesFile(Mapping[str, NDArray[Any]]):
         """Copy as a dictionary, since an open file cannot be sent to another process."""
         return dict, (dict(self),)
 
+    @property
+    def nbytes(self) -> int:
+        """The size of all arrays together."""
+        return sum(each.file_size for each in self._archive.infolist())
+
     def shape(self, name: str) -> tuple[int, ...]:
         """Return the shape of an array without reading it."""
         with self.open(name) as array:

@@ -44,6 +44,7 @@ logger = logging.getLogger(__name__)
 
 CHECKPOINT_S = 2.0  # s of wall time between two checkpoints; half as much again while a batch of ticks is incomplete
 CHECKPOINT_TICKS = 1200  # at most between two checkpoints, which bounds the rows in memory
+_READ_AT_ONCE = 8 << 20  # bytes; the series of a longer run stay in their file until they are used
 _SHARE = 0.05  # of the time, at most, for evaluating checkpoints; a user's evaluator may be slow
 
 
@@ -83,7 +84,10 @@ def load_run(folder: str | Path) -> Run:
 
 
 def _result(folder: Path, scenario: Scenario, verdict: Verdict, shown: Mapping[str, NDArray[Any]]) -> Run:
-    series = SeriesFile(folder) if "stride" in shown else shown
+    series = shown
+    if "stride" in shown:
+        stored = SeriesFile(folder)
+        series = dict(stored) if stored.nbytes <= _READ_AT_ONCE else stored
     sheets = [sheet for system in systems_of(scenario) for sheet in system.sheets(verdict.metrics)]
     return Run(verdict, folder, tuple(sheets), scenario, series)
 
