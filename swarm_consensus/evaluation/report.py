@@ -22,6 +22,7 @@ from swarm_consensus.evaluation.series import SeriesFile
 from swarm_consensus.evaluation.verdict import Verdict, from_json
 from swarm_consensus.evaluation.whole_file import replacing
 from swarm_consensus.scenario import Fault, Scenario
+from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.systems import Shipped, systems_of
@@ -98,7 +99,7 @@ def summary(scenario: Scenario) -> str:
         *(["walls block the radio"] if radio.walls == "block" else []),
         f"mission {scenario.mission.behaviour}",
         *(phrase for system in systems_of(scenario) for phrase in system.summary(scenario)),
-        f"{scenario.duration_s:g} s",
+        f"{scenario.duration_s:g} s" if scenario.duration_s < LARGEST else "no time limit",
         *map(_fault, scenario.faults[:_MOST_FAULTS]),
     ]
     more = len(scenario.faults) - _MOST_FAULTS

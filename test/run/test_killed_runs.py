@@ -106,6 +106,7 @@ def test_a_recovered_run_equals_one_that_was_evaluated_at_its_last_checkpoint(cr
     assert not (crashed / CHECKPOINTS).exists()
 
 
+@pytest.mark.slow
 def test_checkpoints_do_not_change_the_result_of_a_run(tmp_path: Path) -> None:
     found = run_world(Options("pallet", duration=2.5, out=tmp_path))  # its map is sampled when a result is asked for
     expected = Simulation("pallet", duration=2.5)
