@@ -120,6 +120,7 @@ def test_a_whole_sortie_is_flown_from_the_page(in_browser: Any) -> None:
                 await flight.run_for(6.0)  # the preflight checks measure for some seconds
                 await select(browser, 0)
                 await browser.until(f"{element('#checks [data-level=ok]')} && !{element('#checks [data-level=error]')}")
+                await browser.shows(f"{row(0)} .activity", "on the ground")
                 ground = flight.positions.copy()
                 assert (ground[:, 2] < 0.2).all()
 

@@ -326,6 +326,9 @@ def test_an_alarm_is_acknowledged_only_if_it_was_shown_and_stays_listed(
             assert [alarm["acknowledged"] for alarm in station.panels["alarms"]] == [False, True]
             await browser.click("#alarms .open button")
             await browser.shows("#banner:not(.open)", "2 alarms")
+            station.panels["alarms"] = [ALARM | {"active": False}]
+            await browser.shows("#banner:not(.open)", "Cleared: no fix")
+            await browser.shows("#acknowledge")
             station.panels["alarms"] = []
             await browser.shows("#banner", "No alarms")
             assert await browser.text("#alarms") == ""

@@ -39,9 +39,9 @@ export class Alarms {
     this.#open = sorted.filter((alarm) => !alarm.acknowledged).map((alarm) => alarm.id);
     const [worst] = sorted;
     const count = sorted.length > 1 ? `${sorted.length} alarms · ` : "";
-    write(get("worst"), worst ? count + titleOf(worst) : "No alarms");
+    write(get("worst"), worst ? `${count}${worst.active ? "" : "Cleared: "}${titleOf(worst)}` : "No alarms");
     mark(get("banner"), worst?.level ?? "");
-    get("banner").classList.toggle("open", this.#open.length > 0);
+    get("banner").classList.toggle("open", this.#open.length > 0 && worst.active);
     get("acknowledge").hidden = !allowed || !this.#open.length;
     get("acknowledge-all").disabled = get("acknowledge").hidden;
   }
