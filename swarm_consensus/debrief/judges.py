@@ -74,13 +74,16 @@ class RecordJudge(Judge):
     ----------
     ticks : dict of Source to ndarray
         How many ticks of each robot have that source, shape (n,).
+    was_seen, was_lost : ndarray
+        Whether each robot's position has been known, and whether it has been unknown after that, shape (n,).
     """
 
     def __init__(self, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         count = len(robots)
         self._names, self._tell = [robot.name for robot in robots], tell
         self.ticks = {source: np.zeros(count, dtype=int) for source in Source}
-        self._seen = np.zeros(count, dtype=bool)
+        self.was_seen = np.zeros(count, dtype=bool)
+        self.was_lost = np.zeros(count, dtype=bool)
         self._path, self._charge = Column(count, 3), Column(count)
         self._lowest = np.full(count, np.nan)
 
@@ -89,12 +92,13 @@ class RecordJudge(Judge):
         for row, text in provenance.news:
             self._tell(record.time, f"{self._names[row]}: {text}")
         for row in sorted(record.carried):
-            if self._seen[row] or provenance.sources[row] is Source.FRAMES:
+            if self.was_seen[row] or provenance.sources[row] is Source.FRAMES:
                 self._tell(record.time, f"{self._names[row]}: {_SOURCES[provenance.sources[row]]}")
         for row, source in enumerate(provenance.sources):
             self.ticks[source][row] += 1
-        self._seen |= record.alive
-        self._path.append(np.where(self._seen[:, None], record.truth.position, np.nan))
+        self.was_seen |= record.alive
+        self.was_lost |= self.was_seen & ~record.alive
+        self._path.append(np.where(self.was_seen[:, None], record.truth.position, np.nan))
         unknown = np.full(len(self._names), np.nan)
         if record.charge is not None or len(self._charge):
             self._charge.extend([unknown] * (record.tick - len(self._charge)))  # before the first charge

@@ -144,21 +144,21 @@ class _Debrief:
 
     def _expectations(self, found: Sequence[Expectation]) -> Iterator[Expectation]:
         """Yield the evaluated expectations with the robots that they omit, and all others as not measured."""
-        monitor, ticks = self._monitor, self._monitor.records.ticks
-        never = self._names(ticks[Source.ODOMETRY] + ticks[Source.FRAMES] == 0)
+        monitor, records = self._monitor, self._monitor.records
+        partly = self._names(records.was_lost)
         for each in found:
-            omitted = self._names(~monitor.alive) if each.name in _AT_THE_END else never
-            if each.name in _OF_FLIGHTS or not omitted:
-                yield each
-            elif len(omitted) < len(monitor.names):
-                yield structs.replace(each, detail=f"{each.detail}; without {', '.join(omitted)}".removeprefix("; "))
-            else:
-                yield Expectation(each.name, each.bound, "", False, "no position is known", measured=False)
+            omitted = self._names(~(monitor.alive if each.name in _AT_THE_END else records.was_seen))
+            if len(omitted) == len(monitor.names):
+                yield Expectation(each.name, each.bound, "unknown", False, "no position is known", measured=False)
+                continue
+            limits = [f"without {', '.join(omitted)}"] * bool(omitted)
+            limits += [f"at times without {', '.join(partly)}"] * bool(partly and each.name in _THROUGHOUT)
+            yield structs.replace(each, detail="; ".join(filter(None, (each.detail, *limits))))
         covered = {"by_s", "chosen_after_s", *(each.name for each in found)}  # the first two only qualify others
         for key, bound in structs.asdict(self._expect).items():
             if bound not in (None, {}, []) and key not in covered:
                 why = "a drone has no record" if key in _OF_FLIGHTS else "evaluated only in simulation"
-                yield Expectation(key, _bound(bound), "", False, why, measured=False)
+                yield Expectation(key, _bound(bound), "unknown", False, why, measured=False)
 
     def _gaps(self) -> Iterator[str]:
         """Explain what is missing of each robot."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timezone
@@ -16,7 +17,7 @@ PAUSE_S = 60  # without motion, or without any record, that ends a sortie
 MARGIN_S = 10  # shown before and after the motion
 AIRBORNE = (LifeState.TAKING_OFF, LifeState.IN_SWARM, LifeState.RETURNING, LifeState.LANDING)
 _FLYING = (*AIRBORNE, LifeState.ARMED, LifeState.PILOT, LifeState.FAILSAFE)
-_SLOW = 0.02  # m/s or rad/s; a smaller command only holds a position
+_STEP = 0.3  # m that a robot must travel; one that holds its position gets small commands all the time
 _UNIX_S = 1e9  # a clock that shows less than this is not Unix time: a simulator's, or one that was never set
 
 Interval: TypeAlias = tuple[int, int]  # first and last tick
@@ -154,21 +155,26 @@ def _swarm(header: SessionHeader) -> object:
 def _coverage(session: FlightSession) -> list[Coverage]:
     header, found, state = session.header, list[Coverage](), LifeState.BOOTING
     pause, flies = PAUSE_S * header.rate, header.roster[header.index].flies
+    place: list[float] | None = None  # where it last had moved, or had no command
     for event in session.ticks():
         tick = event.input.tick
         if not found or not 0 <= tick - found[-1].last <= pause:
             found.append(Coverage(session, tick, tick))
         found[-1].last, motion = tick, found[-1].motion
         state = state if event.status is None else event.status.state
-        if (flies and state in _FLYING) or _is_driven(event):
+        has_moved, odometry = False, event.input.odometry
+        if odometry is not None:
+            here, is_driven = odometry.position.tolist(), _is_driven(event)
+            has_moved = is_driven and place is not None and math.dist(here, place) > _STEP
+            place = here if has_moved or place is None or not is_driven else place
+        if has_moved or (flies and state in _FLYING):
             is_continued = motion and tick - motion[-1][1] <= pause
             motion.append((motion.pop()[0] if is_continued else tick, tick))
     return found
 
 
 def _is_driven(event: Ticked) -> bool:
-    command = event.command
-    return command is not None and max(map(abs, (*command.linear.tolist(), command.yaw_rate))) > _SLOW
+    return event.command is not None and bool(event.command.linear.any())
 
 
 def _by_clock(records: Sequence[Coverage]) -> Iterator[list[Coverage]]:

@@ -21,6 +21,7 @@ from swarm_consensus.evaluation.replay import replay
 from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.flight_record.reader import read_sessions
 from swarm_consensus.flight_record.simulated import RecordedSwarm
+from swarm_consensus.robot.state import TickInput
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
@@ -144,6 +145,7 @@ def test_the_paths_and_events_are_those_of_the_simulation(
     ]
     assert set(expected) <= set(events(run))
     assert any(time == 9.0 and what.startswith("a stops: halted") for time, what in events(run))
+    assert all(each.detail.endswith("at times without c") for each in run.verdict.expectations if each.measured)
     assert not any("failed" in what or "splits" in what for _, what in events(run))
 
 
@@ -181,6 +183,34 @@ def test_a_damaged_record_is_used_up_to_the_damage(
     assert any(note.startswith("The record of b has a gap") and segment.name in note for note in run.verdict.notes)
     assert 0.2 < run.verdict.metrics["recorded_share"]["b"] < 0.6
     assert np.isfinite(run.series["goal"][:, 1]).all()  # its frames take over without an interruption
+
+
+@pytest.mark.slow
+def test_a_rotated_record_has_a_gap_that_frames_fill(tmp_path: Path, debrief: Callable[..., Run]) -> None:
+    options = Options(world=WORLD, physics="kinematic")
+    engine = make_engine(options, resolve(options))
+    with (
+        RecordedSwarm(engine, tmp_path / "records", bound=160_000) as small,
+        RecordedSwarm(engine, tmp_path / "records") as large,
+    ):
+        loop = TickLoop(engine, make_agent=lambda config, **parts: (large if config.index else small)(config, **parts))
+        for _ in range(550):
+            loop.step()
+    run = debrief(tmp_path / "records")
+    assert any(note.startswith("The record of a has a gap") for note in run.verdict.notes)
+    assert 0.1 < run.verdict.metrics["recorded_share"]["a"] < 0.9
+    assert np.isfinite(run.series["goal"]).all()
+
+
+@pytest.mark.slow
+def test_a_robot_that_never_had_a_position_gets_a_report(tmp_path: Path) -> None:
+    options = Options(world=WORLD | {"control": {"rate_hz": RATE, "starts": "anywhere"}}, physics="kinematic")
+    engine = make_engine(options, resolve(options))
+    with RecordedSwarm(engine, tmp_path / "records") as make:
+        TickLoop(engine, make_agent=make).agents[0].tick(TickInput(NOON * RATE, None, ()))
+    verdict = report.write_debrief(select(sorties_in(tmp_path / "records")), tmp_path / "out").verdict
+    assert {each.mark(True) for each in verdict.expectations} == {"not measured"}
+    assert any("booting" in event.what for event in verdict.events)
 
 
 def test_a_violation_in_the_estimates_fails(tmp_path: Path, debrief: Callable[..., Run]) -> None:
@@ -226,7 +256,7 @@ def test_flights_and_orders_of_drones_are_reported(tmp_path: Path, debrief: Call
 def test_sorties_are_split_at_pauses_and_selected(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sorties, "PAUSE_S", 5)
     monkeypatch.setattr(sorties, "MARGIN_S", 1)
-    fly(tmp_path / "morning", 130, {0: order("halt"), 20: order("resume"), 30: order("halt"), 110: order("resume")})
+    fly(tmp_path / "morning", 140, {0: order("halt"), 20: order("resume"), 35: order("halt"), 110: order("resume")})
     fly(tmp_path / "evening", 5, {0: order("halt")}, start=NOON + 6 * 3600)
     found = sorties_in(tmp_path)
     assert [(each.start[11:19], each.has_motion) for each in found] == [
@@ -246,6 +276,14 @@ def test_sorties_are_split_at_pauses_and_selected(tmp_path: Path, monkeypatch: p
     ):
         with pytest.raises(InputError, match=text):
             select(found, *arguments)
+
+
+def test_robots_that_hold_their_positions_are_idle(tmp_path: Path) -> None:
+    goals = {"a": [-6, -2], "b": [-6, 0], "c": [-6, 2]}
+    fly(tmp_path, 50, mission={"behaviour": "go_to", "goals_m": goals})
+    (session, *_), _ = read_sessions(tmp_path)
+    assert any(tick.command and tick.command.linear.any() for tick in session.ticks())  # against the odometry's noise
+    assert [each.has_motion for each in sorties_in(tmp_path)] == [False]
 
 
 def test_runs_on_a_clock_that_starts_again_are_not_mixed(tmp_path: Path) -> None:
