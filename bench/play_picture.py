@@ -20,7 +20,7 @@ ROOT = Path(__file__).parents[1]
 sys.path.append(str(ROOT / "test" / "console"))
 from browser import CHROMIUM, Browser  # noqa: E402
 
-SIZE, CAPTION = (1200, 760), 48  # px, of the page and of the line below it
+SIZE, CAPTION = (1200, 800), 48  # px, of the page and of the line below it
 FRAME_S, SHOWN_MS = 0.4, 100  # simulated time per frame, and for how long it is shown
 CLICK_MS = 500
 
@@ -53,8 +53,7 @@ class Film:
             await self.shoot(SHOWN_MS)
 
     async def press(self, selector: str) -> None:
-        box = await self.browser.value(f"document.querySelector('{selector}').getBoundingClientRect().toJSON()")
-        await self._click(box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)
+        await self._click(*await self.browser.centre(selector))
 
     async def point(self, east: float, north: float) -> None:
         """Click a place on the map, m."""
@@ -67,24 +66,25 @@ class Film:
 
     async def _click(self, x: float, y: float) -> None:
         await self.shoot(CLICK_MS, (x, y))
-        for kind in ("mousePressed", "mouseReleased"):
-            await self.browser.ask("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+        await self.browser.click((x, y))
         await asyncio.sleep(0.3)
 
 
 async def perform(film: Film) -> None:
     """Give an order and cause three faults."""
     film.caption = "swarm play: four rovers and two drones on patrol (4x speed)"
-    await film.watch(4)
+    await film.watch(3)
     film.caption = "Send them somewhere"
     await film.press("[data-do=goto]")
-    await film.point(7, 0)
+    await film.point(8, 0)
     await film.press("#confirm")
     await film.watch(2)
     film.caption = "Drop an obstacle: the rovers' scanners find a way around it"
     await film.press("[data-action=drop_obstacle]")
-    await film.point(1.2, 0)
-    await film.watch(14)
+    await film.point(4.4, -0.2)
+    await film.browser.until("document.querySelector('#reply').textContent.startsWith('Dropped')")
+    await film.watch(13)
+    film.caption = "Back to the patrol"
     await film.press("[data-action=back_to_mission]")
     await film.watch(4)
     film.caption = "Cut a radio: the others stop, then go on without that robot"
@@ -93,7 +93,9 @@ async def perform(film: Film) -> None:
     await film.watch(9)
     film.caption = "Restore it, and the robot rejoins"
     await film.press("[data-action=restore_radio]")
-    await film.watch(9)
+    await film.watch(4)
+    await film.press("#acknowledge")
+    await film.watch(3)
 
 
 async def record(session: Session, url: str) -> Film:
@@ -117,7 +119,7 @@ def main() -> None:
         session.advance(18)  # until the drones have taken off
         film = asyncio.run(record(session, url))
     first, *others = film.frames
-    first.save(out, save_all=True, append_images=others, duration=film.durations, loop=0, quality=50, kmax=0)
+    first.save(out, save_all=True, append_images=others, duration=film.durations, loop=0, quality=35, kmax=0)
     contacts = len(session.engine.world.contacts)
     print(f"{out}: {len(film.frames)} frames, {out.stat().st_size / 1e6:.2f} MB; contacts: {contacts}")
 
