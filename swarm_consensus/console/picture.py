@@ -92,6 +92,22 @@ class SwarmPicture:
         """Return a robot's status, unless it is older than `SILENT_S`."""
         return self.status[robot] if now - self._status_at.get(robot, -math.inf) <= SILENT_S else None
 
+    def place(self, robot: int) -> tuple[float, float, float] | None:
+        """Return a robot's last setpoint, m, with its measured altitude: a take-off reserves the space above it."""
+        frame, status = self.frames.get(robot), self.status.get(robot)
+        if frame is None:
+            return None
+        is_current = self._status_at.get(robot, -math.inf) >= self._received[robot] - SILENT_S
+        x, y, z = frame.position
+        return x, y, status.altitude if is_current and status is not None and status.altitude is not None else z
+
+    def speed(self, robot: int, now: float) -> float:
+        """Return a robot's measured speed or, from robots of version 0.2, that of its setpoint, m/s."""
+        frame, status = self.frames.get(robot), self.fresh_status(robot, now)
+        if status is not None and status.speed is not None:
+            return status.speed
+        return 0.0 if frame is None else math.hypot(*frame.velocity)
+
     def reception(self, robot: int, now: float) -> float | None:
         """Return the share of a robot's frames that have arrived lately; None in its first second."""
         span = min(now - self._first.get(robot, now), RECEPTION_S)
@@ -123,8 +139,7 @@ class SwarmPicture:
         Each robot has x, y, z in m, heading in rad, data age in s and the index of its connected component, or None if
         it is away or has not been heard. ``links`` lists the pairs in which both robots report the link as maintained.
         """
-        frames = [None if stage == "away" else self.frames.get(i) for i, stage in enumerate(self.gone(now))]
-        places = [None if frame is None else frame.position for frame in frames]
+        places = [None if stage == "away" else self.place(robot) for robot, stage in enumerate(self.gone(now))]
         links = self._links()
         parts = self._components_of(links, self.heard(now))
         return {

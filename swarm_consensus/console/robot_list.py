@@ -74,7 +74,7 @@ class RobotList:
     def _row(self, robot: int, name: str) -> dict[str, Any]:
         picture, now, gone = self._picture, self._now, self._gone[robot]
         status, frame, age = picture.status.get(robot), picture.frames.get(robot), picture.age(robot, now)
-        speed = 0.0 if frame is None else math.hypot(*frame.velocity)
+        place, speed = picture.place(robot), 0.0 if frame is None else math.hypot(*frame.velocity)  # commanded
         if gone:
             level, activity = "idle", _GONE.get(gone, gone)
         elif silence := self._silence(robot):
@@ -92,8 +92,8 @@ class RobotList:
             "level": level,
             "gone": gone,
             "age": _rounded(age, 1),
-            "altitude": None if frame is None else round(frame.position[2], 1),
-            "speed": round(speed, 2) if age <= SILENT_S else None,
+            "altitude": None if place is None else _rounded(place[2], 1),
+            "speed": _rounded(picture.speed(robot, now), 2) if age <= SILENT_S else None,
             "link": {
                 "station": _rounded(picture.reception(robot, now), 2),
                 "neighbours": None if status is None else _rounded(status.reception, 2),

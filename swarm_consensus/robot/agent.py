@@ -680,6 +680,8 @@ class Agent:
         status.lambda2 = neighbours.link_state.lambda2
         status.refused, status.charge = refused, self._charge
         status.vehicle, status.reception = self._vehicle, neighbours.reception
+        if (sensed := self.sensed) is not None:
+            status.altitude, status.speed = float(sensed.position[2]), math.hypot(*sensed.velocity.tolist())
         status.tail, status.strays, status.faulty = self._body.tail, self._body.room, decision.faulty
         for name, reported in self._components.status().items():
             setattr(status, name, reported)

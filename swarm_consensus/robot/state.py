@@ -120,6 +120,8 @@ class Status:
     members: tuple[tuple[str, str], ...] = ()  # robots that are not members: "joining", "left", "away" or "retired"
     vehicle: VehicleState | None = None  # the driver's last report; None without one
     reception: float | None = None  # share of a neighbour's frames received lately, for the worst link; None: no link
+    altitude: float | None = None  # m, by its odometry; the setpoint differs during a take-off or landing
+    speed: float | None = None  # m/s, by its odometry
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""

@@ -165,8 +165,8 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
     }
     if status.charge is not None:
         values["charge"] = repr(float(status.charge))
-    if status.reception is not None:
-        values["reception"] = repr(float(status.reception))
+    measured = {"reception": status.reception, "altitude_m": status.altitude, "speed_m_s": status.speed}
+    values |= {key: repr(float(number)) for key, number in measured.items() if number is not None}
     if status.vehicle is not None:
         reported = vehicle_state_to_ros(status.vehicle)
         values["vehicle_state"] = reported.pop("state")
@@ -229,6 +229,8 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             ),
             charge=_share(values.get("charge")),
             reception=_share(values.get("reception")),
+            altitude=_finite(values.get("altitude_m", "nan")),
+            speed=_finite(values.get("speed_m_s", "nan")),
             vehicle=_vehicle(values, "vehicle_state"),
             errand=values.get("errand", ""),
             armed=values.get("armed", "armed"),

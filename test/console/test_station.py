@@ -82,6 +82,9 @@ def test_a_row_has_altitude_speed_battery_gnss_and_link_quality() -> None:
     assert row["gnss"] == {"fix": "good", "horizontal": 1.25, "vertical": None}
     assert row["link"] == {"station": 0.25, "neighbours": 0.8, "count": 2}
     assert lists["alarms"] == []
+    air.status[1] = replace(MOVING, altitude=0.0, speed=0.1)  # on the ground, below the setpoint of its take-off
+    row = air.run(0.5)["robots"][1]
+    assert (row["altitude"], row["speed"], air.station.moment()["robots"][1][2]) == (0.0, 0.1, 0.0)
 
 
 @pytest.mark.parametrize(

@@ -259,6 +259,8 @@ LEASES = st.builds(
             unique_by=lambda value: value.name,
         ).map(tuple),
         lambda2=st.none() | st.floats(0.0, 256.0),
+        altitude=st.none() | FINITE,
+        speed=st.none() | FINITE,
         reception=st.none() | st.floats(0.0, 1.0),
         vehicle=st.none() | st.builds(VehicleState, st.sampled_from(LifeState), st.sampled_from(Fix), BOUNDS, BOUNDS),
         reports=st.tuples(LOGS, DECISIONS, BUNDLES, LEASES).map(lambda parts: sum(parts, ())),
@@ -292,6 +294,7 @@ def test_a_status_keeps_every_bit_and_name(status: Status) -> None:
         assert bits(getattr(found, name)) == bits(getattr(status, name)), name
     for name in ("mode", "held", "lost", "active", "dropped", "lambda2", "reports", "orders", "reception", "vehicle"):
         assert getattr(found, name) == getattr(status, name)
+    assert (found.altitude, found.speed) == (status.altitude, status.speed)
     assert [(each.name, bits(each.value), each.spread) for each in found.values] == [
         (each.name, bits(each.value), each.spread) for each in status.values
     ]
