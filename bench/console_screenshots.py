@@ -1,9 +1,10 @@
-"""The screenshots of docs/console.md: a simulated sortie at three widths, light and dark. Needs Chromium."""
+"""The screenshots of the console, at three widths, light and dark, and of the replay. Needs Chromium."""
 
 from __future__ import annotations
 
 import asyncio
 import io
+import tempfile
 from contextlib import closing
 from pathlib import Path
 
@@ -15,8 +16,12 @@ from PIL import Image
 from scipy.spatial import KDTree
 
 from swarm_consensus.console.server import ConsoleServer
+from swarm_consensus.console.station import Station
 from swarm_consensus.play.session import Session
 from swarm_consensus.run.options import Options
+from swarm_consensus.runner import run
+from swarm_consensus.scenario.placement import as_placed
+from swarm_consensus.systems.operators.station import desk
 
 IMAGES = Path(__file__).resolve().parents[1] / "docs" / "images"
 EXACT = 64  # colours
@@ -36,7 +41,7 @@ WORLD = {
     "armed": False,
     "agreement": {},
     "security": {"seal": "identity"},
-    "operators": [{"name": "bob", "role": "administrator"}],
+    "operators": [{"name": "alice", "role": "administrator"}, {"name": "bob", "role": "commander"}],
     "sortie": {"autopilot": "ardupilot", "faults": [{"robot": "drone_3", "kind": "gnss_loss", "at_s": 38}]},
     "commands": [{"at_s": 7, "operator": "bob", "order": "fence", "polygon_m": FENCE, "heard_by": ["drone"]}],
     "duration_s": 100,
@@ -49,6 +54,7 @@ ORDERS = {  # by simulated second
     33: ("halt", "drone_1"),
 }
 END_S = 41
+REPLAY_S = 17  # in the world `docks`, one rover has failed and another is cut off
 
 
 def with_palette(image: Image.Image) -> Image.Image:
@@ -74,13 +80,14 @@ def save(name: str, shots: list[bytes]) -> None:
 
 
 async def shoot(session: Session) -> None:
-    station = session.station
-    station.actions = []  # those of the simulation, which a real console lacks
+    engine = session.engine
+    world = as_placed(engine.scenario, engine.robots)
+    side = desk(world, "alice", (), "simulated")
+    # As on a real site: a named operator, and none of the simulation's actions.
+    station = session.station = Station(world, engine.robots, side, "alice", lambda: engine.time)
     async with Browser() as browser, visit(browser, ConsoleServer(station.picture.map, station, CODE)):
         await browser.size(1360, 850)
         for second in range(END_S):
-            if second == min(ORDERS):  # the alarms of the start-up
-                station.acknowledge([alarm["id"] for alarm in station.lists()["alarms"]])
             if second in ORDERS:
                 words, robots = ORDERS[second]
                 refusal = station.give(words.split(), robots.split())
@@ -105,12 +112,25 @@ async def shoot(session: Session) -> None:
         save("console-phone.png", [*shots, await browser.screenshot()])
 
 
+async def shoot_replay(report: Path) -> None:
+    async with Browser() as browser:
+        await browser.size(900, 620)
+        await browser.open(report.as_uri())
+        await browser.shows(".player output")
+        section = "document.querySelector('.player').closest('section')"
+        await browser.value(f"{section}.player.seek({REPLAY_S}); {section}.scrollIntoView()")
+        save("replay.png", [await browser.screenshot()])
+
+
 def main() -> None:
-    """Fly the sortie and write docs/images/console*.png."""
+    """Fly the sortie and write docs/images/console*.png, then the replay.png of a report."""
     if CHROMIUM is None:
         raise SystemExit("the screenshots need Chromium; install it")
     with closing(Session(Options(WORLD, physics="kinematic"))) as session:
         asyncio.run(shoot(session))
+    with tempfile.TemporaryDirectory() as folder:
+        result = run(Options("docks", physics="kinematic", duration=25.0, out=Path(folder) / "run"))
+        asyncio.run(shoot_replay(result.folder / "report.html"))
 
 
 if __name__ == "__main__":

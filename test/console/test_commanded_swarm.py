@@ -6,6 +6,7 @@ import asyncio
 import json
 from collections.abc import Callable
 from contextlib import closing
+from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -13,6 +14,7 @@ import pytest
 
 pytest.importorskip("aiohttp")
 
+from aiohttp.test_utils import TestServer
 from console.browser import CHROMIUM, Browser, element
 from console.operating import CODE, click_map, reload, row, select, visit
 
@@ -20,8 +22,11 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.console import server
 from swarm_consensus.console.server import ConsoleServer
 from swarm_consensus.console.station import Station
+from swarm_consensus.evaluation.replay import replay
+from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.play.session import Session
 from swarm_consensus.run.options import Options
+from swarm_consensus.runner import run
 from swarm_consensus.scenario.placement import as_placed
 from swarm_consensus.systems.operators.station import desk
 
@@ -53,6 +58,7 @@ PATROL = COMMON | {
     "mission": {"behaviour": "patrol", "points_m": [[4, -4], [4, 4], [-4, 4], [-4, -4]]},
 }
 BY_BOB = {"at_s": 2, "operator": "bob", "heard_by": ["a"]}
+FENCE = BY_BOB | {"order": "fence", "polygon_m": [[-11, -7.5], [11, -7.5], [11, 7], [-11, 7]]}
 NEAR = 0.4  # m, a tenth of the distance between any two places that the sortie visits
 
 
@@ -176,8 +182,7 @@ def test_halt_all_after_a_reload_stops_every_robot_within_two_ticks(in_browser: 
 
 
 def test_another_operators_fence_is_shown_and_a_goal_in_a_wall_is_refused(in_browser: Any) -> None:
-    fence = BY_BOB | {"order": "fence", "polygon_m": [[-11, -7.5], [11, -7.5], [11, 7], [-11, 7]]}
-    with closing(Flight(PATROL | {"commands": [fence]})) as flight:
+    with closing(Flight(PATROL | {"commands": [FENCE]})) as flight:
         flight.session.advance(4.0)
         flight.start_station("carol")  # which has not seen the order
 
@@ -189,6 +194,20 @@ def test_another_operators_fence_is_shown_and_a_goal_in_a_wall_is_refused(in_bro
                 await browser.click("[data-do=goto]")
                 await click_map(browser, 8.0, -5.0)
                 await browser.shows("#reply[data-level=error]", "obstacle")
+
+
+def test_the_replay_lists_the_orders_in_force_at_its_time(in_browser: Any, tmp_path: Path) -> None:
+    world = PATROL | {"commands": [FENCE], "duration_s": 4}
+    played = replay(*read_run(run(Options(world, physics="kinematic", out=tmp_path / "run")).folder))
+
+    @in_browser
+    async def _(browser: Browser) -> None:
+        async with TestServer(ConsoleServer(played["map"], None, run=played).app()) as running:
+            await browser.open(f"http://127.0.0.1:{running.port}/")
+            await browser.shows("#verdict", "fence")
+            assert await browser.text("#was-in-force") == ""
+            await browser.value(f"{element('#player input')}.value = 4; {element('#player input')}.oninput()")
+            await browser.shows("#was-in-force", "fence of 4 cornersby bob for all robots")
 
 
 @pytest.mark.parametrize(

@@ -64,7 +64,7 @@ function show(update) {
   if (update.actions) orders.showActions(update.actions);
   if (update.in_force) {
     map.inForce = update.in_force;
-    showInForce(update.in_force, latest.plan.robots);
+    showInForce(get("in-force"), update.in_force, latest.plan.robots);
   }
   if (update.discovered) map.setDiscovered(update.discovered);
   if (update.robots) showRobots(update.robots);

@@ -15,9 +15,9 @@ function argumentsOf({ action, points, altitude }) {
   return words.join(", ");
 }
 
-export function showInForce(orders, roster) {
+export function showInForce(list, orders, roster) {
   const newestFirst = [...orders].sort((one, other) => other.index - one.index);
-  writeEntries(get("in-force"), newestFirst.map((order) => {
+  writeEntries(list, newestFirst.map((order) => {
     const names = order.robots.map((robot) => roster[robot].name);
     const who = order.all ? "all robots" : listed(names);
     return {

@@ -2,6 +2,7 @@
 
 import { get, write, writeEntries } from "./dom.js";
 import { Player } from "./player.js";
+import { showInForce } from "./records.js";
 
 const LEVELS = { held: "ok", FAILED: "error" };
 
@@ -22,5 +23,7 @@ export function showReplay(map, run) {
   entries.forEach(({ at }, i) => {
     if (at !== null) get("verdict").children[i].dataset.at = at; // the player seeks there on a click
   });
-  new Player(map, get("player"), run);
+  const player = new Player(map, get("player"), run);
+  player.onSeek = (_, inForce) => showInForce(get("was-in-force"), inForce, run.map.robots);
+  player.seek(0);
 }
