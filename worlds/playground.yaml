@@ -19,6 +19,7 @@ robots:
   - {group: rover, vehicle: scout, count: 4, spawn: {polygon_m: [[-1.8, -4.3], [1.8, -4.3], [1.8, 4.3], [-1.8, 4.3]], spacing_m: 1.5}}
   - {group: drone, vehicle: quad, count: 2, spawn: {polygon_m: [[-8.8, -3], [-7.2, -3], [-7.2, 3], [-8.8, 3]], spacing_m: 2.0, altitude_m: 2.5}}
 mission: {behaviour: patrol, points_m: [[8, -3.9], [8, 0], [8, 3.9], [0, 3.9], [-8, 3.9], [-8, 0], [-8, -3.9], [0, -3.9], [0, 0]]}
+security: {seal: identity}
 sortie: {boot_s: 0.5, flight_time_s: 1000000}  # the batteries last for 11 days
 expect: {contacts: 0, inside_fence: true, patrol_within_s: 25}
 duration_s: 30
