@@ -16,7 +16,7 @@ from PIL import Image
 from scipy.spatial import KDTree
 
 from swarm_consensus.console.server import ConsoleServer
-from swarm_consensus.console.station import Station
+from swarm_consensus.console.station import ConsoleStation
 from swarm_consensus.play.session import Session
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
@@ -84,7 +84,7 @@ async def shoot(session: Session) -> None:
     world = as_placed(engine.scenario, engine.robots)
     side = desk(world, "alice", (), "simulated")
     # As on a real site: a named operator, and none of the simulation's actions.
-    station = session.station = Station(world, engine.robots, side, "alice", lambda: engine.time)
+    station = session.station = ConsoleStation(world, engine.robots, side, "alice", lambda: engine.time)
     async with Browser() as browser, visit(browser, ConsoleServer(station.picture.map, station, CODE)):
         await browser.size(1360, 850)
         for second in range(END_S):

@@ -14,7 +14,7 @@ from swarm_consensus.errors import InputError
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from swarm_consensus.debrief.sorties import Sortie
+    from swarm_consensus.debrief.sorties import RecordedSortie
 
 _RUN_FILES = ("verdict.json", "checkpoints.bin", "series.npz")
 _MOST_SKIPPED = 10  # unreadable files that are named
@@ -79,7 +79,7 @@ def _debrief(args: argparse.Namespace) -> None:
     show(write_debrief(chosen, args.out, notes, args.allow), console)
 
 
-def _table(sorties: Sequence[Sortie], chosen: Sortie) -> Table:
+def _table(sorties: Sequence[RecordedSortie], chosen: RecordedSortie) -> Table:
     from rich.markup import escape  # noqa: PLC0415
     from rich.table import Table  # noqa: PLC0415
 

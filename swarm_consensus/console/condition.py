@@ -25,7 +25,7 @@ def activity(status: Status, speed: float) -> str:
     if status.text != "moving":
         return status.text
     if status.state is not LifeState.IN_SWARM:
-        return status.state.value.replace("_", " ")
+        return str(status.state.value).replace("_", " ")
     if status.errand:
         return status.errand
     doing = "moving" if speed > _STILL else "standing"

@@ -42,7 +42,7 @@ _HEADERS = {"X-Content-Type-Options": "nosniff", "Referrer-Policy": "no-referrer
 
 
 class PageStation(Protocol):
-    """What the server needs of a `swarm_consensus.console.station.Station`."""
+    """What the server needs of a `swarm_consensus.console.station.ConsoleStation`."""
 
     operator: str
     actions: list[Action]

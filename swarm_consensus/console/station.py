@@ -29,7 +29,7 @@ from swarm_consensus.systems.operators.station import OperatorStation
 REVIEW_S = 0.25  # s between two evaluations of the alarms
 
 
-class Station:
+class ConsoleStation:
     """Keeps the picture of a swarm, its alarms and an operator's orders. Any thread may call any method.
 
     Parameters

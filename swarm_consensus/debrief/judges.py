@@ -11,7 +11,7 @@ import numpy as np
 
 from swarm_consensus.debrief.sorties import AIRBORNE
 from swarm_consensus.debrief.timeline import Provenance
-from swarm_consensus.debrief.track import Source
+from swarm_consensus.debrief.track import PositionSource
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.faults import FaultJudge
 from swarm_consensus.evaluation.fleet import LinkedGroups
@@ -32,9 +32,9 @@ _EXPLAINED = (LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.PILOT, LifeState
 _UNDER_WAY = (LifeState.IN_SWARM, LifeState.RETURNING)
 _GROUNDED = (LifeState.PREFLIGHT, LifeState.READY, LifeState.LANDED)
 _SOURCES = {
-    Source.NONE: "its position is unknown",
-    Source.FRAMES: "its position is the setpoint in its frames, for lack of recorded odometry",
-    Source.ODOMETRY: "its position is its recorded odometry",
+    PositionSource.NONE: "its position is unknown",
+    PositionSource.FRAMES: "its position is the setpoint in its frames, for lack of recorded odometry",
+    PositionSource.ODOMETRY: "its position is its recorded odometry",
 }
 
 
@@ -81,7 +81,7 @@ class RecordJudge(Judge):
     def __init__(self, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         count = len(robots)
         self._names, self._tell = [robot.name for robot in robots], tell
-        self.ticks = {source: np.zeros(count, dtype=int) for source in Source}
+        self.ticks = {source: np.zeros(count, dtype=int) for source in PositionSource}
         self.was_seen = np.zeros(count, dtype=bool)
         self.was_lost = np.zeros(count, dtype=bool)
         self._path, self._charge = Column(count, 3), Column(count)
@@ -92,7 +92,7 @@ class RecordJudge(Judge):
         for row, text in provenance.news:
             self._tell(record.time, f"{self._names[row]}: {text}")
         for row in sorted(record.carried):
-            if self.was_seen[row] or provenance.sources[row] is Source.FRAMES:
+            if self.was_seen[row] or provenance.sources[row] is PositionSource.FRAMES:
                 self._tell(record.time, f"{self._names[row]}: {_SOURCES[provenance.sources[row]]}")
         for row, source in enumerate(provenance.sources):
             self.ticks[source][row] += 1
@@ -111,7 +111,7 @@ class RecordJudge(Judge):
 
     def metrics(self) -> Mapping[str, Any]:
         """Return the share of the time in which each robot's odometry is recorded, and its lowest charge."""
-        shares = self.ticks[Source.ODOMETRY] / max(len(self._path), 1)
+        shares = self.ticks[PositionSource.ODOMETRY] / max(len(self._path), 1)
         lowest = {name: round(each, 4) for name, each in zip(self._names, self._lowest.tolist(), strict=True)}
         charges = {name: each for name, each in lowest.items() if not math.isnan(each)}
         recorded = dict(zip(self._names, shares.round(4).tolist(), strict=True))

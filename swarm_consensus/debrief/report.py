@@ -14,9 +14,9 @@ from msgspec import structs
 
 from swarm_consensus import __version__
 from swarm_consensus.debrief.judges import EstimateMonitor
-from swarm_consensus.debrief.sorties import Sortie
+from swarm_consensus.debrief.sorties import RecordedSortie
 from swarm_consensus.debrief.timeline import Timeline
-from swarm_consensus.debrief.track import Source
+from swarm_consensus.debrief.track import PositionSource
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.checkpoints import Checkpoints
 from swarm_consensus.evaluation.judge import Expectation
@@ -46,7 +46,7 @@ _UNMEASURED = ("contacts", "frames")  # metrics
 
 
 def write_debrief(
-    sortie: Sortie, out: Path | None = None, notes: Sequence[str] = (), plugins: Collection[str] = ()
+    sortie: RecordedSortie, out: Path | None = None, notes: Sequence[str] = (), plugins: Collection[str] = ()
 ) -> Run:
     """Evaluate a sortie and write its run folder, in constant memory, or raise `SwarmError`.
 
@@ -72,7 +72,7 @@ def write_debrief(
     return load_run(folder)
 
 
-def _world(sortie: Sortie, plugins: Collection[str]) -> tuple[Scenario, list[str]]:
+def _world(sortie: RecordedSortie, plugins: Collection[str]) -> tuple[Scenario, list[str]]:
     """Return the world with the longest roster, and the latest of these, with remarks on it."""
     sessions = [each.session for each in sortie.shown]
     by_text = {each.header.world: each for each in sorted(sessions, key=lambda each: each.header.started)}
@@ -94,7 +94,9 @@ def _unused(name: str, start: str) -> Path:
 class _Debrief:
     """Passes the ticks of a sortie through the monitor and the recorder."""
 
-    def __init__(self, sortie: Sortie, scenario: Scenario, robots: Sequence[PlacedRobot], notes: list[str]) -> None:
+    def __init__(
+        self, sortie: RecordedSortie, scenario: Scenario, robots: Sequence[PlacedRobot], notes: list[str]
+    ) -> None:
         self._sortie, self._robots, self._notes, self._expect = sortie, robots, notes, scenario.expect
         # `by_s` and changing shapes count from the start of a simulation, which a real sortie does not have
         keys = {*_THROUGHOUT, *_AT_THE_END, *_OF_FLIGHTS} - (
@@ -164,12 +166,12 @@ class _Debrief:
         """Explain what is missing of each robot."""
         names, ticks, recorded = self._monitor.names, self._monitor.records.ticks, self._sortie.robots
         absent = np.array([name not in recorded for name in names])
-        if heard := self._names(absent & (ticks[Source.FRAMES] > 0)):
+        if heard := self._names(absent & (ticks[PositionSource.FRAMES] > 0)):
             yield (
                 f"No record of {', '.join(heard)}: shown at the setpoints in the frames that other robots received, "
                 "which are not authenticated again."
             )
-        if missing := self._names(absent & (ticks[Source.FRAMES] == 0)):
+        if missing := self._names(absent & (ticks[PositionSource.FRAMES] == 0)):
             yield f"No record of {', '.join(missing)}, and no frame either: left out of every result."
         if strangers := [name for name in recorded if name not in names]:
             yield f"The records of {', '.join(strangers)} are left out: not in this world file."

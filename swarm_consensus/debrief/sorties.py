@@ -24,7 +24,7 @@ Interval: TypeAlias = tuple[int, int]  # first and last tick
 
 
 @dataclass(slots=True)
-class Coverage:
+class RecordSpan:
     """A part of one session without a long gap."""
 
     session: FlightSession
@@ -34,10 +34,10 @@ class Coverage:
 
 
 @dataclass(frozen=True, slots=True)
-class Sortie:
+class RecordedSortie:
     """A period in the records of one swarm: its motion with a margin, or all of a recording without motion."""
 
-    records: tuple[Coverage, ...]  # all that lie in the same uninterrupted recording
+    records: tuple[RecordSpan, ...]  # all that lie in the same uninterrupted recording
     first: int  # tick
     last: int
     has_motion: bool
@@ -48,7 +48,7 @@ class Sortie:
         return self.records[0].session.header.rate
 
     @property
-    def shown(self) -> list[Coverage]:
+    def shown(self) -> list[RecordSpan]:
         """The records that overlap the period."""
         return [each for each in self.records if each.first <= self.last and each.last >= self.first]
 
@@ -75,9 +75,9 @@ def clock_text(seconds: float) -> str:
     return f"{datetime.fromtimestamp(seconds, timezone.utc):%Y-%m-%d %H:%M:%S} UTC"
 
 
-def find_sorties(sessions: Iterable[FlightSession]) -> list[Sortie]:
+def find_sorties(sessions: Iterable[FlightSession]) -> list[RecordedSortie]:
     """Return the sorties, oldest first. Records with other keys or another fingerprint form sorties of their own."""
-    swarms: dict[object, list[Coverage]] = {}
+    swarms: dict[object, list[RecordSpan]] = {}
     for session in sorted(sessions, key=lambda session: session.header.started):
         swarms.setdefault(_swarm(session.header), []).extend(_coverage(session))
     found = [sortie for swarm in swarms.values() for records in _by_clock(swarm) for sortie in _sorties(records)]
@@ -85,8 +85,8 @@ def find_sorties(sessions: Iterable[FlightSession]) -> list[Sortie]:
 
 
 def select(
-    sorties: Sequence[Sortie], number: int | None = None, begin: str | None = None, end: str | None = None
-) -> Sortie:
+    sorties: Sequence[RecordedSortie], number: int | None = None, begin: str | None = None, end: str | None = None
+) -> RecordedSortie:
     """Return the sortie with a number, from 1, or else the latest with motion, or raise `InputError`.
 
     `begin` and `end` replace its limits. Without a number they select the latest recording that they overlap. Each is
@@ -115,14 +115,14 @@ def select(
     return _latest(cut)
 
 
-def _latest(sorties: Sequence[Sortie]) -> Sortie:
+def _latest(sorties: Sequence[RecordedSortie]) -> RecordedSortie:
     """Of the sorties that overlap the latest with motion, return the one with most robots."""
     moving = [each for each in sorties if each.has_motion] or sorties
     rivals = [each for each in moving if each is moving[-1] or are_simultaneous(each, moving[-1])]
     return max(reversed(rivals), key=lambda each: len(each.robots))
 
 
-def are_simultaneous(one: Sortie, other: Sortie) -> bool:
+def are_simultaneous(one: RecordedSortie, other: RecordedSortie) -> bool:
     """Return whether two sorties of different swarms or world files overlap in time."""
     begin, end = max(one.first / one.rate, other.first / other.rate), min(one.last / one.rate, other.last / other.rate)
     return _UNIX_S <= begin <= end and one.records is not other.records
@@ -152,14 +152,14 @@ def _swarm(header: SessionHeader) -> object:
     )
 
 
-def _coverage(session: FlightSession) -> list[Coverage]:
-    header, found, state = session.header, list[Coverage](), LifeState.BOOTING
+def _coverage(session: FlightSession) -> list[RecordSpan]:
+    header, found, state = session.header, list[RecordSpan](), LifeState.BOOTING
     pause, flies = PAUSE_S * header.rate, header.roster[header.index].flies
     place: list[float] | None = None  # where it last had moved, or had no command
     for event in session.ticks():
         tick = event.input.tick
         if not found or not 0 <= tick - found[-1].last <= pause:
-            found.append(Coverage(session, tick, tick))
+            found.append(RecordSpan(session, tick, tick))
         found[-1].last, motion = tick, found[-1].motion
         state = state if event.status is None else event.status.state
         has_moved, odometry = False, event.input.odometry
@@ -177,9 +177,9 @@ def _is_driven(event: Ticked) -> bool:
     return event.command is not None and bool(event.command.linear.any())
 
 
-def _by_clock(records: Sequence[Coverage]) -> Iterator[list[Coverage]]:
+def _by_clock(records: Sequence[RecordSpan]) -> Iterator[list[RecordSpan]]:
     """Split records, in the order of their starts, wherever a clock that is not Unix time has begun again."""
-    found: list[Coverage] = []
+    found: list[RecordSpan] = []
     reached: dict[str, int] = {}
     for each in records:
         header = each.session.header
@@ -192,18 +192,18 @@ def _by_clock(records: Sequence[Coverage]) -> Iterator[list[Coverage]]:
         yield found
 
 
-def _sorties(records: Sequence[Coverage]) -> Iterator[Sortie]:
+def _sorties(records: Sequence[RecordSpan]) -> Iterator[RecordedSortie]:
     rate = records[0].session.header.rate
     pause, margin = PAUSE_S * rate, MARGIN_S * rate
     for first, last in _joined([(each.first, each.last) for each in records], pause):
         within = tuple(each for each in records if first <= each.first <= last)
         motion = _joined([interval for each in within for interval in each.motion], pause)
         if not motion:
-            yield Sortie(within, first, last, has_motion=False)
+            yield RecordedSortie(within, first, last, has_motion=False)
         for begin, end in motion:
             # the margin ends when the first robot is switched off, so that the end is evaluated with all of them
             ends = [each.last for each in within if each.last >= end]
-            yield Sortie(within, max(first, begin - margin), min(end + margin, *ends), has_motion=True)
+            yield RecordedSortie(within, max(first, begin - margin), min(end + margin, *ends), has_motion=True)
 
 
 def _joined(intervals: Iterable[Interval], pause: int) -> list[Interval]:
@@ -217,7 +217,7 @@ def _joined(intervals: Iterable[Interval], pause: int) -> list[Interval]:
     return found
 
 
-def _order(sortie: Sortie) -> tuple[float, float]:
+def _order(sortie: RecordedSortie) -> tuple[float, float]:
     """Return the start in Unix time, as far as it is known, and on the swarm's clock, s."""
     start = sortie.first / sortie.rate
     return start if start >= _UNIX_S else min(each.session.header.started for each in sortie.records), start

@@ -9,8 +9,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.debrief.sorties import Sortie
-from swarm_consensus.debrief.track import Source, Track, frame_in
+from swarm_consensus.debrief.sorties import RecordedSortie
+from swarm_consensus.debrief.track import PositionSource, RobotTrack, frame_in
 from swarm_consensus.robot.states import LifeState
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.rotation import rotate
@@ -25,7 +25,7 @@ _IN_BAND = (LifeState.IN_SWARM, LifeState.RETURNING)
 class Provenance:
     """An observation in each `TickRecord` of a real sortie: what is known of each robot, and from where."""
 
-    sources: tuple[Source, ...]
+    sources: tuple[PositionSource, ...]
     news: tuple[tuple[int, str], ...]  # robot, and what happened to its node or its record
 
 
@@ -37,15 +37,15 @@ class Timeline:
     ``measured``, ``command`` and ``charge`` are NaN where a robot's own record has none.
     """
 
-    def __init__(self, sortie: Sortie, robots: Sequence[PlacedRobot]) -> None:
+    def __init__(self, sortie: RecordedSortie, robots: Sequence[PlacedRobot]) -> None:
         self._sortie, records = sortie, sortie.shown
         self.tracks = [
-            Track([each for each in records if each.session.header.robot == robot.name], sortie.first, sortie.rate)
+            RobotTrack([each for each in records if each.session.header.robot == robot.name], sortie.first, sortie.rate)
             for robot in robots
         ]
         self._drones = [row for row, robot in enumerate(robots) if robot.model.dims == 3]
         self._states = np.array([[*robot.position, 0.0, 0.0, 0.0, 1.0, *[0.0] * 6] for robot in robots])
-        self._sources = (Source.NONE,) * len(robots)
+        self._sources = (PositionSource.NONE,) * len(robots)
         self._charge = np.full(len(robots), np.nan)
 
     def __iter__(self) -> Iterator[TickRecord]:
@@ -78,7 +78,7 @@ class Timeline:
             truth=truth,
             odometry=tuple(track.ticked.input.odometry if track.ticked else None for track in self.tracks),
             command=command,
-            alive=np.array([source is not Source.NONE for source in self._sources]),
+            alive=np.array([source is not PositionSource.NONE for source in self._sources]),
             held=tuple(track.held for track in self.tracks),
             status=statuses,
             radio={},

@@ -9,8 +9,8 @@ from enum import Enum
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.debrief.sorties import Coverage
-from swarm_consensus.flight_record.events import AnyEvent, Booted, Ended, Ordered, Ticked
+from swarm_consensus.debrief.sorties import RecordSpan
+from swarm_consensus.flight_record.events import AnyEvent, Booted, Ordered, SessionEnded, Ticked
 from swarm_consensus.flight_record.reader import RecordGap
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import FrameError, unpack_ids
@@ -24,7 +24,7 @@ _FARTHEST = 1e7  # m or m/s; larger odometry is no estimate
 _LEVEL = (0.0, 0.0, 0.0, 1.0)
 
 
-class Source(Enum):
+class PositionSource(Enum):
     """Where a robot's position comes from."""
 
     NONE = 0
@@ -37,7 +37,7 @@ class Sample:
     """A position estimate."""
 
     tick: int  # at which it is valid
-    state: Array  # (13,) position, orientation, and linear and angular velocity; see `Track.sample` for the frame
+    state: Array  # (13,) position, orientation, and linear and angular velocity; see `RobotTrack.sample` for the frame
 
 
 def frame_in(packet: bytes) -> DecodedFrame | None:
@@ -48,7 +48,7 @@ def frame_in(packet: bytes) -> DecodedFrame | None:
         return None
 
 
-class Track:
+class RobotTrack:
     """Steps through the records of one robot, from the tick `first` on. `rate` is in ticks per second.
 
     Attributes
@@ -63,7 +63,7 @@ class Track:
         What happened to the node or its record at the present tick.
     """
 
-    def __init__(self, records: Sequence[Coverage], first: int, rate: int) -> None:
+    def __init__(self, records: Sequence[RecordSpan], first: int, rate: int) -> None:
         self.ticked: Ticked | None = None
         self.status: Status | None = None
         self.held: frozenset[int] = frozenset()
@@ -104,18 +104,18 @@ class Track:
             self._frame = frame
         return True
 
-    def sample(self, tick: int) -> tuple[Source, Sample | None]:
+    def sample(self, tick: int) -> tuple[PositionSource, Sample | None]:
         """Return the best estimate at the present tick. Odometry has velocities in the body frame; a frame is level."""
         own, frame, valid = self._own, self._frame, _OWN_S * self._rate
         if own is not None and tick - own.tick <= valid:
-            return Source.ODOMETRY, own
+            return PositionSource.ODOMETRY, own
         if frame is None:
-            return Source.NONE, None
+            return PositionSource.NONE, None
         sent = int(frame.tick)
         ends_with_record = own is not None and sent - own.tick < valid / 2
         if ends_with_record or tick - sent > _HEARD_S * self._rate:
-            return Source.NONE, None
-        return Source.FRAMES, Sample(sent, np.array([*frame.position, *_LEVEL, *frame.velocity, 0.0, 0.0, 0.0]))
+            return PositionSource.NONE, None
+        return PositionSource.FRAMES, Sample(sent, np.array([*frame.position, *_LEVEL, *frame.velocity, 0.0, 0.0, 0.0]))
 
     def _take(self, event: Ticked) -> None:
         self._recorded, odometry = event.input.tick, event.input.odometry
@@ -139,13 +139,13 @@ class Track:
             self.gaps = [*self.gaps[:2], event.why]
         elif isinstance(event, Booted):
             self.news.append("its node starts")
-        elif isinstance(event, Ended):
+        elif isinstance(event, SessionEnded):
             self.news.append("its node shuts down" if event.clean else "its node ends without leaving the swarm")
         elif isinstance(event, Ordered) and event.order != "leave":
             self.news.append(f"local order {event.order}")
 
 
-def _timed(records: Sequence[Coverage]) -> Iterator[tuple[int, AnyEvent | RecordGap | None]]:
+def _timed(records: Sequence[RecordSpan]) -> Iterator[tuple[int, AnyEvent | RecordGap | None]]:
     """Yield the events of some records, each with the latest tick before it, and None where a node was killed."""
     for record in records:
         tick: int | None = None
@@ -165,7 +165,7 @@ def _timed(records: Sequence[Coverage]) -> Iterator[tuple[int, AnyEvent | Record
             if tick is None:
                 before = [*before[-9:], event]
             else:
-                is_closed = is_closed or isinstance(event, Ended)
+                is_closed = is_closed or isinstance(event, SessionEnded)
                 yield tick, event
         if not is_closed:
             yield record.last, None

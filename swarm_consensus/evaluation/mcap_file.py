@@ -48,7 +48,7 @@ class _Op(IntEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Channel:
+class McapChannel:
     """A topic with its ROS message type and its QoS profiles as YAML."""
 
     number: int
@@ -85,7 +85,7 @@ class McapFile:
 
     def __init__(self, file: BinaryIO) -> None:
         self._file = file
-        self.channels: dict[str, Channel] = {}
+        self.channels: dict[str, McapChannel] = {}
         self.counts: Counter[int] = Counter()
         self.first = self.last = self._chunks = 0
         self._kinds: list[str] = []  # by schema number, from 1
@@ -198,7 +198,7 @@ class McapFile:
         else:
             number, schema = struct.unpack_from("<HH", content)
             topic, _, metadata = _fields(content[4:])
-            channel = Channel(number, topic.decode(), self._kinds[schema - 1], _fields(metadata)[1].decode())
+            channel = McapChannel(number, topic.decode(), self._kinds[schema - 1], _fields(metadata)[1].decode())
             self.channels[channel.topic] = channel
 
     def _count(self, header: bytes, counts: Mapping[int, int]) -> None:

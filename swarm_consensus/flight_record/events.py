@@ -3,7 +3,7 @@
 A *session* is one start of a node. It is stored in *segments*: block files whose first block is the `SessionHeader`,
 and whose other blocks are MessagePack lists of events. Events are numbered from 0, so that any loss is detected.
 
-The record holds no copy of the robot's storage and no private key. It holds their `Answer` to each call instead.
+The record holds no copy of the robot's storage and no private key. It holds the result of each call instead.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ class SessionHeader(msgspec.Struct, frozen=True, kw_only=True):
         return self.roster[self.index].name
 
 
-class Answer(msgspec.Struct, array_like=True, frozen=True):
+class RecordedAnswer(msgspec.Struct, array_like=True, frozen=True):
     """The result of a call from the agent to its storage or its private key."""
 
     call: str  # such as "disk.load members"
@@ -67,19 +67,19 @@ class Answer(msgspec.Struct, array_like=True, frozen=True):
     error: tuple[str, str] | None = None  # class and message of the exception
 
 
-class Event(msgspec.Struct, array_like=True):
+class RecordedEvent(msgspec.Struct, array_like=True):
     """A call to the agent."""
 
     number: Natural
-    answers: tuple[Answer, ...]
+    answers: tuple[RecordedAnswer, ...]
     error: str  # the exception that the call raised; '' if none
 
 
-class Booted(Event, tag=0):
+class Booted(RecordedEvent, tag=0):
     """The construction of the agent."""
 
 
-class Ticked(Event, tag=1):
+class Ticked(RecordedEvent, tag=1):
     input: TickInput
     unready: str  # the result of the preflight checks
     report: bool  # whether a status was requested
@@ -98,39 +98,39 @@ class Ticked(Event, tag=1):
             raise ValueError("a vector has the wrong length")
 
 
-class Ordered(Event, tag=2):
+class Ordered(RecordedEvent, tag=2):
     order: LocalOrder | Literal["leave"]
 
 
-class Switched(Event, tag=3):
+class Switched(RecordedEvent, tag=3):
     name: str
     on: bool
 
 
-class Queried(Event, tag=4):
+class Queried(RecordedEvent, tag=4):
     question: bytes
     now: float  # s, monotonic
 
 
-class GoalChecked(Event, tag=5):
+class GoalChecked(RecordedEvent, tag=5):
     """The node asked whether a goal is reachable, which uses the path planner."""
 
     goal: Goal
 
 
-class MapRead(Event, tag=7):
+class MapRead(RecordedEvent, tag=7):
     """The node asked for the discovered map, which fills a cache that the robot uses too."""
 
     most: Natural | None  # cells; None: the default
 
 
-class Ended(Event, tag=6):
+class SessionEnded(RecordedEvent, tag=6):
     """The node has shut down."""
 
     clean: bool  # it was told to leave, and no call has raised
 
 
-AnyEvent: TypeAlias = Booted | Ticked | Ordered | Switched | Queried | GoalChecked | MapRead | Ended
+AnyEvent: TypeAlias = Booted | Ticked | Ordered | Switched | Queried | GoalChecked | MapRead | SessionEnded
 
 
 def software() -> dict[str, str]:

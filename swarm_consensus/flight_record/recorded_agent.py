@@ -12,7 +12,7 @@ from typing import Any, Protocol, TypeVar
 from msgspec import Raw
 
 from swarm_consensus.flight_record import events
-from swarm_consensus.flight_record.events import Answer, Event, SessionHeader, encode
+from swarm_consensus.flight_record.events import RecordedAnswer, RecordedEvent, SessionHeader, encode
 from swarm_consensus.flight_record.surroundings import TappedDisk, TappedKey, TappedLog, TappedMarks
 from swarm_consensus.network.seal import group_name
 from swarm_consensus.robot.agent import Agent
@@ -61,7 +61,7 @@ class RecordedAgent(Agent):
         signed: bool = False,
     ) -> None:
         self._sink, self._recorded = sink, 0
-        self._answered: list[Answer] = []  # during the present call
+        self._answered: list[RecordedAnswer] = []  # during the present call
         self._was_told_to_leave = self._has_raised = self._is_busy = False
         sink.begin(_header(config, storage is not None, secrets, world, signed))
         tap = self._tap
@@ -116,7 +116,7 @@ class RecordedAgent(Agent):
     def close(self) -> None:
         clean = self._was_told_to_leave and not self._has_raised
         try:
-            self._call(events.Ended, (clean,), super().close)
+            self._call(events.SessionEnded, (clean,), super().close)
         finally:
             self._sink.close(clean, self._has_raised)
 
@@ -129,7 +129,7 @@ class RecordedAgent(Agent):
     def _read_map(self, grid: Callable[..., _Result], *most: int) -> _Result:
         return self._call(events.MapRead, (most[0] if most else None,), partial(grid, *most))
 
-    def _call(self, kind: type[Event], fields: tuple[Any, ...], call: Callable[[], _Result]) -> _Result:
+    def _call(self, kind: type[RecordedEvent], fields: tuple[Any, ...], call: Callable[[], _Result]) -> _Result:
         if self._is_busy:  # the agent calls itself, and will do so again in a replay
             return call()
         self._is_busy = True
@@ -163,14 +163,14 @@ class RecordedAgent(Agent):
         try:
             value = call()
         except Exception as error:
-            self._answered.append(Answer(name, _NOTHING, (type(error).__name__, _printable(str(error)))))
+            self._answered.append(RecordedAnswer(name, _NOTHING, (type(error).__name__, _printable(str(error)))))
             raise
-        self._answered.append(Answer(name, _NOTHING if value is None else self._encoded(value)))
+        self._answered.append(RecordedAnswer(name, _NOTHING if value is None else self._encoded(value)))
         return value
 
 
 def described(error: BaseException) -> str:
-    """Return an exception as `Event.error` has it."""
+    """Return an exception as `RecordedEvent.error` has it."""
     return _printable(f"{type(error).__name__}: {error}")
 
 

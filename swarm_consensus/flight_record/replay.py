@@ -15,7 +15,7 @@ import numpy as np
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.flight_record import events
-from swarm_consensus.flight_record.events import Answer, AnyEvent, SessionHeader, Ticked
+from swarm_consensus.flight_record.events import AnyEvent, RecordedAnswer, SessionHeader, Ticked
 from swarm_consensus.flight_record.reader import FlightRecordError, FlightSession, RecordGap
 from swarm_consensus.flight_record.recorded_agent import described
 from swarm_consensus.flight_record.surroundings import TappedDisk, TappedKey, TappedLog, TappedMarks
@@ -145,7 +145,7 @@ class _Replay:
         self._rate, tap = header.rate, self._tap
         self._first: int | None = None  # tick
         self._where = "at the start"
-        self._answers: list[Answer] = []
+        self._answers: list[RecordedAnswer] = []
         secrets = None
         if header.key is not None:
             secrets = Secrets(TappedKey(tap, _ABSENT, header.key), header.epoch, TappedMarks(tap, _ABSENT), group)
@@ -196,7 +196,7 @@ class _Replay:
             case events.MapRead():
                 if (shared := agent.part(SharedMapComponent)) is not None:
                     shared.grid(*([] if event.most is None else [event.most]))
-            case events.Ended():
+            case events.SessionEnded():
                 self.result.ended = True
                 agent.close()
         return ""

@@ -8,7 +8,7 @@ _WINDOW_S = 3.0  # over which the speed is measured
 _SLOW = 0.9  # share of real time
 
 
-class Pace:
+class RealTimePace:
     """Schedules ticks with a `period` from the time `now`, both in s.
 
     Attributes

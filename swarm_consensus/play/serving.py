@@ -10,7 +10,7 @@ from swarm_consensus.console.background import Background
 from swarm_consensus.console.server import ConsoleServer, new_code
 from swarm_consensus.console.server_thread import ServerThread
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.play.pace import Pace
+from swarm_consensus.play.pace import RealTimePace
 from swarm_consensus.play.recording import Recording
 from swarm_consensus.play.session import Session
 from swarm_consensus.run.interrupts import deferred_interrupts, stop_signals
@@ -47,7 +47,7 @@ def play(
             if session.watch_only:
                 tell(session.watch_only)
             opened(url)
-            pace = Pace(1.0 / scenario.control.rate_hz, time.monotonic())
+            pace = RealTimePace(1.0 / scenario.control.rate_hz, time.monotonic())
             while not (interrupts and session.engine.tick):
                 session.step()
                 time.sleep(pace.pause(time.monotonic()))

@@ -11,10 +11,10 @@ import numpy as np
 from swarm_consensus.console.actions import Action, ActionRequest
 from swarm_consensus.console.background import Background
 from swarm_consensus.console.journal import journal_for_page
-from swarm_consensus.console.station import Station
+from swarm_consensus.console.station import ConsoleStation
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.play.interventions import GROUP, Interventions
-from swarm_consensus.play.overheard_map import OverheardMap
+from swarm_consensus.play.map_on_page import MapOnPage
 from swarm_consensus.play.playable import playable
 from swarm_consensus.play.preflight import SimulatedPreflight
 from swarm_consensus.robot.state import TickInput, TickOutput
@@ -34,7 +34,7 @@ _WITHOUT_GOALS = ("patrol", "coverage")  # behaviours that an order restores com
 
 
 class Session:
-    """A world that runs without an end, and a `Station` in radio range of every robot whose radio is not cut.
+    """A world that runs without an end, and a `ConsoleStation` in radio range of every robot whose radio is not cut.
 
     The station's clock is the simulated time. One thread calls `step`; any other may use the station. Call `close` at
     the end.
@@ -71,7 +71,7 @@ class Session:
         self._placed = placed = as_placed(engine.scenario, engine.robots)
         self._lock = threading.Lock()  # held during a tick
         self.interventions = Interventions(engine, self._lock)
-        self.station = Station(
+        self.station = ConsoleStation(
             placed, engine.robots, _side(placed, world.operator), world.operator, lambda: engine.time
         )
         self.station.actions = self.interventions.actions()
@@ -82,7 +82,7 @@ class Session:
         self._preflights = [SimulatedPreflight(agent, 0.0) for agent in self.loop.agents]
         self._query: live.Call | None = None  # of a journal
         if engine.scanners is not None:
-            engine.devices = (*engine.devices, OverheardMap(engine, self.background))
+            engine.devices = (*engine.devices, MapOnPage(engine, self.background))
 
     def step(self) -> None:
         """Advance one control period."""

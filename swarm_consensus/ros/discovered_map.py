@@ -10,10 +10,8 @@ import numpy as np
 from nav_msgs.msg import OccupancyGrid
 from rclpy.node import Node
 
-from swarm_consensus.motion.mapping.grid import Grid, grid_of
-from swarm_consensus.motion.mapping.merge import SharedLayers
-from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, UNKNOWN, Cells, Key
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.motion.mapping.grid import Grid
+from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, UNKNOWN
 from swarm_consensus.network.frame import FARTHEST
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.ros.qos import LATCHED
@@ -22,7 +20,7 @@ from swarm_consensus.ros.wire import WORLD_FRAME
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.shared_map.component import SharedMapComponent
 from swarm_consensus.systems.shared_map.messages import MapNote
-from swarm_consensus.systems.shared_map.replica import MapReplica
+from swarm_consensus.systems.shared_map.overheard import OverheardMap
 
 if TYPE_CHECKING:  # a robot does not import the simulator
     from swarm_consensus.simulation.record import TickRecord
@@ -72,20 +70,15 @@ class MapOutput:
                 self._publisher.publish(grid_message(grid, tick, self._rate))
 
 
-class OverheardMap:
+class OverheardMapTopic:
     """Publishes the map that a simulation's `count` robots have sent, on `topic`."""
 
     def __init__(self, node: Node, topic: str, scenario: Scenario, count: int) -> None:
         self._rate = scenario.control.rate_hz
-        self._replica = MapReplica(SharedLayers(self._rate), count, fence_corners(scenario.bounds_m))
+        self._map = OverheardMap(scenario, count)
         self._publisher = node.create_publisher(OccupancyGrid, topic, LATCHED)
-        self._tiles: dict[Key, Cells] = {}
 
     def record(self, record: TickRecord) -> None:
-        layers = self._replica.layers
-        for each in record.observed(MapNote):
-            self._replica.take(each.note, each.tick)
-        if record.tick % (PERIOD_S * self._rate) == 0 and (changed := layers.drain()):
-            self._tiles |= {key: layers.merged(key) for key in changed}
-            if grid := grid_of(self._tiles, MOST_CELLS):
-                self._publisher.publish(grid_message(grid, record.tick, self._rate))
+        self._map.take(record.observed(MapNote))
+        if record.tick % (PERIOD_S * self._rate) == 0 and (grid := self._map.changed_grid(MOST_CELLS)):
+            self._publisher.publish(grid_message(grid, record.tick, self._rate))

@@ -52,9 +52,9 @@ class WorldView:
         self._movers = node.create_publisher(MarkerArray, MOVING, LATCHED) if self._moving else None
         self._discovered = None
         if any(robot.model.scanners for robot in simulation.robots):
-            from swarm_consensus.ros.discovered_map import OverheardMap  # noqa: PLC0415 - only with scanners
+            from swarm_consensus.ros.discovered_map import OverheardMapTopic  # noqa: PLC0415 - only with scanners
 
-            self._discovered = OverheardMap(node, DISCOVERED, simulation.scenario, len(self._names))
+            self._discovered = OverheardMapTopic(node, DISCOVERED, simulation.scenario, len(self._names))
 
     def observe(self, path: Array) -> None:
         """Physics steps are not shown."""

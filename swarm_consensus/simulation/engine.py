@@ -35,7 +35,7 @@ from swarm_consensus.simulation.notices import NoticeSender, SentNotice
 from swarm_consensus.simulation.physics.world import Airfield, Truth, World
 from swarm_consensus.simulation.radio import channel_model
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.simulation.script import Action, depot_of, script_of
+from swarm_consensus.simulation.script import ScriptedAction, depot_of, script_of
 from swarm_consensus.simulation.sensors import OdometrySensor
 from swarm_consensus.simulation.surroundings import Surroundings, record_fields
 
@@ -291,7 +291,7 @@ class Engine:
             self.scanners.sense(self.tick, self._truth, self.alive, inputs)
         return tuple([each if alive else None for each, alive in zip(inputs, self.alive.tolist(), strict=True)])
 
-    def _act(self, action: Action) -> None:
+    def _act(self, action: ScriptedAction) -> None:
         robot = action.robot
         if action.what == "shut_down":
             self.shut_down(robot)

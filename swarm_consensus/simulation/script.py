@@ -16,7 +16,7 @@ _CLEAR = 10.0  # m, between the depot and anything that could touch or scan it
 
 
 @dataclass(frozen=True, slots=True)
-class Action:
+class ScriptedAction:
     """One step of the script. The engine has a method for each."""
 
     robot: int  # robot index
@@ -26,37 +26,40 @@ class Action:
     new_computer: bool = False  # restart
 
 
-def script_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> dict[int, list[Action]]:
+def script_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> dict[int, list[ScriptedAction]]:
     """Return the actions by tick, for robots that join late and for the faults."""
     index, rate = {robot.name: row for row, robot in enumerate(robots)}, scenario.control.rate_hz
     timed = [each for row, robot in enumerate(robots) if round(robot.joins * rate) for each in _joining(row, robot)]
     for fault in sorted(scenario.faults, key=stop_of):  # so a restart precedes the next stop in the same tick
         timed += _fault(fault, index[fault.robot], robots[index[fault.robot]])
-    script: dict[int, list[Action]] = defaultdict(list)
+    script: dict[int, list[ScriptedAction]] = defaultdict(list)
     for time, action in timed:
         script[round(time * rate)].append(action)
     return dict(script)
 
 
-def _joining(row: int, robot: PlacedRobot) -> Iterator[tuple[float, Action]]:
-    yield 0.0, Action(row, "crash")
+def _joining(row: int, robot: PlacedRobot) -> Iterator[tuple[float, ScriptedAction]]:
+    yield 0.0, ScriptedAction(row, "crash")
     if robot.added:
-        yield 0.0, Action(row, "carry")
-        yield robot.joins, Action(row, "carry", robot.position.tolist(), robot.heading)
-    yield robot.joins, Action(row, "join")
+        yield 0.0, ScriptedAction(row, "carry")
+        yield robot.joins, ScriptedAction(row, "carry", robot.position.tolist(), robot.heading)
+    yield robot.joins, ScriptedAction(row, "join")
 
 
-def _fault(fault: Fault, row: int, robot: PlacedRobot) -> Iterator[tuple[float, Action]]:
-    yield stop_of(fault), Action(row, "crash" if fault.shutdown_s is None else "shut_down")
+def _fault(fault: Fault, row: int, robot: PlacedRobot) -> Iterator[tuple[float, ScriptedAction]]:
+    yield stop_of(fault), ScriptedAction(row, "crash" if fault.shutdown_s is None else "shut_down")
     place = fault.position_m
     if fault.removed_s is not None:
-        yield fault.removed_s, Action(row, "carry")
+        yield fault.removed_s, ScriptedAction(row, "carry")
         place = place or robot.position.tolist()
     placed = fault.restart_s if fault.placed_s is None else fault.placed_s
     if place is not None and placed is not None:
-        yield placed, Action(row, "carry", place, robot.heading if fault.heading_rad is None else fault.heading_rad)
+        yield (
+            placed,
+            ScriptedAction(row, "carry", place, robot.heading if fault.heading_rad is None else fault.heading_rad),
+        )
     if fault.restart_s is not None:
-        yield fault.restart_s, Action(row, "restart", new_computer=fault.new_computer)
+        yield fault.restart_s, ScriptedAction(row, "restart", new_computer=fault.new_computer)
 
 
 def depot_of(scenario: Scenario, robots: Sequence[PlacedRobot], robot: int) -> tuple[float, float]:

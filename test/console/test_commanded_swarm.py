@@ -21,7 +21,7 @@ from console.operating import CODE, click_map, reload, row, select, visit
 from swarm_consensus.arrays import Array
 from swarm_consensus.console import server
 from swarm_consensus.console.server import ConsoleServer
-from swarm_consensus.console.station import Station
+from swarm_consensus.console.station import ConsoleStation
 from swarm_consensus.evaluation.replay import replay
 from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.play.session import Session
@@ -86,7 +86,7 @@ class Flight:
         engine = self.session.engine
         world = as_placed(engine.scenario, engine.robots)
         side = desk(world, operator, (), "simulated")
-        self.session.station = Station(world, engine.robots, side, operator, lambda: engine.time)
+        self.session.station = ConsoleStation(world, engine.robots, side, operator, lambda: engine.time)
         self.session.advance(1.0)
 
     def close(self) -> None:

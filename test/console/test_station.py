@@ -15,7 +15,7 @@ from swarm_consensus.console.actions import Action, ActionField, ActionRequest
 from swarm_consensus.console.alarms import RAISE_S, SETTLE_S
 from swarm_consensus.console.ordering import UNANSWERED_S
 from swarm_consensus.console.picture import SILENT_S
-from swarm_consensus.console.station import Station
+from swarm_consensus.console.station import ConsoleStation
 from swarm_consensus.errors import InputError
 from swarm_consensus.network import seal
 from swarm_consensus.network.frame import Frame, encode, pack_ids
@@ -47,7 +47,7 @@ class Airwaves:
         ears = FrameVerifier(trust if sealed else None, b"", MemoryMarks())
         side = OperatorStation(KEYS[4], b"swarm", ears, None, lambda words, _: order(words[0]))
         self.tick, self.speed, self.linked = 0, 0.5, {0, 1, 2}
-        self.station = Station(WORLD, ROBOTS, side, "alice", lambda: self.tick / RATE)
+        self.station = ConsoleStation(WORLD, ROBOTS, side, "alice", lambda: self.tick / RATE)
         self.seals = {robot: self.sealer(robot, KEYS[robot]) for robot in range(3)}
         self.status = dict.fromkeys(range(3), MOVING)
         self.sent: list[tuple[float, bytes]] = []

@@ -65,7 +65,7 @@ def order(word: str) -> Callable[[TickLoop], object]:
     return lambda loop: [agent.order(word) for agent in loop.agents]
 
 
-def sorties_in(*paths: Path) -> list[sorties.Sortie]:
+def sorties_in(*paths: Path) -> list[sorties.RecordedSortie]:
     return find_sorties(read_sessions(*paths)[0])
 
 

@@ -19,7 +19,7 @@ aiohttp = pytest.importorskip("aiohttp")
 
 from swarm_consensus.cli.program import main  # noqa: E402
 from swarm_consensus.play import serving  # noqa: E402
-from swarm_consensus.play.pace import REST_S, Pace  # noqa: E402
+from swarm_consensus.play.pace import REST_S, RealTimePace  # noqa: E402
 from swarm_consensus.play.session import Session  # noqa: E402
 from swarm_consensus.run.options import Options  # noqa: E402
 from swarm_consensus.run.run_record import load_run  # noqa: E402
@@ -105,7 +105,7 @@ def test_a_port_beyond_the_last_is_refused(capsys: pytest.CaptureFixture[str]) -
 
 
 def test_the_pace_holds_real_time_says_when_it_cannot_and_does_not_race_afterwards() -> None:
-    pace, now = Pace(0.1, 0.0), 0.0
+    pace, now = RealTimePace(0.1, 0.0), 0.0
 
     def run(ticks: int, cost: float) -> float:
         nonlocal now

@@ -30,7 +30,7 @@ from swarm_consensus.console.background import Background
 from swarm_consensus.console.picture import SILENT_S
 from swarm_consensus.console.server import ConsoleServer, new_code
 from swarm_consensus.console.server_thread import ServerThread
-from swarm_consensus.console.station import Station
+from swarm_consensus.console.station import ConsoleStation
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.network import key_files
 from swarm_consensus.preflight.live import LivePreflight
@@ -43,7 +43,7 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.scenery import publish_map
 from swarm_consensus.ros.station.console_files import Additions, ConsoleFiles, ConsoleOptions, read_files
 from swarm_consensus.ros.station.fleet_actions import FleetActions, fleet_of
-from swarm_consensus.ros.station.ground_station import PARAMETERS, Radio
+from swarm_consensus.ros.station.ground_station import PARAMETERS, RadioTopics
 from swarm_consensus.ros.station.journal_reader import JournalReader
 from swarm_consensus.ros.station.map_feed import MapFeed
 from swarm_consensus.ros.station.preflight import PreflightFeed
@@ -59,13 +59,13 @@ REVIEW_S = 0.5  # s, period with which the subscriptions follow the roster and t
 
 
 class ConsoleNode(Node):
-    """Connects a `Station` and the map's background to the robots' topics. `fleet` changes the fleet, if permitted."""
+    """Connects a station and the map's background to the robots' topics. `fleet` changes the fleet, if permitted."""
 
     def __init__(
         self,
         options: ConsoleOptions,
         files: ConsoleFiles,
-        station: Station,
+        station: ConsoleStation,
         background: Background,
         fleet: FleetActions | None = None,
         **node: Any,
@@ -73,7 +73,7 @@ class ConsoleNode(Node):
         super().__init__("ground_station", start_parameter_services=False, **node)
         self._options, self._station, self._fleet = options, station, fleet
         simulated = options.seal == "simulated"
-        self._radio = Radio(self, files.names if simulated else (), self._on_packet)
+        self._radio = RadioTopics(self, files.names if simulated else (), self._on_packet)
         if fleet is not None:
             fleet.send = self._radio.send
         self._journal = JournalReader(self, self._journal_call)
@@ -154,7 +154,7 @@ def serve(
     files = read_files(options)
     scenario, background = files.scenario, background_of(files.scenario)
     listen = partial(listener, scenario, files.names, "simulated", None) if options.seal == "simulated" else None
-    station = Station(scenario, files.robots, files.side, options.operator, listen=listen)
+    station = ConsoleStation(scenario, files.robots, files.side, options.operator, listen=listen)
     fleet, note = _fleet(options, scenario)
     station.actions = [] if fleet is None else fleet.actions()
     code = new_code() if options.operator else ""

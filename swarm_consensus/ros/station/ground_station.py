@@ -49,7 +49,7 @@ PARAMETERS = {
 }
 
 
-class Radio:
+class RadioTopics:
     """A station's connection to the robots' radio. `on_packet` is called with each packet that arrives."""
 
     def __init__(self, node: Node, robots: Sequence[str], on_packet: Callable[[bytes], None]) -> None:
@@ -95,7 +95,7 @@ class GroundStation(Node):
         super().__init__("ground_station", start_parameter_services=False, **node)
         self._ears, self._ruling_callback = side.ears, on_ruling
         self.requester = Requester(side.key, side.swarm)
-        self._radio = Radio(self, [robot] if robot else [], self._on_packet)
+        self._radio = RadioTopics(self, [robot] if robot else [], self._on_packet)
         self._ruling = self.create_publisher(String, "ruling", 10)
         if goals:
             self.create_subscription(PoseStamped, "/goal_pose", self._on_goal, 10)
