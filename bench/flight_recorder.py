@@ -1,13 +1,15 @@
 """CPU time and disk space of the flight recorder, on real nodes with ten neighbours each.
 
-Eleven rovers with signed frames, a replicated log and an operator drive across a room, at 20 Hz. Every second node
+Eleven rovers with signed frames and a replicated log drive across a room, at 20 Hz. Every second node
 records, and in a second run the others do, so that both groups see the same load. CPU time is that of all threads.
+In the case with scanners, two robots have one and are compared: eleven would saturate two cores.
 """
 
 from __future__ import annotations
 
 import argparse
 import cmath
+import io
 import json
 import math
 import os
@@ -17,7 +19,7 @@ import sys
 import time
 from array import array
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, redirect_stdout
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -38,15 +40,15 @@ MOST = 0.10  # of a node's CPU time
 
 
 def world(count: int, scanner: bool, **keys: Any) -> dict[str, Any]:
+    vehicles = ["seeing" if scanner and number < 2 else "turtlebot" for number in range(count)]
     return {
         "file_version": 1,
         "name": "yard",
         "bounds_m": [[-ROOM[0], -ROOM[1]], list(ROOM)],
         "radio": {"range_m": 60},
         "control": {"starts": "anywhere", "rate_hz": RATE},
-        "vehicles": {"mine": {"kind": "rover", "like": "turtlebot"} | ({"scanner": {}} if scanner else {})},
-        "robots": [{"name": f"rover_{number}", "vehicle": "mine"} for number in range(count)],
-        "operators": [{"name": "ada", "role": "administrator"}],
+        "vehicles": {"seeing": {"kind": "rover", "like": "turtlebot", "scanner": {}}},
+        "robots": [{"name": f"rover_{number}", "vehicle": vehicle} for number, vehicle in enumerate(vehicles)],
         "security": {"seal": "identity"},
         "agreement": {},
         "mission": {"behaviour": "go_to", "goal_m": [7, 0]},
@@ -67,7 +69,8 @@ class Yard:
 
         self.folder, self.names = folder, [robot["name"] for robot in described["robots"]]
         (folder / "site.yaml").write_text(json.dumps(described))
-        assert swarm(["fleet", "make", str(folder / "site.yaml"), "--out", str(folder / "fleet")]) == 0
+        with redirect_stdout(io.StringIO()):
+            assert swarm(["fleet", "make", str(folder / "site.yaml"), "--out", str(folder / "fleet")]) == 0
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.statuses: dict[str, dict[str, str]] = {name: {} for name in self.names}
         self.places = {name: complex(-7 + 2 * (at // 4), -3 + 2 * (at % 4)) for at, name in enumerate(self.names)}
@@ -76,7 +79,7 @@ class Yard:
         self._steps, self._rng = 0, np.random.default_rng(0)
         node = self.node = Node("bases", start_parameter_services=False)
         self._odom = {name: node.create_publisher(Odometry, f"/{name}/odom", 10) for name in self.names}
-        scanning = self.names if "scanner" in described["vehicles"]["mine"] else ()
+        scanning = [robot["name"] for robot in described["robots"] if robot["vehicle"] == "seeing"]
         self._scan = {name: node.create_publisher(LaserScan, f"/{name}/scan", 10) for name in scanning}
         for name in self.names:
             node.create_subscription(TwistStamped, f"/{name}/cmd_vel", partial(self._on_command, name), 10)
@@ -187,7 +190,8 @@ def stored_bytes(folder: Path) -> int:
 def measure(count: int, scanner: bool, duration: float, half: int) -> tuple[list[float], list[float], list[float]]:
     """Return the CPU share of each node without and with the recorder, and the bytes per second of each record."""
     with TemporaryDirectory() as folder, yard(world(count, scanner), Path(folder)) as site:
-        recorded = site.names[half::2]
+        compared = site.names[:2] if scanner else site.names
+        recorded = compared[half::2]
         for name in site.names:
             site.start(name, f"record:={str(name in recorded).lower()}")
         site.moves(*site.names)
@@ -201,7 +205,9 @@ def measure(count: int, scanner: bool, duration: float, half: int) -> tuple[list
         result = replay(read_sessions(site.records(recorded[0]))[0][0])
         assert result.ended, result
         assert not result.frames, result
-    return [shares[name] for name in site.names if name not in recorded], [shares[name] for name in recorded], rates
+        if (ran := result.ticks / (result.elapsed * RATE)) < 0.95:
+            print(f"note: {recorded[0]} ran only {ran:.0%} of its ticks; use a quiet computer, or fewer --robots")
+    return [shares[name] for name in compared if name not in recorded], [shares[name] for name in recorded], rates
 
 
 def main() -> int:
@@ -211,16 +217,15 @@ def main() -> int:
     parser.add_argument("--robots", type=int, choices=range(2, 17), default=11, metavar="N", help="default: 11")
     given = parser.parse_args()
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
-    rows, worst = [], 0.0
+    worst = 0.0
+    print("scanner    CPU alone  recording    cost    MB/h")
     for scanner in (False, True):
         runs = [measure(given.robots, scanner, given.duration, half) for half in (0, 1)]
         off, on, rate = (float(np.mean([*first, *second])) for first, second in zip(*runs, strict=True))
-        cost = float(np.mean([np.mean(recorded) / np.mean(plain) for plain, recorded, _ in runs])) - 1.0
-        worst = max(worst, cost)
-        rows.append(
-            f"{'360 beams' if scanner else 'none':10} {off:9.2%} {on:10.2%} {cost:+7.1%} {rate * 3600 / 1e6:7.0f}"
-        )
-    print("scanner    CPU alone  recording    cost    MB/h", *rows, sep="\n")
+        # the geometric mean cancels differences between the two groups, and between the two runs
+        cost = math.sqrt(math.prod(np.mean(recorded) / np.mean(plain) for plain, recorded, _ in runs)) - 1.0
+        worst, label = max(worst, cost), f"{BEAMS} beams" if scanner else "none"
+        print(f"{label:10} {off:9.2%} {on:10.2%} {cost:+7.1%} {rate * 3600 / 1e6:7.0f}", flush=True)
     return int(worst > MOST)
 
 

@@ -43,6 +43,7 @@ def test_a_day_of_real_nodes_replays_bit_for_bit(
     monkeypatch.setenv("ROS_AUTOMATIC_DISCOVERY_RANGE", "LOCALHOST")
     external = {"robots": ["rover_0"], "unsigned_goals": True}
     described = world(2, scanner=True, external=external, agreement={"locks": ["lift"]})
+    described["operators"] = [{"name": "ada", "role": "administrator"}]
     described["control"]["rate_hz"] = 10
     (tmp_path / "late").touch()  # a file in place of rover_1's folder, like a disk that is mounted late
     with yard(described, tmp_path) as site:
