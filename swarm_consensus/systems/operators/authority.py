@@ -38,9 +38,14 @@ class FreshnessGate:
         self._fresh_as_of: int | None = None  # tick at which the newest served read was requested
         self._last_asked: int | None = None
 
-    def read_due(self, now: int) -> bool:
-        """Return whether to request a read; if so, call `asked`."""
-        return self._last_asked is None or now - self._last_asked >= self._settings.ask_ticks
+    def read_due(self, now: int, crowd: float = 1.0) -> bool:
+        """Return whether to request a read; if so, call `asked`.
+
+        The leader answers every robot, so `crowd` stretches the interval, up to half of the freshness bound.
+        """
+        usual = self._settings.ask_ticks
+        interval = max(usual, min(usual * crowd, self._settings.fresh_ticks / 2))
+        return self._last_asked is None or now - self._last_asked >= interval
 
     def asked(self, token: int, now: int) -> None:
         """Record the tick of a read request. Call this before sending the request."""

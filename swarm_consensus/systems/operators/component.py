@@ -20,6 +20,7 @@ from swarm_consensus.systems.operators.audit_log import KEPT, SPAN, AuditLog
 from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator
 from swarm_consensus.systems.operators.ordered_goal import OrderedGoal
 from swarm_consensus.systems.operators.orders import COMMANDS, OrderDesk
+from swarm_consensus.systems.operators.proposer_turns import ProposerTurns
 from swarm_consensus.systems.operators.status import RecentRulings
 from swarm_consensus.systems.shared_log.component import LogComponent
 
@@ -62,6 +63,9 @@ class OperatorsComponent(SystemComponent):
             fleet=robot.fleet,
             retained=orders.span,
         )
+        self._turns = ProposerTurns(config.index, config.rate)
+        if log.is_fleet_wide:  # each squad that hears a halt must propose it to its own log
+            self.desk.turns = self._turns
         log.machines[COMMANDS] = self.desk.machine
         log.reader = self.desk
         log.journal = lambda: self.minutes.lines if self.minutes else ()
@@ -84,6 +88,7 @@ class OperatorsComponent(SystemComponent):
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         self._goal.hear(sender, message)
+        self._turns.hear(message, self._tick)
 
     def act(self, position: Array | None) -> None:
         """Write new rulings to the journal, and apply the orders in force."""
@@ -116,7 +121,7 @@ class OperatorsComponent(SystemComponent):
 
     def say(self, room: int) -> tuple[Raw, ...]:
         """Answer ground stations; they repeat a request that gets no answer."""
-        return self.desk.notes() or self._goal.notes(self._tick)
+        return self.desk.notes() or self._turns.notes() or self._goal.notes(self._tick)
 
     def status(self) -> Mapping[str, Any]:
         orders = self.desk.status(self._robot.active_orders.motors, self._robot.geofence.told)

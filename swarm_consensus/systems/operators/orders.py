@@ -59,6 +59,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     points_of,
     words_of,
 )
+from swarm_consensus.systems.operators.proposer_turns import FEW, ProposerTurns
 from swarm_consensus.systems.operators.roles import (
     ALWAYS,
     Order,
@@ -211,6 +212,7 @@ class OrderDesk:
         self._new: list[Heard] = []  # to be proposed in this tick
         self._queued: dict[tuple[bytes, int], Heard] = {}  # to be proposed when their author's turn comes
         self._in_flight: dict[tuple[bytes, int], int] = {}  # tick at which each was proposed
+        self.turns: ProposerTurns | None = None  # None: it proposes every request at once
         self._answers: dict[tuple[bytes, int], Ruling] = {}
         self._done: dict[str, int] = {}  # by subject: log index of the newest order that was decided on
         self._obeyed: dict[str, tuple[StandingOrder, Obeyed]] = {}
@@ -336,8 +338,14 @@ class OrderDesk:
             for key, at in self._in_flight.items()
             if 0 <= tick - at < self._patience and key[1] > numbers.get(key[0], 0)
         }
+        count = len(self._config.roster)
+        turns = self.turns if count > FEW else None
+        if turns is not None:
+            self._queued = {key: each for key, each in self._queued.items() if key[1] > numbers.get(key[0], 0)}
+            turns.keep([*self._queued, *self._in_flight], tick)
         for key in list(self._queued):
-            if sum(author == key[0] for author, _ in self._in_flight) < IN_FLIGHT:
+            has_room = sum(author == key[0] for author, _ in self._in_flight) < IN_FLIGHT
+            if has_room and (turns is None or turns.take(key, count, tick)):
                 self._new.append(self._queued.pop(key))
                 self._in_flight[key] = tick
 
@@ -390,7 +398,8 @@ class OrderDesk:
         if self._queued or self._in_flight:
             self._release(tick)
         brought = self._commands(tick) if self._new else []
-        if not (self.behind or self._waiting or any(self._undecided())) or not self._gate.read_due(tick):
+        crowd = 1.0 if self.turns is None else len(self._config.roster) / FEW
+        if not (self.behind or self._waiting or any(self._undecided())) or not self._gate.read_due(tick, crowd):
             return brought, None
         self._gate.asked(tick, tick)
         return brought, tick  # the tick is a unique token, also across restarts

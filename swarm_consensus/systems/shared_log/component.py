@@ -48,6 +48,7 @@ class Reader(Protocol):
 class LogComponent(SystemComponent):
     """Raises `StorageError` if the stored log cannot be read."""
 
+    is_fleet_wide = True  # False: each squad has a log
     _reserved: tuple[str, ...] = (REPORTS, LOCKS)  # state machines that the node adds itself
 
     def __init__(self, orders: LogConfig, robot: RobotContext) -> None:

@@ -23,6 +23,7 @@ from swarm_consensus.systems.squads.permits import LOCK
 class SquadsComponent(LogComponent):
     """Raises `StorageError` if a stored log cannot be read, or belongs to another world."""
 
+    is_fleet_wide = False
     _reserved = (REPORTS, LOCKS, PERMITS, SQUAD)
 
     def __init__(self, orders: SquadConfig, robot: RobotContext) -> None:
