@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).parents[1]
-LEFT_OUT = ("matplotlib", "rosbags", "pillow")
+LEFT_OUT = ("matplotlib", "rosbags", "backports.zstd", "pillow")
 VENV = os.environ.get("SWARM_ROBOT_VENV")
 WORLD = """
 file_version: 1
