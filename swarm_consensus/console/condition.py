@@ -11,7 +11,8 @@ from swarm_consensus.robot.states import Fix, LifeState, Reason
 
 Level: TypeAlias = Literal["ok", "idle", "warning", "error"]
 LOW = 0.15  # state of charge below which a warning is raised
-_STILL = 0.02  # m/s; a slower robot stands
+_STILL = 0.02  # m/s; a slower setpoint stands
+_NOISE = 0.25  # m/s, that a vehicle at rest may measure
 _PARKED = (LifeState.READY, LifeState.LANDED)
 _UNCONTROLLED = (LifeState.PILOT, LifeState.FAILSAFE)
 _UNREADY = (LifeState.BOOTING, LifeState.PREFLIGHT)
@@ -21,14 +22,14 @@ _ROUTINE = (Reason.NONE, Reason.ARRIVED, Reason.WAITING, Reason.NO_INPUT, Reason
 
 
 def activity(status: Status, speed: float) -> str:
-    """Return what a robot does at a speed, m/s, or why it stands."""
+    """Return what a robot does, or why it stands. `speed` is that of its setpoint, m/s."""
     if status.text != "moving":
         return status.text
     if status.state is not LifeState.IN_SWARM:
         return str(status.state.value).replace("_", " ")
     if status.errand:
         return status.errand
-    doing = "moving" if speed > _STILL else "standing"
+    doing = "moving" if _moves(status, speed) else "standing"
     return f"{doing}, limited by {status.held_up_by}" if status.held_up_by else doing
 
 
@@ -54,8 +55,12 @@ def level(name: str, status: Status, speed: float) -> Level:
     levels = {concern.level for concern in concerns(name, status)}
     if levels:
         return "error" if "error" in levels else "warning"
-    is_active = speed > _STILL or status.state not in (LifeState.IN_SWARM, *_PARKED, *_UNREADY)
+    is_active = _moves(status, speed) or status.state not in (LifeState.IN_SWARM, *_PARKED, *_UNREADY)
     return "ok" if is_active else "idle"
+
+
+def _moves(status: Status, speed: float) -> bool:
+    return speed > _STILL or (status.speed or 0.0) > _NOISE
 
 
 def _is_held_up(status: Status) -> bool:

@@ -55,6 +55,7 @@ class Obeyed:
     to_all: bool = True  # False: it addresses some robots
     points: tuple[tuple[float, ...], ...] = ()  # m: the goal, the waypoints, or the corners of the geofence
     altitude: tuple[float, float] | None = None  # m, lowest and highest; equal for the order `altitude`
+    behaviour: str = ""  # the name in the order `behaviour`
 
 
 @dataclass(frozen=True, slots=True)

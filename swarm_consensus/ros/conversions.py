@@ -39,7 +39,7 @@ _REFUSED = "refused "
 _SYSTEM = "system "  # key prefix of a system's values
 _SILENT = [math.nan] * 13
 _Point = Annotated[tuple[float, ...], msgspec.Meta(min_length=2, max_length=3)]
-_DETAILS = msgspec.json.Decoder(list[tuple[bool, tuple[_Point, ...], tuple[float, float] | None]])  # refuses NaN
+_DETAILS = msgspec.json.Decoder(list[tuple[bool, tuple[_Point, ...], tuple[float, float] | None, str]])  # refuses NaN
 UNIT_TOLERANCE = 1e-2  # of a quaternion's squared length
 
 
@@ -266,7 +266,7 @@ def _order_values(orders: OrdersStatus) -> dict[str, str]:
 
     ``orders_obeyed`` lists log index, author, action and tick of each, and ``orders_details`` the remaining fields.
     """
-    details = [(each.to_all, each.points, each.altitude) for each in orders.obeyed]
+    details = [(each.to_all, each.points, each.altitude, each.behaviour) for each in orders.obeyed]
     goal = {} if orders.goal is None else {"ordered_goal_m": " ".join(map(repr, orders.goal))}
     return goal | {
         "armed": orders.armed,

@@ -91,6 +91,8 @@ def test_a_row_has_altitude_speed_battery_gnss_and_link_quality() -> None:
     ("changes", "activity", "level"),
     [
         ({}, "standing", "idle"),
+        ({"speed": 0.1}, "standing", "idle"),
+        ({"speed": 0.8}, "moving", "ok"),  # the body still follows a setpoint that has stopped
         ({"reason": Reason.ARRIVED}, "arrived", "idle"),
         ({"state": LifeState.LANDED}, "landed", "idle"),
         ({"mode": "halted by bob", "reason": Reason.HALTED}, "halted by bob", "idle"),
@@ -104,7 +106,9 @@ def test_a_row_has_altitude_speed_battery_gnss_and_link_quality() -> None:
         ({"mode": "glitch", "reason": Reason.GNSS}, "glitch", "error"),
     ],
 )
-def test_a_robot_that_stands_never_reads_as_moving(changes: dict[str, Any], activity: str, level: str) -> None:
+def test_the_activity_and_level_of_a_robot_whose_setpoint_stands(
+    changes: dict[str, Any], activity: str, level: str
+) -> None:
     air = Airwaves()
     air.speed, air.status[0] = 0.0, replace(MOVING, **changes)
     lists = air.run(SILENT_S + RAISE_S + 0.5, every=10)

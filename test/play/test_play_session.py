@@ -175,3 +175,4 @@ def test_a_robot_that_was_sent_somewhere_goes_back_to_its_patrol() -> None:
     act(session, "back_to_mission")
     session.advance(8)
     assert session.engine.truth.position[0, 0] < -2.3
+    assert [each["behaviour"] for each in session.station.lists()["in_force"]] == ["patrol"]

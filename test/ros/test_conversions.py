@@ -278,6 +278,7 @@ LEASES = st.builds(
                     to_all=st.booleans(),
                     points=st.lists(st.lists(FINITE, min_size=2, max_size=3).map(tuple), max_size=3).map(tuple),
                     altitude=st.none() | st.tuples(FINITE, FINITE),
+                    behaviour=st.sampled_from(["", "patrol"]),
                 ),
                 max_size=3,
             ).map(tuple),
@@ -353,7 +354,7 @@ LIES = [{key: None} for key in GOOD] + [
     {"system deep": "[" * 5000},
     *(
         ORDERS_0_2_0 | {"orders_details": text}
-        for text in ("[]", "[[true,[[NaN,0]],null]]", "[[true,[[1e999,0]],null]]", "[[true,[[1]],null]]", "{")
+        for text in ("[]", "{", *(f'[[true,[{point}],null,""]]' for point in ("[NaN,0]", "[1e999,0]", "[1]")))
     ),
     {"decision q": "abort"},
     {"decision q": "abort", "view q": "one", "liars q": ""},

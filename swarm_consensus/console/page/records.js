@@ -6,8 +6,8 @@ const TITLES = { goto: "go to", arm: "armed", disarm: "disarmed" };
 const STOPS = ["halt", "land", "disarm"];
 const LEVELS = { allowed: "ok", denied: "error", "given up": "warning", "held up": "warning" };
 
-function argumentsOf({ action, points, altitude }) {
-  const words = [];
+function argumentsOf({ action, points, altitude, behaviour }) {
+  const words = behaviour ? [behaviour] : [];
   if (action === "fence") words.push(`of ${points.length} corners`);
   else if (points.length > 1) words.push(`of ${points.length} points`);
   else if (points.length) words.push(points[0].map((each) => fixed(each, 1)).join(", "));

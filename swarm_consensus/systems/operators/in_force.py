@@ -38,6 +38,7 @@ def in_force(reports: Mapping[int, OrdersStatus]) -> list[dict[str, Any]]:
             "robots": robots,
             "points": [list(point) for point in order.points],
             "altitude": None if order.altitude is None else list(order.altitude),
+            "behaviour": order.behaviour,
         }
         for _, (order, robots) in sorted(found.items())
     ]

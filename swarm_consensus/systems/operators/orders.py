@@ -144,8 +144,9 @@ def _is_same(one: StandingOrder, other: StandingOrder) -> bool:
 
 
 def _record(given: Order, index: int, author: str, tick: int) -> Obeyed:
-    to_all = not isinstance(given, OrderToSome)
-    return Obeyed(index, author, given.action, tick, to_all, points_of(given), band_of(given))
+    to_all, words = not isinstance(given, OrderToSome), words_of(given)
+    behaviour = words.name if isinstance(words, Behave) else ""
+    return Obeyed(index, author, given.action, tick, to_all, points_of(given), band_of(given), behaviour)
 
 
 def read_answer(note: Note) -> tuple[OrderReply, Ruling] | None:
