@@ -13,6 +13,7 @@ from swarm_consensus.console.alarms import Alarms
 from swarm_consensus.console.ordering import OrderBook
 from swarm_consensus.console.picture import SILENT_S, SwarmPicture
 from swarm_consensus.console.refusals import Refusals
+from swarm_consensus.console.requester import AGAIN_S, Requester
 from swarm_consensus.console.robot_list import Checks, RobotList
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.network.frame import FrameError
@@ -22,7 +23,6 @@ from swarm_consensus.robot.state import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.systems.operators.in_force import in_force
-from swarm_consensus.systems.operators.requester import AGAIN_S, Requester
 from swarm_consensus.systems.operators.roles import Ruling
 from swarm_consensus.systems.operators.station import OperatorStation
 
