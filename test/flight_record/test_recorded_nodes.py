@@ -14,7 +14,7 @@ from flight_recorder import Yard, world, yard
 
 from swarm_consensus.cli import main
 from swarm_consensus.flight_record import events
-from swarm_consensus.flight_record.reader import read_sessions
+from swarm_consensus.flight_record.reader import FlightSession, read_sessions
 from swarm_consensus.network.key_files import leaks
 
 pytest.importorskip("rclpy")
@@ -34,6 +34,14 @@ def order(site: Yard, *words: str) -> None:
     with subprocess.Popen([*command, "--scenario", desk / "world.yaml", "--keys", desk / "keys"]) as process:
         site.until(lambda: process.poll() is not None)
     assert process.returncode == 0
+
+
+def leaked_keys(sessions: list[FlightSession], keys: list[Path], scratch: Path) -> list[Any]:
+    """Search the decompressed sessions for the private keys."""
+    seeds = [bytes.fromhex(path.read_text().partition("seed: ")[2].split()[0]) for path in keys]
+    scratch.mkdir()
+    (scratch / "all").write_bytes(b"".join(events.encode((each.header, [*each.events()])) for each in sessions))
+    return leaks(scratch, seeds)
 
 
 @pytest.mark.slow
@@ -82,12 +90,7 @@ def test_a_day_of_real_nodes_replays_bit_for_bit(
     assert any(tick.input.scans for tick in again.ticks())
     assert killed - [*cut.ticks()][-1].input.tick / 10 < 2.0
     keys = [tmp_path / "fleet" / name / "keys" / f"{name}.key" for name in site.names]
-    seeds = [bytes.fromhex(path.read_text().partition("seed: ")[2].split()[0]) for path in keys]
-    (tmp_path / "plain").mkdir()
-    (tmp_path / "plain" / "all").write_bytes(
-        b"".join(events.encode((each.header, [*each.events()])) for each in (whole, cut, again))
-    )
-    assert leaks(tmp_path / "plain", seeds) == []
+    assert leaked_keys([whole, cut, again], keys, tmp_path / "plain") == []
 
     for path in keys:
         path.unlink()
