@@ -36,7 +36,6 @@ ROOM = (10.0, 8.0)  # m, from the centre to the walls
 RATE = 20
 BEAMS = 360
 PATIENCE_S = 120.0
-EXIT_S = 20.0
 MOST = 0.10  # of a node's CPU time
 
 
@@ -117,16 +116,10 @@ class Yard:
         self.until(lambda: all(abs(self.places[name] - before[name]) > 0.1 for name in names))
 
     def stop(self, *names: str, number: int = signal.SIGINT) -> None:
-        """Signal nodes and wait for their exit. Like ``ros2 launch``, follow up with SIGTERM.
-
-        Fast DDS can deadlock in its exit handler, after the node has finished, if a peer leaves at the same moment.
-        """
-        processes, patient_until = [self.processes[name] for name in names], time.monotonic() + EXIT_S
+        """Signal nodes and wait for their exit."""
+        processes = [self.processes[name] for name in names]
         for process in processes:
             process.send_signal(number)
-        self.until(lambda: all(each.poll() is not None for each in processes) or time.monotonic() > patient_until)
-        for process in processes:
-            process.terminate()  # does nothing to one that has exited
         self.until(lambda: all(each.poll() is not None for each in processes))
 
     def close(self) -> None:

@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from types import FrameType
 from typing import Any, TypeVar
 
@@ -23,6 +23,7 @@ from rclpy.task import Future
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.environment import client_environment
+from swarm_consensus.ros.participant_guard import participant_guard
 
 Visitor = TypeVar("Visitor", bound=Node)
 INTERRUPTED = 130  # exit status
@@ -47,14 +48,14 @@ def session(arguments: Sequence[str] | None = None) -> Iterator[None]:
     SwarmError
         If the arguments after ``--ros-args`` are invalid.
     """
-    try:
-        rclpy.init(args=list(arguments or []), signal_handler_options=SignalHandlerOptions.NO)
-    except RuntimeError as error:  # rclpy raises this type for every cause
-        raise SwarmError(f"ROS does not start: {str(error).splitlines()[0]}") from error
-    try:
+    with ExitStack() as held:
+        try:
+            rclpy.init(args=list(arguments or []), signal_handler_options=SignalHandlerOptions.NO)
+            held.callback(rclpy.try_shutdown)
+            held.enter_context(participant_guard())
+        except RuntimeError as error:  # rclpy raises this type for every cause
+            raise SwarmError(f"ROS does not start: {str(error).splitlines()[0]}") from error
         yield
-    finally:
-        rclpy.try_shutdown()
 
 
 class EventLoop:

@@ -78,8 +78,7 @@ def test_a_day_of_real_nodes_replays_bit_for_bit(
         site.until(lambda: site.statuses["rover_1"].get("reason") == "halted")  # from its disk
         order(site, "resume")
         site.moves("rover_1")
-        site.stop("rover_0")
-        site.stop("rover_1")
+        site.stop(*site.names)
         assert [process.returncode for process in site.processes.values()] == [0, 0]
 
     assert (tmp_path / "rover_1.log").read_text().count("the flight recorder cannot write") == 1
