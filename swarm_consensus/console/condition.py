@@ -36,6 +36,10 @@ def activity(status: Status, speed: float) -> str:
 def concerns(name: str, status: Status) -> Iterator[Concern]:
     """Yield what needs attention. A stop that an operator ordered does not."""
     state, reason = status.state, status.reason
+    if status.recorder_fault:
+        yield Concern(name, "recorder", "warning", f"the flight recorder cannot write: {status.recorder_fault}")
+    if warnings := [text for report in status.reports for text in report.warnings()]:
+        yield Concern(name, "system", "warning", "; ".join(warnings))
     if state in _UNCONTROLLED:
         yield Concern(name, state.value, "error", f"{state.value}: {status.text}")
     elif status.faulty or (reason in _SERIOUS and state not in _UNREADY):  # a receiver has no fix at power-on

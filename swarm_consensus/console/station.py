@@ -20,6 +20,7 @@ from swarm_consensus.network.frame import FrameError
 from swarm_consensus.network.seal import SealError
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.states import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.systems.operators.in_force import in_force
@@ -79,6 +80,7 @@ class ConsoleStation:
         self._lock = threading.Lock()
         self._side, self._ears, self._clock, self._listen = side, side.ears, clock, listen
         self._requester = Requester(side.key, side.swarm)
+        self._barrier = 0.0 if scenario.squads is None else scenario.squads.barrier_s
         self._alarms, self._refusals = Alarms(), Refusals()
         self._checks: dict[str, Checks] = {}
         self._proposal: tuple[float, float] | None = None
@@ -151,7 +153,9 @@ class ConsoleStation:
         """Raise alarms, also while no page is open."""
         self._review_at = now + REVIEW_S
         refused = self._refusals.concerns(self.picture.names, self.picture.heard(now), now)
-        self._alarms.update([*refused, *self._list(now).concerns(), *self.book.concerns(now)], now)
+        halted = sum(1 << robot for robot, status in self.picture.status.items() if status.reason is Reason.HALTED)
+        unanswered = self.book.concerns(now, self._barrier, halted)
+        self._alarms.update([*refused, *self._list(now).concerns(), *unanswered], now)
         if self._listen is not None and self.picture.is_silent(now) and now - self._renewed >= SILENT_S:
             self._ears, self._renewed = self._listen(), now
 

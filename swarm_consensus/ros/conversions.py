@@ -36,6 +36,7 @@ from swarm_consensus.scenario.systems import read_reports
 
 UNKNOWN = "unknown"  # instead of a number in a status
 _REFUSED = "refused "
+_RECORDING = "recording"
 _SYSTEM = "system "  # key prefix of a system's values
 _SILENT = [math.nan] * 13
 _Point = Annotated[tuple[float, ...], msgspec.Meta(min_length=2, max_length=3)]
@@ -171,6 +172,8 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
         reported = vehicle_state_to_ros(status.vehicle)
         values["vehicle_state"] = reported.pop("state")
         values |= reported
+    if status.recorder_fault is not None:
+        values["recorder"] = status.recorder_fault or _RECORDING
     if status.members:
         values["members"] = "; ".join(f"{robot} {stage}" for robot, stage in status.members)
     values |= _body_values(status)
@@ -232,6 +235,7 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             altitude=_finite(values.get("altitude_m", "nan")),
             speed=_finite(values.get("speed_m_s", "nan")),
             vehicle=_vehicle(values, "vehicle_state"),
+            recorder_fault="" if values.get("recorder") == _RECORDING else values.get("recorder"),
             errand=values.get("errand", ""),
             armed=values.get("armed", "armed"),
             tail=_vector(values["tail_m"]) if "tail_m" in values else None,

@@ -10,6 +10,7 @@ import numpy as np
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from msgspec import structs
 
 from swarm_consensus.console.actions import Action, ActionField, ActionRequest
 from swarm_consensus.console.alarms import RAISE_S, SETTLE_S
@@ -26,10 +27,12 @@ from swarm_consensus.robot.identity import Trust
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.robot.state import Obeyed, OrdersStatus, Status
 from swarm_consensus.robot.states import Fix, LifeState, Reason, VehicleState
+from swarm_consensus.scenario import Scenario, Squads
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.systems.operators.order_syntax import order
 from swarm_consensus.systems.operators.station import OperatorStation
+from swarm_consensus.systems.shared_log.status import LogStatus
 
 WORLD = load(find_world("commanded"))
 ROBOTS = place(WORLD, np.random.default_rng(0))[:3]
@@ -42,12 +45,12 @@ RATE = WORLD.control.rate_hz
 class Airwaves:
     """Three robots that send to a station, on a clock that the test advances."""
 
-    def __init__(self, *, sealed: bool = True, expires: int = 0) -> None:
+    def __init__(self, *, sealed: bool = True, expires: int = 0, world: Scenario = WORLD) -> None:
         trust = Trust(b"swarm", "identity", tuple(seal.Identity(key.public, expires) for key in KEYS[:3]))
         ears = FrameVerifier(trust if sealed else None, b"", MemoryMarks())
         side = OperatorStation(KEYS[4], b"swarm", ears, None, lambda words, _: order(words[0]))
         self.tick, self.speed, self.linked = 0, 0.5, {0, 1, 2}
-        self.station = ConsoleStation(WORLD, ROBOTS, side, "alice", lambda: self.tick / RATE)
+        self.station = ConsoleStation(world, ROBOTS, side, "alice", lambda: self.tick / RATE)
         self.seals = {robot: self.sealer(robot, KEYS[robot]) for robot in range(3)}
         self.status = dict.fromkeys(range(3), MOVING)
         self.sent: list[tuple[float, bytes]] = []
@@ -252,6 +255,34 @@ def test_a_halt_leaves_at_once_is_repeated_and_raises_an_alarm_without_a_ruling(
     assert times[0] == pytest.approx(0.1 + 1 / RATE)
     assert (len(set(packets)), len(packets), packets[0] == air.sent[0][1]) == (1, 12, False)
     assert [(each["level"], each["text"][:22]) for each in alarms] == [("error", "'halt for all robots' ")]
+
+
+@pytest.mark.parametrize(
+    ("action", "halted", "is_early"), [("land", 0, False), ("halt", 3, False), ("halt", 2, True), ("halt", 0, True)]
+)
+def test_with_squads_the_alarm_waits_for_the_barrier_unless_a_robot_has_not_halted(
+    action: str, halted: int, is_early: bool
+) -> None:
+    air = Airwaves(world=structs.replace(WORLD, squads=Squads(size=4, barrier_s=12.0)))
+    air.station.give([action], [])
+    air.status |= dict.fromkeys(range(halted), replace(MOVING, mode="halted by alice", reason=Reason.HALTED))
+    assert bool(air.run(UNANSWERED_S + 1.0, every=10)["alarms"]) == is_early
+    assert len(air.run(12.0 + RAISE_S, every=10)["alarms"]) == 1
+
+
+@pytest.mark.parametrize(
+    ("fields", "texts"),
+    [
+        ({"recorder_fault": "", "reports": (LogStatus("rover_1", 1, 0, 0, ""),)}, []),
+        ({"recorder_fault": "No space left"}, ["the flight recorder cannot write: No space left"]),
+        ({"reports": (LogStatus("", 1, 0, 0, "", stopped="the log is damaged"),)}, ["the log is damaged"]),
+    ],
+)
+def test_a_recorder_or_a_log_that_fails_raises_an_alarm(fields: dict[str, Any], texts: list[str]) -> None:
+    air = Airwaves()
+    air.status[1] = replace(MOVING, **fields)
+    alarms = air.run(SILENT_S + RAISE_S + 1.0, every=10)["alarms"]
+    assert [(each["robot"], each["text"]) for each in alarms] == [(NAMES[1], text) for text in texts]
 
 
 @pytest.mark.parametrize(

@@ -363,29 +363,27 @@ class RobotNode(Node):
             self.get_logger().warning(
                 f"rejects frames ({causes}): run 'swarm preflight' to see the senders and which keys to copy"
             )
-        trouble = self._recorder_trouble()
+        if self.recorder is not None:
+            status.recorder_fault = self.recorder.trouble
+            self._log_recorder(status.recorder_fault)
         subscribed = self._diagnostics.get_subscription_count() > 0
         if self._wants(self._status) or subscribed:
             message = status_to_ros(status, tick, self._rate, self._name)
             if self._external is not None:
                 message.status[0].values.append(KeyValue(key="input_refused", value=self._external.faults()))
-            if self.recorder is not None:
-                message.status[0].values.append(KeyValue(key="recorder", value=trouble or "recording"))
             self._status.publish(message)
             if subscribed:
                 self._diagnostics.publish(message)
         self._show(status, tick)
 
-    def _recorder_trouble(self) -> str:
-        """Return why the flight recorder cannot write, or ''. The beginning and the end of an outage are logged."""
-        trouble = "" if self.recorder is None else self.recorder.trouble
+    def _log_recorder(self, trouble: str) -> None:
+        """Log the beginning and the end of an outage of the flight recorder."""
         if trouble and not self._unrecorded:
             words = f"the flight recorder cannot write, and keeps trying; the robot continues: {trouble}"
             self.get_logger().warning(words, throttle_duration_sec=60.0)
         elif self._unrecorded and not trouble:
             self.get_logger().info("the flight recorder is writing again", throttle_duration_sec=60.0)
         self._unrecorded = bool(trouble)
-        return trouble
 
     def _show(self, status: Status, tick: int) -> None:
         """Publish markers on the topics that have subscribers."""
