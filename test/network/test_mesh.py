@@ -14,7 +14,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.network.authors import Authors
 from swarm_consensus.network.frame import MTU, Parcels, packed
 from swarm_consensus.network.keys import PrivateKey
-from swarm_consensus.network.mesh import TRACKS, Mesh, MeshSettings
+from swarm_consensus.network.mesh import ACKS, TRACKS, Mesh, MeshSettings
 from swarm_consensus.network.mesh_parts import (
     FRAGMENT,
     LARGEST,
@@ -217,6 +217,16 @@ def test_a_busy_origin_does_not_starve_the_others() -> None:
     mesh.begin(1020)  # one second of 2000 bytes
     said = [read(raw) for raw in msgspec.msgpack.decode(bytes(mesh.take(400)[0]), type=Parcels).entries]
     assert 2 in [each.origin for each in said if each]
+
+
+def test_acknowledgements_for_a_hundred_robots_leave_room_for_a_long_message() -> None:
+    mesh = awake(count=100, bytes_s=16000)  # 800 bytes per frame, and an acknowledgement has 20
+    for origin in range(1, 100):
+        hears(mesh, *parcels(b"reply", origin), sender=origin)
+    mesh.send(range(100), bytes(2 * FRAGMENT))
+    sent = [read(raw) for message in mesh.take(800) for raw in parcels_of(message)]
+    assert sum(len(each.data) for each in sent) == 2 * FRAGMENT
+    assert sum(not each.data for each in sent) > ACKS  # they also fill what remains
 
 
 def test_many_short_messages_of_one_do_not_silence_the_others() -> None:

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import math
+
 from swarm_consensus.agreement.raft.chunks import Incoming
 from swarm_consensus.agreement.raft.membership import is_sound
 from swarm_consensus.agreement.raft.messages import Append, AppendReply, Chunk, ChunkReply, Snapshot
 from swarm_consensus.agreement.raft.state import State
+
+REPLIES = 16  # learners that acknowledge each round, at most; a hundred would saturate the leader's radio
 
 
 class Follower:
@@ -14,7 +18,7 @@ class Follower:
     def __init__(self, state: State) -> None:
         self._state = state
         self._incoming = Incoming()
-        self._round_answered = 0
+        self._round_answered = self._index_answered = 0
         self._refused = False  # the last reply was a rejection, so the leader is probing
 
     def append(self, message: Append) -> None:
@@ -31,7 +35,8 @@ class Follower:
             agreed = previous + len(entries)
             if message.commit > log.commit:
                 log.commit = min(message.commit, agreed)
-        if message.round > self._round_answered or (entries and self._is_awaited()):
+        is_new = message.round > self._round_answered
+        if (is_new or entries) if self._is_awaited() else (is_new and self._has_turn(message, agreed)):
             self._acknowledge(message, agreed)
 
     def _take_in(self, message: Append) -> bool:
@@ -57,12 +62,23 @@ class Follower:
     def _acknowledge(self, message: Append | Chunk, index: int) -> None:
         """Acknowledge that the log matches the leader's up to `index`."""
         state = self._state
-        self._round_answered, self._refused = message.round, False
+        self._round_answered, self._index_answered, self._refused = message.round, index, False
         state.send(AppendReply(state.term, state.own, message.sender, True, index, message.round, disk=state.disk))
 
     def _is_awaited(self) -> bool:
         """Return whether the leader needs more than one reply per round: from a voter, or after a rejection."""
         return self._refused or self._state.own in self._state.members.current.voters
+
+    def _has_turn(self, message: Append, agreed: int) -> bool:
+        """Return whether a learner acknowledges this round. To the leader, a skipped reply is a lost message.
+
+        Many learners take turns, unless the leader is waiting: it probes, or has used half of its window.
+        """
+        state = self._state
+        turns = math.ceil(len(state.members.current.learners) / REPLIES) or 1
+        is_probe = self._round_answered == 0 or bool(message.entries and agreed <= self._index_answered)
+        is_filling = 2 * (agreed - self._index_answered) >= state.settings.window
+        return (message.round + state.own) % turns == 0 or is_probe or is_filling
 
     def _reject(self, message: Append) -> None:
         """Reject a message that fails the consistency check, with a hint at where the logs may match."""

@@ -376,7 +376,9 @@ class OrderDesk:
     def _reply_provisionally(self, request: Request, tick: int) -> None:
         """Send a provisional denial if a pending request is currently not authorised here."""
         action = _action(request)
-        why = self._gate.judge(request.author, action, tick)
+        why = self.machine.roles.may(request.author, action)
+        if not why and self._reads_ahead():
+            why = self._gate.doubt(action, tick)
         if why:
             name = self._called(request.author)
             self._deny(name, action, why)
@@ -400,10 +402,17 @@ class OrderDesk:
             self._release(tick)
         brought = self._commands(tick) if self._new else []
         crowd = 1.0 if self.turns is None else len(self._config.roster) / FEW
-        if not (self.behind or self._waiting or any(self._undecided())) or not self._gate.read_due(tick, crowd):
+        if not (self.behind or self._reads_ahead() or any(self._undecided())) or not self._gate.read_due(tick, crowd):
             return brought, None
         self._gate.asked(tick, tick)
         return brought, tick  # the tick is a unique token, also across restarts
+
+    def _reads_ahead(self) -> bool:
+        """Return whether to read the log for requests that are not committed yet.
+
+        That saves a round trip later. In a large fleet only the proposers do, or the reads would delay the commit.
+        """
+        return bool(self._in_flight if self.turns is not None and len(self._config.roster) > FEW else self._waiting)
 
     def served(self, tokens: Iterable[int]) -> None:
         """Record the reads that the log has served."""

@@ -71,7 +71,8 @@ def test_few_of_the_robots_that_hear_a_request_propose_it(monkeypatch: pytest.Mo
     without = halt(monkeypatch, ["rover"])
     assert without["proposals"] >= 16
     assert counts["proposals"] <= 8  # the first two waves, at most
-    assert counts["reads"] < without["reads"]
+    assert without["reads"] >= 16
+    assert counts["reads"] < 16  # only the proposers read before the commit, and a committed halt needs no read
 
 
 @pytest.mark.slow
