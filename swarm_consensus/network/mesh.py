@@ -46,6 +46,7 @@ from swarm_consensus.network.mesh_parts import (
 SHORT = 48  # bytes; messages up to this size (heartbeats, acknowledgements) have priority
 FIRST = 3  # number of short messages per remote origin that have priority
 ACKS = 8  # acknowledgements per frame that have priority
+WITNESSES = 8  # neighbours heard sending a parcel, from which it goes last
 TRACKS = 256  # maximum parcels tracked per origin; further ones are rejected
 FUTURE = 2  # ticks by which another robot's clock may be ahead
 _SWEEP = 8  # ticks between sweeps for expired parcels
@@ -329,8 +330,10 @@ class Mesh:
 
         This robot's own short parcels precede all long ones, and so do the first `FIRST` short ones of every other
         origin, because a leader's heartbeats must reach all followers. The limit keeps an origin that floods short
-        messages from starving the others. Acknowledgements beyond `ACKS` go last: a leader that answered every copy
-        from a hundred robots would have no budget left for its own messages.
+        messages from starving the others.
+
+        Last come acknowledgements beyond `ACKS`, and parcels that `WITNESSES` neighbours have sent. In a large or dense
+        fleet, these would otherwise take the leader's whole budget.
         """
         queues: dict[int, list[ParcelTrack]] = {}
         for key, track in self._waiting.items():
@@ -352,7 +355,8 @@ class Mesh:
                     urgent = (k < FIRST or origin == self._own) and not self._is_long(track)
                     is_ack = track.parcel is not None and not track.parcel.data
                     acks += is_ack
-                    (surplus if is_ack and acks > ACKS else first if urgent else later).append(track)
+                    can_wait = acks > ACKS if is_ack else len(track.heard_from) >= WITNESSES
+                    (surplus if can_wait else first if urgent else later).append(track)
         return first + later + surplus
 
     def _is_long(self, track: ParcelTrack) -> bool:

@@ -14,7 +14,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.network.authors import Authors
 from swarm_consensus.network.frame import MTU, Parcels, packed
 from swarm_consensus.network.keys import PrivateKey
-from swarm_consensus.network.mesh import ACKS, TRACKS, Mesh, MeshSettings
+from swarm_consensus.network.mesh import ACKS, TRACKS, WITNESSES, Mesh, MeshSettings
 from swarm_consensus.network.mesh_parts import (
     FRAGMENT,
     LARGEST,
@@ -227,6 +227,16 @@ def test_acknowledgements_for_a_hundred_robots_leave_room_for_a_long_message() -
     sent = [read(raw) for message in mesh.take(800) for raw in parcels_of(message)]
     assert sum(len(each.data) for each in sent) == 2 * FRAGMENT
     assert sum(not each.data for each in sent) > ACKS  # they also fill what remains
+
+
+@pytest.mark.parametrize(("witnesses", "first"), [(WITNESSES - 1, b"old"), (WITNESSES, b"new")])
+def test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped(witnesses: int, first: bytes) -> None:
+    mesh = awake(count=20)
+    for sender in range(1, 1 + witnesses):
+        hears(mesh, *parcels(b"old", to=b"\xfc"), sender=sender)
+    hears(mesh, *parcels(b"new", place=1, to=b"\xfc"))
+    sent = [each.data for each in passed_on(mesh)]
+    assert (sent[0], sorted(sent)) == (first, [b"new", b"old"])
 
 
 def test_many_short_messages_of_one_do_not_silence_the_others() -> None:
