@@ -135,17 +135,16 @@ class OrderBook:
                     if index >= order.ruling.index:
                         (order.obeyed if index == order.ruling.index else order.replaced).add(robot)
 
-    def concerns(self, now: float, barrier: float = 0.0, halted: int = 0) -> Iterator[Concern]:
+    def concerns(self, now: float, delay: float = 0.0, halted: int = 0) -> Iterator[Concern]:
         """Yield an alarm if the order that was sent last has had no ruling for long.
 
-        With squads, a ruling may take `barrier` s longer. A halt gets that time only if all of its robots are in the
-        bitmap `halted`.
+        The log may need `delay` s longer. A halt gets that time only if all of its robots are in the bitmap `halted`.
         """
         if self._sent is None:
             return
         order, body = self._sent.orders[-1], self._sent.body
         is_urgent = isinstance(body, Order) and _is_halt(body) and addressed(body) & ~halted & ((1 << self.count) - 1)
-        if now - order.time >= UNANSWERED_S + (0.0 if is_urgent else barrier):
+        if now - order.time >= UNANSWERED_S + (0.0 if is_urgent else delay):
             text = f"'{order.words}' is not confirmed by the log after {now - order.time:.0f} s; the station repeats it"
             yield Concern("", "unanswered", "error" if _is_halt(order.body) else "warning", text)
 

@@ -26,6 +26,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.systems.operators.in_force import in_force
 from swarm_consensus.systems.operators.roles import Ruling
 from swarm_consensus.systems.operators.station import OperatorStation
+from swarm_consensus.systems.shared_log.layout import layout_of
 
 REVIEW_S = 0.25  # s between two evaluations of the alarms
 
@@ -80,7 +81,7 @@ class ConsoleStation:
         self._lock = threading.Lock()
         self._side, self._ears, self._clock, self._listen = side, side.ears, clock, listen
         self._requester = Requester(side.key, side.swarm)
-        self._barrier = 0.0 if scenario.squads is None else scenario.squads.barrier_s
+        self._order_delay = layout_of(scenario).order_delay
         self._alarms, self._refusals = Alarms(), Refusals()
         self._checks: dict[str, Checks] = {}
         self._proposal: tuple[float, float] | None = None
@@ -154,7 +155,7 @@ class ConsoleStation:
         self._review_at = now + REVIEW_S
         refused = self._refusals.concerns(self.picture.names, self.picture.heard(now), now)
         halted = sum(1 << robot for robot, status in self.picture.status.items() if status.reason is Reason.HALTED)
-        unanswered = self.book.concerns(now, self._barrier, halted)
+        unanswered = self.book.concerns(now, self._order_delay, halted)
         self._alarms.update([*refused, *self._list(now).concerns(), *unanswered], now)
         if self._listen is not None and self.picture.is_silent(now) and now - self._renewed >= SILENT_S:
             self._ears, self._renewed = self._listen(), now

@@ -20,6 +20,7 @@ class LogLayout:
     """One log for all robots; `names` is the roster."""
 
     is_one = True  # whether there is one log only
+    order_delay = 0.0  # s for which an order may wait before it can be committed
 
     def __init__(self, names: tuple[str, ...] = ()) -> None:
         self.names = names

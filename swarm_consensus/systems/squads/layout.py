@@ -29,7 +29,8 @@ class SquadLogs(LogLayout):
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(tuple(robot_names(scenario)))
-        self._scenario = scenario
+        assert scenario.squads is not None
+        self._scenario, self.order_delay = scenario, scenario.squads.barrier_s
 
     @cached_property
     def _config(self) -> SquadConfig:
