@@ -331,6 +331,10 @@ class OrderDesk:
             self._queued[request.author, request.number] = received
             _trim(self._queued)
 
+    def _turns_in_use(self) -> ProposerTurns | None:
+        """Return the turns if the fleet is large enough to take them."""
+        return self.turns if len(self._config.roster) > FEW else None
+
     def _release(self, tick: int) -> None:
         """Propose the queued requests whose authors have few others in flight."""
         numbers = self.machine.roles.numbers
@@ -339,8 +343,7 @@ class OrderDesk:
             for key, at in self._in_flight.items()
             if 0 <= tick - at < self._patience and key[1] > numbers.get(key[0], 0)
         }
-        count = len(self._config.roster)
-        turns = self.turns if count > FEW else None
+        count, turns = len(self._config.roster), self._turns_in_use()
         if turns is not None:
             self._queued = {key: each for key, each in self._queued.items() if key[1] > numbers.get(key[0], 0)}
             turns.keep([*self._queued, *self._in_flight], tick)
@@ -401,7 +404,7 @@ class OrderDesk:
         if self._queued or self._in_flight:
             self._release(tick)
         brought = self._commands(tick) if self._new else []
-        crowd = 1.0 if self.turns is None else len(self._config.roster) / FEW
+        crowd = 1.0 if self._turns_in_use() is None else len(self._config.roster) / FEW
         if not (self.behind or self._reads_ahead() or any(self._undecided())) or not self._gate.read_due(tick, crowd):
             return brought, None
         self._gate.asked(tick, tick)
@@ -412,7 +415,7 @@ class OrderDesk:
 
         That saves a round trip later. In a large fleet only the proposers do, or the reads would delay the commit.
         """
-        return bool(self._in_flight if self.turns is not None and len(self._config.roster) > FEW else self._waiting)
+        return bool(self._waiting if self._turns_in_use() is None else self._in_flight)
 
     def served(self, tokens: Iterable[int]) -> None:
         """Record the reads that the log has served."""
