@@ -30,7 +30,7 @@ from rich.table import Table
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import HEADER, LONGEST, MAGIC, VERSION, FrameError, wrap
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.robot.messages import TickInput, TickOutput
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.find import load
 

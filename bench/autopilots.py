@@ -19,7 +19,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
-from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.rotation import rotate

@@ -23,8 +23,8 @@ from joblib import Parallel, delayed
 
 from swarm_consensus.api.simulation import Simulation
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.safety.trail import distance_to_segment
 from swarm_consensus.run.options import Physics
+from swarm_consensus.safety.trail import distance_to_segment
 
 START, GOAL = (-2.25, 3.0), (-2.25, 13.0)  # m
 CYLINDER = 0.075  # m, radius

@@ -19,14 +19,14 @@ from msgspec.structs import replace
 
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.potential import saturate
-from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.span import RobotPlace
-from swarm_consensus.robot import safety
 from swarm_consensus.robot.agent import Agent, TickDecision
-from swarm_consensus.robot.arbiter import TickContext
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.guidance.arbiter import TickContext
+from swarm_consensus.robot.messages import Odometry
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.safety import filter as safety
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.span import RobotPlace
 
 
 class PlainSafety(safety.Safety):

@@ -17,11 +17,11 @@ from buildings import box
 from follower import GridPlanner, PurePursuit
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.robot.following import heading_of
+from swarm_consensus.robot.messages import ExternalInput, Odometry, Status, VelocityCommand
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.safety import CLEARANCE
-from swarm_consensus.robot.state import ExternalInput, Odometry, Status, VelocityCommand
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.memory import TickLoop
+from swarm_consensus.safety.filter import CLEARANCE
 from swarm_consensus.scenario import External, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine

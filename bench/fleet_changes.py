@@ -23,14 +23,14 @@ import numpy as np
 from joblib import Parallel, delayed
 
 from swarm_consensus.graph import components
-from swarm_consensus.robot import ledger_store, membership
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.ledger import Ledger, Stage
-from swarm_consensus.robot.state import ExternalInput, VelocityCommand
-from swarm_consensus.robot.unheard import UnheardRobots
+from swarm_consensus.robot.admission import ledger_store, membership
+from swarm_consensus.robot.admission.unheard import UnheardRobots
+from swarm_consensus.robot.messages import ExternalInput, VelocityCommand
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop, infrequent_collection
 from swarm_consensus.run.options import Options
+from swarm_consensus.safety.ledger import Ledger, Stage
 from swarm_consensus.scenario import Partition, Scenario
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.engine import Engine

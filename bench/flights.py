@@ -23,7 +23,8 @@ from sitl.lockstep import Field
 from sitl.programs import CONTACT, LOW, ArduCopter, Px4, crossing, gnss_error, isolate, site
 from sitl.real_time import two_sorties
 
-from swarm_consensus.robot.states import LifeState, Reason
+from swarm_consensus.robot.messages import LifeState
+from swarm_consensus.safety.reasons import Reason
 
 Start = Callable[..., Field]  # takes the arguments of `Field` from `kind` on
 ARRIVED = 1.0  # m, between the estimate and the goal

@@ -29,7 +29,7 @@ from swarm_consensus.network.replay import Marks
 from swarm_consensus.network.seal import Identity, Kind, Opener, Sealer, SealError
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.identity import Person
-from swarm_consensus.robot.ledger import Ledger, Seat
+from swarm_consensus.safety.ledger import Ledger, Seat
 from swarm_consensus.systems.decisions.decisions import Decisions, DecisionsConfig, DecisionTask, Keys, read_ballot
 from swarm_consensus.systems.decisions.fragments import cut
 from swarm_consensus.systems.decisions.replicas import COMMIT, DecisionConfig, DecisionRequest, VotingRecord, Word

@@ -37,7 +37,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.cli.parser import seeds, whole
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import Odometry, Status
+from swarm_consensus.robot.messages import Odometry, Status
 from swarm_consensus.run.gazebo import transport
 from swarm_consensus.run.gazebo.sdf import STEP_S, Chassis, world_sdf
 from swarm_consensus.scenario import Scenario

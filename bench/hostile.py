@@ -23,8 +23,8 @@ from rich.table import Table
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import STOP, ExternalInput, Odometry, TickInput, TickOutput, VelocityCommand
+from swarm_consensus.robot.messages import STOP, ExternalInput, Odometry, TickInput, TickOutput, VelocityCommand
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.checks import check

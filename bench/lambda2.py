@@ -1,7 +1,7 @@
 """Latency and accuracy of each robot's estimate of the network's algebraic connectivity.
 
 ``python bench/lambda2.py [SEEDS]`` runs that many seeds (default 20) per graph and radio. Robots are stationary,
-receive only over their maintained links, and exchange the messages of `robot.link_state` in encoded frames. *Known* is
+receive only over their maintained links, and exchange the messages of `link_state` in encoded frames. *Known* is
 the largest number of ticks until all estimates stay within `WITHIN` of the true value; *error* is the largest error
 after `ASKED` ticks.
 """
@@ -22,7 +22,7 @@ from swarm_consensus.graph import algebraic_connectivity
 from swarm_consensus.graph.families import cycle, grid, path, random_geometric, star, twin_cliques
 from swarm_consensus.network.decoded_frame import from_decoded
 from swarm_consensus.network.frame import Frame, LinkClaim, decode, encode, pack_ids, read
-from swarm_consensus.robot.link_state import LinkState
+from swarm_consensus.robot.peers.link_state import LinkState
 
 ASKED, WITHIN = 100, 0.05  # target for 20 robots: ticks, and relative error
 EPOCH = EVERY = 20  # ticks

@@ -29,10 +29,10 @@ from rich.console import Console
 from rich.table import Table
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.span import RobotPlace
-from swarm_consensus.robot.perception import Perception
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.messages import TickInput
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.sensing.perception import Perception
+from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.scenario import Radio, Robot, Scanner, Scenario, Vehicle
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

@@ -12,11 +12,12 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.safety.obstacles import Prism
-from swarm_consensus.motion.safety.sight import Sight
-from swarm_consensus.motion.topology.link_obstruction import STRAY
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.vehicle import VEHICLES, VehicleModel
+from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.link_obstruction import STRAY
+from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.sight import Sight
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import (
     Control,
     Expect,

@@ -19,10 +19,10 @@ from rich.console import Console
 from rich.table import Table
 from seen_space import CLEARANCE, GAIN, PERIOD, SPEED, scan_of, sighted_config
 
-from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.span import RobotPlace
-from swarm_consensus.motion.sensing.scan import Scan
-from swarm_consensus.robot.perception import Perception
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.sensing.perception import Perception
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.span import RobotPlace
 
 SCANS, LEAD, REPEATS = 100, 0.3, 7
 

@@ -24,12 +24,12 @@ from rich.console import Console
 from rich.table import Table
 
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.motion.sensing.scan import Scan
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.robot.messages import TickInput, TickOutput
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.sweep import judged_run
+from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.scenario import Mission, Obstacle, Scanner, Scenario, Vehicle
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.world import ScanOutage

@@ -29,11 +29,11 @@ from joblib import Parallel, delayed
 from swarm_consensus.robot.agent import Agent, TickDecision
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import MemoryDisk
+from swarm_consensus.robot.messages import LifeState, TickInput, TickOutput
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.state import TickInput, TickOutput
-from swarm_consensus.robot.states import LifeState, Reason
 from swarm_consensus.robot.supervisor import is_alone
 from swarm_consensus.run.memory import run_in_memory
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.engine import Engine

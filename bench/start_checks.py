@@ -20,13 +20,13 @@ from rich.console import Console
 from rich.table import Table
 
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
-from swarm_consensus.motion.sensing.scan import Scan, ScannerModel, cleaned
+from swarm_consensus.robot.admission.start_check import StartCheck
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.following import VehiclePose
-from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.start_check import StartCheck
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.messages import Odometry
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.sensing.scan import Scan, ScannerModel, cleaned
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load

@@ -13,11 +13,11 @@ from rich.console import Console
 from rich.table import Table
 from timing import timed
 
-from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.identity import Sealing
-from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.run.disks import Disks
+from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.scenario import Control, Mission, Obstacle, Radio, Robot, Scenario, Security, Vehicle
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

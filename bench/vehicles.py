@@ -33,12 +33,13 @@ from rich.table import Table
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
-from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.vehicle import LEASH, VEHICLES, VehicleModel
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.run.memory import run_in_memory
+from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.vehicle import LEASH, VehicleModel
 from swarm_consensus.scenario import (
     Control,
     Expect,

@@ -25,14 +25,14 @@ from swarm_consensus import moved as moved
 __version__ = "0.2.0"
 
 _PUBLIC = {
-    "Goal": "robot.state.Goal",
+    "Goal": "robot.messages.Goal",
     "InputError": "errors.InputError",
     "Member": "member.member.Member",
     "Options": "run.options.Options",
     "PreferredVelocity": "motion.behaviour.PreferredVelocity",
     "Simulation": "api.simulation.Simulation",
     "Situation": "motion.behaviour.Situation",
-    "System": "robot.system.System",
+    "System": "robot.plugins.system.System",
     "as_behaviour": "rl.policy.as_behaviour",
     "behaviour": "motion.behaviour.behaviour",
     "law": "motion.behaviour.law",

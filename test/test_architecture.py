@@ -20,6 +20,7 @@ ROOT = Path(__file__).parents[1] / "swarm_consensus"
 LAYERS = [
     {"compiled", "errors", "installed", "arrays", "geodesy", "plugins", "moved", "block_file"},
     {"graph", "network"},
+    {"safety"},
     {"consensus", "motion", "agreement", "optimization"},
     {"robot"},
     {"scenario", "vehicles"},
@@ -33,7 +34,7 @@ LAYERS = [
     {"cli"},
 ]
 LAYER = {package: number for number, packages in enumerate(LAYERS) for package in packages}
-CORE = ("graph", "network", "consensus", "motion", "agreement", "optimization", "robot", "scenario", "simulation")
+CORE = tuple(package for layer in LAYERS[1:7] for package in sorted(layer) if package != "vehicles")
 
 
 def modules() -> list[Path]:
@@ -85,9 +86,7 @@ def test_the_core_has_no_clock_no_socket_and_no_global_randomness(path: Path) ->
 
 
 def test_the_files_of_the_robot_have_no_import_cycle() -> None:
-    graph = {}
-    for path in (ROOT / "robot").glob("*.py"):
-        graph[f"swarm_consensus.robot.{path.stem}"] = set(imported(path))
+    graph = {module_name(path): set(imported(path)) for path in (ROOT / "robot").rglob("*.py")}
     assert len(list(TopologicalSorter(graph).static_order())) >= len(graph) > 30  # raises CycleError
 
 
@@ -95,11 +94,12 @@ def folder_cycle(imports: Mapping[Path, Iterable[Path]], parent: Path) -> list[s
     """Return an import cycle among the subfolders of `parent` and its own files, which count as one node; or [].
 
     A subfolder includes everything below it. The files at the top of the package are separate nodes, as in `LAYERS`.
+    So are those of `robot`, whose folders lie between its configuration and its tick.
     """
 
     def node(path: Path) -> str:
         first, *rest = path.relative_to(parent).parts
-        return first if rest or parent == ROOT else "."
+        return first if rest or parent in (ROOT, ROOT / "robot") else "."
 
     graph: dict[str, set[str]] = {}
     for path, targets in imports.items():

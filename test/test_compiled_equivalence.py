@@ -24,7 +24,7 @@ from swarm_consensus.motion.planning import path_planner
 from swarm_consensus.network import frame
 from swarm_consensus.network.decoded_frame import DecodedFrame, from_decoded
 from swarm_consensus.network.frame_reader import FrameReader, decode_frame
-from swarm_consensus.robot.neighbours import Neighbours
+from swarm_consensus.robot.peers.neighbours import Neighbours
 
 compiled_only = pytest.mark.skipif(not RUNS, reason="the package is not compiled: pip install -e .")
 MESSAGES = (

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.robot.component import VelocityConstraint
+from swarm_consensus.robot.plugins.component import VelocityConstraint
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import dump, parse

@@ -15,8 +15,7 @@ import numpy as np
 from sitl.programs import FIRST, Judge, Sitl
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import Odometry, Status, TickInput, TickOutput
-from swarm_consensus.robot.states import LifeState, VehicleState
+from swarm_consensus.robot.messages import LifeState, Odometry, Status, TickInput, TickOutput, VehicleState
 from swarm_consensus.ros.drivers.mavlink_node import load_task
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.scenario import CommandSpec

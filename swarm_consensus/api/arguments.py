@@ -11,7 +11,7 @@ import numpy as np
 
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import ExternalInput, Goal, VelocityCommand
+from swarm_consensus.robot.messages import ExternalInput, Goal, VelocityCommand
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.systems.external.component import ExternalControl
 

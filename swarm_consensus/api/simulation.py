@@ -21,7 +21,7 @@ from swarm_consensus.evaluation import picture
 from swarm_consensus.evaluation.recovery import reporting_full_disk
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.evaluation.video import Film
-from swarm_consensus.robot.state import ExternalInput, Goal
+from swarm_consensus.robot.messages import ExternalInput, Goal
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.folder import create_folder

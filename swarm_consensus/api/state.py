@@ -10,10 +10,10 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.sensing.scan import Scan
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import STOP, Status, TickOutput
+from swarm_consensus.robot.messages import STOP, Status, TickOutput
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.memory import TickLoop
+from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.systems.external.component import ExternalControl
 from swarm_consensus.systems.external.goals import GoalProgress
 

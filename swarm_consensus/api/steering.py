@@ -12,10 +12,10 @@ from numpy.typing import ArrayLike
 from swarm_consensus.api.arguments import rows
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.loading import checked
-from swarm_consensus.robot.component import Override, SystemComponent
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.lazy_situation import whole
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.planning.lazy_situation import whole
+from swarm_consensus.robot.plugins.component import Override, SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 
 Policy: TypeAlias = Callable[[Situation], ArrayLike | PreferredVelocity]
 """Maps what one robot knows to its preferred velocity in the world frame, m/s."""

@@ -15,7 +15,7 @@ from swarm_consensus.fleet.starter import HOME, SETUPS, copy_command
 
 if TYPE_CHECKING:
     from swarm_consensus.fleet.folders import Made
-    from swarm_consensus.robot.notices import WordKind
+    from swarm_consensus.robot.admission.notices import WordKind
 
 WAIT_S = 15.0
 _DOMAIN = 231  # highest ROS_DOMAIN_ID with enough DDS ports for a swarm

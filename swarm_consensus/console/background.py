@@ -16,7 +16,7 @@ from swarm_consensus.evaluation.discovered import digits_of, tiles_of
 from swarm_consensus.maps.floor_image import FloorImage, floor_image
 from swarm_consensus.motion.mapping.grid import Grid
 from swarm_consensus.motion.mapping.tiles import SIDE, Key
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 
 SERVER_ZOOM = 19  # the deepest level that is requested from a tile server, unless the user names another

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from typing import Literal, TypeAlias
 
 from swarm_consensus.console.alarms import Concern
-from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.states import Fix, LifeState, Reason
+from swarm_consensus.robot.messages import Fix, LifeState, Status
+from swarm_consensus.safety.reasons import Reason
 
 Level: TypeAlias = Literal["ok", "idle", "warning", "error"]
 LOW = 0.15  # state of charge below which a warning is raised

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from swarm_consensus.console.alarms import Concern
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.systems.operators.commands import ABOUT, RESTRAINTS
 from swarm_consensus.systems.operators.order_syntax import order as make_order
 from swarm_consensus.systems.operators.roles import ALL, ALWAYS, Body, Order, Ruling, addressed, concerns

@@ -12,8 +12,8 @@ import numpy as np
 from swarm_consensus.evaluation.ground_map import map_of
 from swarm_consensus.graph import components
 from swarm_consensus.network.frame import Frame, unpack_ids
-from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 

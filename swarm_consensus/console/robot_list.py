@@ -9,8 +9,8 @@ from typing import Any, TypeAlias
 from swarm_consensus.console import condition
 from swarm_consensus.console.alarms import Concern
 from swarm_consensus.console.picture import SILENT_S, SwarmPicture
-from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.states import Fix, LifeState, Reason
+from swarm_consensus.robot.messages import Fix, LifeState, Status
+from swarm_consensus.safety.reasons import Reason
 
 Checks: TypeAlias = Sequence[tuple[bool, str]]
 """Preflight results: whether each check has passed, and its text."""

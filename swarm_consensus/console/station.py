@@ -18,9 +18,9 @@ from swarm_consensus.console.robot_list import Checks, RobotList
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.network.frame import FrameError
 from swarm_consensus.network.seal import SealError
-from swarm_consensus.robot.link_security import FrameVerifier
-from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.robot.radio.link_security import FrameVerifier
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.systems.operators.in_force import in_force

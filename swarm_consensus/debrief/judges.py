@@ -18,8 +18,8 @@ from swarm_consensus.evaluation.fleet import LinkedGroups
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.sorties import SortieJudge
-from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.states import LifeState, Reason
+from swarm_consensus.robot.messages import LifeState, Status
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord

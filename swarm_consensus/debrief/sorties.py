@@ -11,7 +11,7 @@ from typing import TypeAlias
 from swarm_consensus.errors import InputError
 from swarm_consensus.flight_record.events import SessionHeader, Ticked
 from swarm_consensus.flight_record.reader import FlightSession
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState
 
 PAUSE_S = 60  # without motion, or without any record, that ends a sortie
 MARGIN_S = 10  # shown before and after the motion

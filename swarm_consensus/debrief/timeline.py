@@ -11,7 +11,7 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.debrief.sorties import RecordedSortie
 from swarm_consensus.debrief.track import PositionSource, RobotTrack, frame_in
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.rotation import rotate
 from swarm_consensus.simulation.physics.world import Truth

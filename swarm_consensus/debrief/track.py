@@ -16,7 +16,7 @@ from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import FrameError, unpack_ids
 from swarm_consensus.network.frame_reader import decode_frame_cached
 from swarm_consensus.network.seal import inside
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 
 _OWN_S = 0.5  # how long a tick of the robot's own record stays valid
 _HEARD_S = 1.5  # the same for a frame, which may be lost several times in a row

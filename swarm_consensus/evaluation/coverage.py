@@ -13,7 +13,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.judge import Expectation, Judge
 from swarm_consensus.motion.behaviour import Peak
 from swarm_consensus.motion.behaviours.common.partition import density, free_samples
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import prisms
 from swarm_consensus.scenario.roster import base_of

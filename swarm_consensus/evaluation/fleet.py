@@ -14,7 +14,7 @@ from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.evaluation.stretch import Ends
 from swarm_consensus.graph import components
 from swarm_consensus.network.walls import cut_by_walls
-from swarm_consensus.robot.notices import NoticeOutcome
+from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, blocking, distances
 from swarm_consensus.simulation.notices import SentNotice

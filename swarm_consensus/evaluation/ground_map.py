@@ -10,8 +10,8 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.geodesy import GeoPlace, from_origin
-from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.shapes import DrawnShape, ground, pedestrians, unmapped
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Origin, Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot

@@ -31,9 +31,9 @@ from swarm_consensus.evaluation.running import TIME_TOLERANCE
 from swarm_consensus.evaluation.sight_lines import SightLines
 from swarm_consensus.evaluation.stretch import Ends, Stretch, all_pairs, moments, near_pairs, stretch
 from swarm_consensus.motion.metrics import relative_connectivity
-from swarm_consensus.motion.safety.limits import Kind, kind_of_label
-from swarm_consensus.motion.safety.obstacles import fence_corners
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.safety.limits import Kind, kind_of_label
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking

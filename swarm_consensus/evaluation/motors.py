@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
-from swarm_consensus.robot.state import Obeyed
+from swarm_consensus.robot.messages import Obeyed
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord

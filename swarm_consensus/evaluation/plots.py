@@ -10,8 +10,8 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.drawing import bars, label_points, time_axes, tooltip
 from swarm_consensus.evaluation.fleet import site_paths
-from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.network.walls import cut_by_walls
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import blocking, distances

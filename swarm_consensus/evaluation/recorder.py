@@ -22,7 +22,7 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.ground_map import DISCOVERED, MOVING
 from swarm_consensus.evaluation.marker_record import MarkerRecord
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.simulation.physics.rotation import rotate_back
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord

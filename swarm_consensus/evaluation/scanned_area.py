@@ -12,10 +12,10 @@ import numpy as np
 from swarm_consensus.evaluation.exploration import SAMPLES
 from swarm_consensus.evaluation.judge import Expectation, Judge
 from swarm_consensus.motion.behaviours.common.partition import free_samples
-from swarm_consensus.motion.safety.obstacles import fence_corners
-from swarm_consensus.motion.sensing.scan import ScannerModel
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.sensing.scan import ScannerModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, prisms, solids
 from swarm_consensus.simulation.rays import Fan, Outlines

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
-from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.states import LifeState, Reason
+from swarm_consensus.robot.messages import LifeState, Status
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.touchdown import TOUCHING, resting_height

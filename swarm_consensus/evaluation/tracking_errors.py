@@ -11,9 +11,8 @@ from typing import Any
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.judge import Judge, Tell
-from swarm_consensus.motion.safety.trail import distance_to_segment
-from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState, Status
+from swarm_consensus.safety.trail import distance_to_segment
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 

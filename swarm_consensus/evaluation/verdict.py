@@ -19,7 +19,7 @@ from swarm_consensus.evaluation.judge import Expectation
 from swarm_consensus.evaluation.measures import measures
 from swarm_consensus.evaluation.monitor import Event, Monitor
 from swarm_consensus.evaluation.weaker import weaker
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.simulation.physics.world import Contact
 

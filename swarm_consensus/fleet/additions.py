@@ -11,9 +11,9 @@ from msgspec import structs, to_builtins
 from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import SIGNATURE, KeyFault
 from swarm_consensus.network.seal import Identity
-from swarm_consensus.robot.config import Peer
+from swarm_consensus.robot.admission.notices import FLEET, Addition, read_notice, roster_digest
 from swarm_consensus.robot.identity import Trust
-from swarm_consensus.robot.notices import FLEET, Addition, read_notice, roster_digest
+from swarm_consensus.safety.config import Peer
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import peer_of
 from swarm_consensus.scenario.placement import place

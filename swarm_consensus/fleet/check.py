@@ -17,8 +17,8 @@ from swarm_consensus.fleet.starter import robot_of
 from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import EPOCH, PRIVATE, PUBLIC
 from swarm_consensus.network.keys import KeyFault, PublicKey
+from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.robot.identity import Trust
-from swarm_consensus.robot.notices import FLEET
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.placement import place

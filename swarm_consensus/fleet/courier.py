@@ -11,8 +11,17 @@ from swarm_consensus.fleet.changes import open_fleet
 from swarm_consensus.fleet.record import GROUND, KEYS
 from swarm_consensus.network import key_files
 from swarm_consensus.network.kinds import SEALED
+from swarm_consensus.robot.admission.notices import (
+    FLEET,
+    VALID_S,
+    NoticeOutcome,
+    Word,
+    WordKind,
+    notice_id,
+    pack_notice,
+    replies,
+)
 from swarm_consensus.robot.identity import Sealing, Trust
-from swarm_consensus.robot.notices import FLEET, VALID_S, NoticeOutcome, Word, WordKind, notice_id, pack_notice, replies
 from swarm_consensus.scenario.identities import swarm_of
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.operators.station import listener

@@ -26,7 +26,7 @@ from swarm_consensus.fleet.starter import Starting, files
 from swarm_consensus.fleet.world_text import with_robot
 from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import ADDED, PRIVATE, PUBLIC
-from swarm_consensus.robot.notices import FLEET, pack_notice
+from swarm_consensus.robot.admission.notices import FLEET, pack_notice
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.takeoff import takeoff_warnings
 from swarm_consensus.scenario.identities import devices_of, swarm_of

@@ -12,7 +12,7 @@ from swarm_consensus.block_file import BlockFileError, BlockReader
 from swarm_consensus.errors import UNREADABLE, SwarmError
 from swarm_consensus.flight_record.events import KIND, SUFFIX, VERSION, AnyEvent, SessionHeader, Ticked, decoder
 from swarm_consensus.plugins import restricted
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.systems import read_reports

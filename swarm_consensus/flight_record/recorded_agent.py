@@ -16,12 +16,12 @@ from swarm_consensus.flight_record.events import RecordedAnswer, RecordedEvent, 
 from swarm_consensus.flight_record.surroundings import TappedDisk, TappedKey, TappedLog, TappedMarks
 from swarm_consensus.network.seal import group_name
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.component import Switch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Secrets
-from swarm_consensus.robot.local_orders import LocalOrder
-from swarm_consensus.robot.state import Goal, TickInput, TickOutput
+from swarm_consensus.robot.messages import Goal, TickInput, TickOutput
+from swarm_consensus.robot.plugins.component import Switch
+from swarm_consensus.robot.sortie.local_orders import LocalOrder
 
 _Result = TypeVar("_Result")
 _NOTHING = Raw(encode(None))

@@ -27,7 +27,7 @@ from swarm_consensus.plugins import restricted
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.identity import Secrets
-from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import group_secret
 from swarm_consensus.scenario.placement import place

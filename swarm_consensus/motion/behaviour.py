@@ -30,8 +30,8 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.planning.guidance import PathGuide
 from swarm_consensus.motion.potential import repelled
-from swarm_consensus.motion.safety.obstacles import Prism
-from swarm_consensus.motion.sensing.scan import ScannerModel
+from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.sensing.scan import ScannerModel
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.site_map import SiteMap

@@ -5,12 +5,24 @@ Treat these objects as immutable once decoded: robots in the same process share 
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Final
 
 from msgspec import Raw
 from mypy_extensions import i64, mypyc_attr
 
-from swarm_consensus.network.frame import Anchor, Heard, LinkClaims, Message, Note, Sightings, Trails, unpack_ids
+from swarm_consensus.network.frame import (
+    Anchor,
+    Heard,
+    LinkClaims,
+    Message,
+    Note,
+    Sightings,
+    Trails,
+    packed,
+    unpack_ids,
+)
+
+WORDS: Final = 720  # bytes, limit of a behaviour's message; the beacon, relayed states and values need the rest
 
 
 @mypyc_attr(acyclic=True)
@@ -121,6 +133,11 @@ class DecodedFrame(Anchored):
         self.sighted: list[RelayedState] = []
         self.claims: list[LinkAdvertisement] = []
         self.remarks: list[DecodedMessage] = []  # all other messages that this version can decode
+
+
+def note(topic: str, words: bytes | None) -> tuple[Raw, ...]:
+    """Wrap a payload as a message. One that is too long is dropped, so that the beacon is not lost."""
+    return () if words is None or len(words) > WORDS else (packed(Note(topic, Raw(words))),)
 
 
 def from_decoded(frame: Heard) -> DecodedFrame:

@@ -7,7 +7,7 @@ import math
 import shapely
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario.placement import room
 from swarm_consensus.scenario.world import is_present
 from swarm_consensus.simulation.engine import Engine

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from swarm_consensus.console.actions import Action, ActionRequest
 from swarm_consensus.errors import InputError
 from swarm_consensus.play.crates import Crates, at, listed
-from swarm_consensus.robot.notices import NoticeOutcome
+from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.scenario.placement import separation
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.notices import SentNotice

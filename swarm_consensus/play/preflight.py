@@ -7,7 +7,7 @@ from swarm_consensus.preflight.meter import WINDOW_S, OdometryMeter
 from swarm_consensus.preflight.readiness import Readiness
 from swarm_consensus.preflight.scan_meter import ScanMeter
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.messages import TickInput
 
 
 class SimulatedPreflight:

@@ -17,7 +17,7 @@ from swarm_consensus.play.interventions import GROUP, Interventions
 from swarm_consensus.play.map_on_page import MapOnPage
 from swarm_consensus.play.playable import playable
 from swarm_consensus.play.preflight import SimulatedPreflight
-from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.robot.messages import TickInput, TickOutput
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop

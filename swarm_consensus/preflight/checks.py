@@ -10,13 +10,13 @@ from hashlib import blake2b
 import numpy as np
 from msgspec import structs
 
-from swarm_consensus.motion.sensing.scan import ScannerModel
 from swarm_consensus.preflight.readiness import LinkStats, Readiness, ScanStats
+from swarm_consensus.robot.admission.start_check import StartCheck
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.following import VehiclePose
-from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED, astray
-from swarm_consensus.robot.start_check import StartCheck
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.messages import Odometry
+from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, UNUSED, astray
+from swarm_consensus.safety.sensing.scan import ScannerModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.vehicles.scanners import scan_topic

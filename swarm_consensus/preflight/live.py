@@ -11,9 +11,8 @@ from swarm_consensus.preflight.readiness import Readiness
 from swarm_consensus.preflight.report import check_list
 from swarm_consensus.preflight.swarm_checks import clock_offsets, swarm_problems
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.life_cycle import ON_GROUND
-from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState, Status
+from swarm_consensus.robot.sortie.life_cycle import ON_GROUND
 
 AT_ONCE = 8  # robots that measure at the same time
 AGAIN_S = 5.0  # from a robot's report until it is asked again

@@ -10,8 +10,8 @@ from statistics import median
 from swarm_consensus.preflight.checks import Problem, allowed_offset, problems
 from swarm_consensus.preflight.readiness import Readiness
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.safety.reasons import Reason
 
 
 def swarm_problems(

@@ -13,8 +13,8 @@ import numpy as np
 
 from swarm_consensus.arrays import Array, Numbers, Vector, norm, spatial
 from swarm_consensus.motion.behaviour import Briefing
-from swarm_consensus.robot.lazy_situation import LazySituation
-from swarm_consensus.robot.neighbours import Neighbours
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.lazy_situation import LazySituation
 
 OWN: Final = 10  # numbers about the robot itself
 PER_NEIGHBOUR: Final = 9

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.state import Odometry
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.messages import Odometry
+from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tick_decision import TickDecision
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.reasons import Reason
 
 _SILENCE = {Reason.WAITING_FOR_ROBOT, Reason.STALE_NEIGHBOUR, Reason.NO_QUORUM, Reason.ALONE}
 

@@ -9,7 +9,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from swarm_consensus.motion.behaviour import Task
-from swarm_consensus.robot.states import Descent, Hold, Motors
+from swarm_consensus.robot.messages import Descent, Motors
+from swarm_consensus.safety.reasons import Hold
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,47 +18,57 @@ from mypy_extensions import mypyc_attr
 from swarm_consensus.arrays import Array, Point, Vector, norm, spatial
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import shortened
-from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.limits import Limit
-from swarm_consensus.motion.safety.span import RobotPlace
-from swarm_consensus.motion.sensing.outline import UNSEEN
-from swarm_consensus.network.decoded_frame import DecodedFrame
+from swarm_consensus.network.decoded_frame import DecodedFrame, note
 from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.active_orders import ActiveOrders
-from swarm_consensus.robot.airspace import Airspace
-from swarm_consensus.robot.arbiter import BehaviourArbiter
-from swarm_consensus.robot.body import Body
-from swarm_consensus.robot.component import Switch, SystemComponent
-from swarm_consensus.robot.components import Components
+from swarm_consensus.robot.admission.membership import RETIRED, Membership
+from swarm_consensus.robot.admission.roll_call import RollCall
+from swarm_consensus.robot.admission.start_up import StartUp
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.deadlock import DeadlockResolver
 from swarm_consensus.robot.disk import Disk, MemoryDisk
-from swarm_consensus.robot.following import VehiclePose, lead
-from swarm_consensus.robot.frame_builder import note
-from swarm_consensus.robot.geofence import Geofence
+from swarm_consensus.robot.guidance.airspace import Airspace
+from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter
+from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
+from swarm_consensus.robot.guidance.gaze import Gaze
 from swarm_consensus.robot.identity import Secrets
-from swarm_consensus.robot.ledger import Ledger, Seat
-from swarm_consensus.robot.link_security import LinkSecurity
-from swarm_consensus.robot.local_orders import LocalOrder
-from swarm_consensus.robot.membership import RETIRED, Membership
-from swarm_consensus.robot.navigation import PathPlanner
-from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.odometry_checks import UNUSED, twist_fault, usable
-from swarm_consensus.robot.pass_through import PassThrough
-from swarm_consensus.robot.perception import Perception
-from swarm_consensus.robot.progress_monitor import ProgressMonitor, blocker
-from swarm_consensus.robot.robot_context import RobotContext
-from swarm_consensus.robot.roll_call import RollCall
-from swarm_consensus.robot.safety import Safety
-from swarm_consensus.robot.sortie import SortieControl
-from swarm_consensus.robot.stall_monitor import GENTLE, StallMonitor
-from swarm_consensus.robot.start_up import StartUp
-from swarm_consensus.robot.state import STOP, Odometry, Status, TickInput, TickOutput, VelocityCommand
-from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason, VehicleState
+from swarm_consensus.robot.messages import (
+    STOP,
+    LifeState,
+    Motors,
+    Odometry,
+    Status,
+    TickInput,
+    TickOutput,
+    VehicleState,
+    VelocityCommand,
+)
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.geofence import Geofence
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor, blocker
+from swarm_consensus.robot.plugins.component import Switch, SystemComponent
+from swarm_consensus.robot.plugins.components import Components
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.radio.link_security import LinkSecurity
+from swarm_consensus.robot.radio.transceiver import Transceiver
+from swarm_consensus.robot.sortie.control import SortieControl
+from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.robot.supervisor import ALONE, cut_off, is_alone, out_of_contact
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tick_decision import TickDecision
-from swarm_consensus.robot.transceiver import Transceiver
+from swarm_consensus.robot.tracking.body import Body
+from swarm_consensus.robot.tracking.following import VehiclePose, lead
+from swarm_consensus.robot.tracking.odometry_checks import UNUSED, twist_fault, usable
+from swarm_consensus.robot.tracking.pass_through import PassThrough
+from swarm_consensus.robot.tracking.stall_monitor import GENTLE, StallMonitor
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.filter import Safety
+from swarm_consensus.safety.ledger import Ledger, Seat
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.sensing.outline import UNSEEN
+from swarm_consensus.safety.sensing.perception import Perception
+from swarm_consensus.safety.span import RobotPlace
 
 _STILL: Final = np.zeros(3)
 _NOWHERE: Final = np.full(3, np.nan)
@@ -140,6 +150,7 @@ class Agent:
         self._start = StartUp(config, self._roll_call, self._membership, self._body, self._sortie, self._components)
         self._pass_through = PassThrough(config, self._body.traits) if self._components.take_commands else None
         self._perception = Perception(config, self._safety.lookout) if config.vehicle.scanners else None
+        self._gaze = Gaze(config.vehicle, config.period)
         self._no_scan: Hold | None = None
         self._charge: float | None = None
         self._vehicle: VehicleState | None = None  # the driver's report in this tick
@@ -263,7 +274,7 @@ class Agent:
         self._check_vehicle(pose, neighbours)
         here = self._reference
         self._geofence.look(here.numbers, self._body.tail)
-        self._safety.observe(pose, here.numbers, self._body.tail)
+        self._safety.observe(None if pose is None else pose.position, here.numbers, self._body.tail)
         context = self._context = TickContext(
             tick=tick,
             here=here,
@@ -339,8 +350,8 @@ class Agent:
         command = self._move(pose, decision)
         if self._perception is not None:
             if pose is not None and (held is None or held.cause is ALONE):  # a stop also forbids turning
-                _glance(self._perception, neighbours, pose)
-            turned = self._perception.gaze.turned(command)
+                _glance(self._gaze, neighbours, pose)
+            turned = self._gaze.turned(command)
             command = command if command is STOP else turned
         if self._dims == 2:
             self._stall.command(command)
@@ -588,7 +599,7 @@ class Agent:
         if perception is not None:
             active = perception.noted(active, original)
             if self._pose is not None and self._no_scan is None and not preferred.arrived:
-                perception.gaze.update(requested, result, self._pose.heading)
+                self._gaze.update(requested, result, self._pose.heading)
         if self._body.strayed:
             active = (*active, _STRAYED)
         return TickDecision(
@@ -658,7 +669,7 @@ class Agent:
         forward = spatial(command.linear)[0]
         x, y = forward * math.cos(pose.heading), forward * math.sin(pose.heading)
         result = self._safety.scanned(perception.outline, RobotPlace(*body.rests)).along(x, y, 0.0)
-        perception.gaze.update((x, y, 0.0), result, pose.heading)
+        self._gaze.update((x, y, 0.0), result, pose.heading)
         return VelocityCommand(np.array((math.copysign(norm(result.x, result.y), forward), 0.0, 0.0)), command.yaw_rate)
 
     def refused(self) -> tuple[tuple[str, int], ...]:
@@ -722,10 +733,10 @@ class Agent:
         return self._radio.send(beacon, self._body.annotate(beacon), behaviour, neighbours, tick)
 
 
-def _glance(perception: Perception, neighbours: Neighbours, pose: VehiclePose) -> None:
+def _glance(gaze: Gaze, neighbours: Neighbours, pose: VehiclePose) -> None:
     """Turn towards a link that may lie in the scanner's blind sector."""
     sensed = neighbours.sensed
-    if sensed is not None and sensed.glance is not None and perception.gaze.glance(sensed.glance, pose.heading):
+    if sensed is not None and sensed.glance is not None and gaze.glance(sensed.glance, pose.heading):
         sensed.glance = None
 
 

@@ -7,39 +7,13 @@ from typing import Any
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Task
-from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.network.frame import ROOM
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.fingerprint import Fingerprint
 from swarm_consensus.robot.identity import Trust
-from swarm_consensus.robot.vehicle import VehicleModel
-
-
-@dataclass(frozen=True, slots=True)
-class Peer:
-    """One entry of the roster."""
-
-    name: str
-    radius: float  # m, of a sphere that contains the body
-    reach: float  # m, tracking error bound: from the setpoint to the body's centre
-    speed: float  # m/s, speed limit of the setpoint
-    trails: bool = False  # the body has inertia, and trails its setpoint
-    silence: float = 0.0  # s, command timeout: the vehicle keeps its last command this long
-    home: tuple[float, float, float] | None = None  # m, start position of the body's centre; None: anywhere
-    flies: bool = False  # while it is switched off, it may be on the ground below that position
-    height: float = 0.0  # m, of its centre when it rests on the ground
-    localisation: tuple[float, float] = (0.0, 0.0)  # m, bound on its position error: horizontal, vertical
-    sees: bool = False  # it has a scanner
-    creep_reach: float = 0.0  # m, tracking error bound at creeping speed, or less
-
-
-def sight_room(roster: tuple[Peer, ...], peer: Peer) -> float:
-    """Return the true distance that a rover's setpoint keeps from walls if it `senses_walls`, m.
-
-    It exceeds the margin of every line of sight, so that a wall touches no link at an end.
-    """
-    widest = max([each.reach + each.localisation[0] for each in roster])
-    return max(peer.radius + peer.creep_reach + 0.02, widest + 0.04)
+from swarm_consensus.safety.config import Peer, PeopleModel, SafetyConfig
+from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.vehicle import VehicleModel
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,15 +25,7 @@ class BatteryModel:
 
 
 @dataclass(frozen=True, slots=True)
-class PeopleModel:
-    """The assumption and the promise of passive safety."""
-
-    walking_speed: float  # m/s, that no person exceeds
-    contact_speed: float  # m/s, that the robot does not exceed when a person reaches it
-
-
-@dataclass(frozen=True, slots=True)
-class AgentConfig:
+class AgentConfig(SafetyConfig):
     index: int  # robot index: its position in the roster, and its sender number on the radio
     roster: tuple[Peer, ...]  # the whole swarm, in the same order on every robot
     vehicle: VehicleModel
@@ -102,16 +68,6 @@ class AgentConfig:
         return self.start is None and not self.begins
 
     @property
-    def names(self) -> tuple[str, ...]:
-        return tuple([peer.name for peer in self.roster])
-
-    @property
-    def senses_walls(self) -> bool:
-        """Whether links keep line of sight past unmapped walls, for which all robots must be rovers with scanners."""
-        has_links = len(self.roster) > 1 and self.redundancy > 0
-        return self.walls_block and has_links and all(peer.sees and not peer.flies for peer in self.roster)
-
-    @property
     def readings(self) -> int:
         """Number of sensor values in each tick input."""
         return sum([system.readings for system in self.systems])
@@ -124,8 +80,3 @@ class AgentConfig:
     def orders_of(self, part: Any) -> Any:
         """Return a system's settings by the type of its component; None if the world has no such system."""
         return next((system.orders for system in self.systems if system.part is part), None)
-
-    @property
-    def period(self) -> float:
-        """Duration of a tick, s."""
-        return 1.0 / self.rate

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from swarm_consensus.robot.vehicle import VEHICLES, VehicleModel
+from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.vehicle import VehicleModel
 
 _OTHERS = {
     "crazyflie": VehicleModel(

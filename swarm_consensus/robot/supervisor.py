@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.states import Hold, Reason
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.safety.reasons import Hold, Reason
 
 ALONE: Final = Hold(Reason.ALONE, "alone")
 _REJOINING: Final = Hold(Reason.NO_QUORUM, "joining: waits until the others have learnt its position")

@@ -7,11 +7,11 @@ from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array, Point, Vector
-from swarm_consensus.motion.safety.limits import Limit
-from swarm_consensus.motion.sensing.scan import Scan
-from swarm_consensus.robot.known_places import View
-from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.state import ExternalInput, Odometry
+from swarm_consensus.robot.messages import ExternalInput, Odometry
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.safety.known_places import View
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.sensing.scan import Scan
 
 
 @mypyc_attr(free_list_len=1)

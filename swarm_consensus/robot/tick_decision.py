@@ -8,9 +8,9 @@ import numpy as np
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array, Vector
-from swarm_consensus.motion.safety.limits import Limit
-from swarm_consensus.robot.state import VelocityCommand
-from swarm_consensus.robot.states import Hold
+from swarm_consensus.robot.messages import VelocityCommand
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.reasons import Hold
 
 _STILL: Final = np.zeros(3)
 

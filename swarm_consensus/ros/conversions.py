@@ -21,17 +21,20 @@ from std_msgs.msg import Float64MultiArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import FARTHEST, FASTEST
-from swarm_consensus.robot.state import (
+from swarm_consensus.robot.messages import (
+    Fix,
+    LifeState,
     Obeyed,
     Odometry,
     OrdersStatus,
     Status,
     Value,
+    VehicleState,
     VelocityCommand,
 )
-from swarm_consensus.robot.states import Fix, LifeState, Reason, VehicleState
 from swarm_consensus.ros.ticks import tick_at, tick_nanoseconds, write_stamp
 from swarm_consensus.ros.wire import ODOMETRY, TWIST, pack_stamp, read_numbers, write_numbers
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.systems import read_reports
 
 UNKNOWN = "unknown"  # instead of a number in a status

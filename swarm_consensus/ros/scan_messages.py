@@ -10,7 +10,7 @@ import numpy as np
 from sensor_msgs.msg import LaserScan
 
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.motion.sensing.scan import Scan
+from swarm_consensus.safety.sensing.scan import Scan
 
 LOCKSTEP_SCANS = "scans"  # topic of `pack_scans`
 _encoder = msgspec.msgpack.Encoder(

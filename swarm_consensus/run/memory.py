@@ -12,7 +12,7 @@ from functools import cached_property
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.state import ExternalInput, TickInput, TickOutput
+from swarm_consensus.robot.messages import ExternalInput, TickInput, TickOutput
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.interrupts import deferred_interrupts
 from swarm_consensus.scenario.configuration import agent_configs

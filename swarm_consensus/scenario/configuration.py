@@ -10,9 +10,10 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Peak, Shape, Task
-from swarm_consensus.motion.safety.obstacles import Prism, fence_corners
-from swarm_consensus.robot.config import AgentConfig, BatteryModel, Peer, PeopleModel
-from swarm_consensus.robot.notices import Addition, roster_digest
+from swarm_consensus.robot.admission.notices import Addition, roster_digest
+from swarm_consensus.robot.config import AgentConfig, BatteryModel
+from swarm_consensus.safety.config import Peer, PeopleModel
+from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point
 from swarm_consensus.scenario.fingerprint import fingerprint_of

@@ -14,9 +14,9 @@ from typing import Any
 
 import msgspec
 
-from swarm_consensus.motion.safety.obstacles import fence_corners
-from swarm_consensus.motion.sensing.scan import ScannerModel
 from swarm_consensus.robot.fingerprint import ROSTER, Fingerprint
+from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.sensing.scan import ScannerModel
 from swarm_consensus.scenario import (
     Agreement,
     Choice,

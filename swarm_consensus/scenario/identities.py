@@ -16,10 +16,10 @@ from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import SEED, PrivateKey, PublicKey
 from swarm_consensus.network.replay import MarkShelf, MemoryMarks
 from swarm_consensus.network.seal import Identity, by_group, by_identity
+from swarm_consensus.robot.admission.notices import FLEET, Addition, Word, pack_notice
 from swarm_consensus.robot.devices import EXECUTOR, Voice, dock_device, plain, voice
 from swarm_consensus.robot.identity import Freshness, Person, Secrets, Trust
-from swarm_consensus.robot.link_security import FrameVerifier
-from swarm_consensus.robot.notices import FLEET, Addition, Word, pack_notice
+from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import Agreement, Scenario
 from swarm_consensus.scenario.roster import robot_names
 

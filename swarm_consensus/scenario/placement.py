@@ -12,9 +12,9 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.graph import cut_nodes, is_connected
-from swarm_consensus.motion.safety.obstacles import Prism
-from swarm_consensus.motion.topology.link_obstruction import sight_margin
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.link_obstruction import sight_margin
+from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Scenario, Sensors
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.roster import is_located, names_of
@@ -172,7 +172,7 @@ def start_links(scenario: Scenario, robots: Sequence[PlacedRobot]) -> NDArray[np
     links = np.maximum(distances(position), distances(reference)) <= link_lengths(scenario, robots)
     np.fill_diagonal(links, False)
     if scenario.radio.walls == "block":
-        from swarm_consensus.motion.safety.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
+        from swarm_consensus.safety.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
 
         first, second = np.nonzero(np.triu(links))
         kinds = [robot.model for robot in robots]

@@ -9,7 +9,7 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Point, Scenario
 
 _DARTS = 32  # samples per batch

@@ -15,13 +15,13 @@ from numpy.typing import NDArray
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviours import SHIPPED as SHIPPED_BEHAVIOURS
 from swarm_consensus.plugins import PluginError, load, missing, offered, where
-from swarm_consensus.robot.system import System
+from swarm_consensus.robot.plugins.system import System
 from swarm_consensus.scenario import Plugin, Radio, Scenario
 from swarm_consensus.scenario.partly import Unread
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.equipment import Equipment
-    from swarm_consensus.robot.state import StatusReport
+    from swarm_consensus.robot.messages import StatusReport
 
 GROUP = "swarm_consensus.systems"
 # Each shipped system with the keys that enable it. Components of later systems may depend on earlier ones.

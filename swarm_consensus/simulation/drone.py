@@ -5,8 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from swarm_consensus.robot.state import TickInput, TickOutput
-from swarm_consensus.robot.states import LifeState, VehicleState
+from swarm_consensus.robot.messages import LifeState, TickInput, TickOutput, VehicleState
 from swarm_consensus.scenario import SortieFault
 from swarm_consensus.simulation.autopilots.endpoint import MavlinkEndpoint
 from swarm_consensus.simulation.autopilots.estimator import ZERO

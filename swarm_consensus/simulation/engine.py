@@ -24,9 +24,9 @@ from swarm_consensus.network.channel import Channel
 from swarm_consensus.network.frame import FrameError, unpack_ids
 from swarm_consensus.network.frame_reader import decode_frame_cached
 from swarm_consensus.network.seal import inside
-from swarm_consensus.robot.membership import LEAVE_S
-from swarm_consensus.robot.notices import WordKind
-from swarm_consensus.robot.state import STOP, Odometry, TickInput, TickOutput
+from swarm_consensus.robot.admission.membership import LEAVE_S
+from swarm_consensus.robot.admission.notices import WordKind
+from swarm_consensus.robot.messages import STOP, Odometry, TickInput, TickOutput
 from swarm_consensus.scenario import NoticeSpec, Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.device import Now, Site

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from swarm_consensus.robot.state import TickOutput
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState, TickOutput
 from swarm_consensus.scenario.placement import PlacedRobot
 
 _DOWN = (LifeState.LANDING, LifeState.LANDED)

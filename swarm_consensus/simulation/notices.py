@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 from swarm_consensus.network.frame import FrameError, decode
 from swarm_consensus.network.seal import inside
-from swarm_consensus.robot.notices import VALID_S, NoticeOutcome, Word, notice_id, replies
+from swarm_consensus.robot.admission.notices import VALID_S, NoticeOutcome, Word, notice_id, replies
 from swarm_consensus.scenario import NoticeSpec, Scenario
 from swarm_consensus.scenario.identities import simulated_notice
 from swarm_consensus.scenario.roster import is_listed, robot_names

@@ -10,7 +10,7 @@ from numpy import bool_, intp
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.robot.state import Odometry, Status
+from swarm_consensus.robot.messages import Odometry, Status
 from swarm_consensus.simulation.physics.world import Truth
 
 if TYPE_CHECKING:

@@ -16,9 +16,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.sensing.scan import MOST_BEAMS, Scan, masked_beams
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.messages import Odometry, TickInput
+from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.safety.sensing.scan import MOST_BEAMS, Scan, masked_beams
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY
 from swarm_consensus.scenario.models import blank_scan, scanners_of

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Fault, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.world import stop_of

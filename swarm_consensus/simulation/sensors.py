@@ -10,7 +10,7 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import FrameError, Message, read_once
 from swarm_consensus.network.seal import inside
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.localiser import Localiser, errs
 from swarm_consensus.simulation.measuring import measured

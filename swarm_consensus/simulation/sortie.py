@@ -9,7 +9,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.geodesy import GeoPlace
-from swarm_consensus.robot.state import Odometry, TickInput, TickOutput
+from swarm_consensus.robot.messages import Odometry, TickInput, TickOutput
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.sortie import has_autopilot

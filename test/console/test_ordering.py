@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from swarm_consensus.console.ordering import WAITING, OrderBook
-from swarm_consensus.robot.state import Obeyed, OrdersStatus, Status
+from swarm_consensus.robot.messages import Obeyed, OrdersStatus, Status
 from swarm_consensus.systems.operators.order_syntax import Fence, Goto, order
 from swarm_consensus.systems.operators.roles import Body, Order, Ruling, concerns
 

@@ -9,7 +9,7 @@ import pytest
 
 from swarm_consensus.console.picture import SILENT_S, SwarmPicture
 from swarm_consensus.network.frame import Frame, pack_ids
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 

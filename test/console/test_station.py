@@ -24,9 +24,9 @@ from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.kinds import ORDER
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.robot.identity import Trust
-from swarm_consensus.robot.link_security import FrameVerifier
-from swarm_consensus.robot.state import Obeyed, OrdersStatus, Status
-from swarm_consensus.robot.states import Fix, LifeState, Reason, VehicleState
+from swarm_consensus.robot.messages import Fix, LifeState, Obeyed, OrdersStatus, Status, VehicleState
+from swarm_consensus.robot.radio.link_security import FrameVerifier
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario, Squads
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import find_world, load

@@ -12,7 +12,7 @@ from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.network.frame import FrameError, decode
 from swarm_consensus.network.replay import MemoryMarks
-from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK

@@ -24,7 +24,7 @@ from swarm_consensus.agreement.machines import pack, unpack
 from swarm_consensus.agreement.requests import Answer, Requests
 from swarm_consensus.agreement.sessions import Outcome
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.ros.conversions import odometry_to_ros
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.processes import die_with_parent

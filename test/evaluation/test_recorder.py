@@ -17,7 +17,7 @@ from swarm_consensus.evaluation.marker_record import MarkerRecord
 from swarm_consensus.evaluation.mcap_file import McapFile
 from swarm_consensus.evaluation.recorder import Recorder, recover
 from swarm_consensus.motion.mapping.grid import Grid
-from swarm_consensus.robot.state import Odometry, Status, Value
+from swarm_consensus.robot.messages import Odometry, Status, Value
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.simulation.physics.world import Truth

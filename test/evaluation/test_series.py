@@ -14,7 +14,7 @@ from swarm_consensus.evaluation.drawing import svg
 from swarm_consensus.evaluation.measures import measures
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.panels import connectivity, splits, spread, unheard
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics.world import Truth

@@ -11,7 +11,7 @@ import pytest
 
 from swarm_consensus.evaluation.tracking_errors import TrackingErrorJudge
 from swarm_consensus.evaluation.verdict import from_json
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse

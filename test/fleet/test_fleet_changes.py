@@ -20,11 +20,11 @@ from swarm_consensus.fleet.folders import GROUND, make
 from swarm_consensus.fleet.starter import Starting
 from swarm_consensus.fleet.world_text import with_robot
 from swarm_consensus.network import key_files
+from swarm_consensus.robot.admission.notices import WordKind
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.notices import WordKind
-from swarm_consensus.robot.state import Odometry, Status, TickInput
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.messages import Odometry, Status, TickInput
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters, Seal, load_agent
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.text import read
 from swarm_consensus.scenario.roster import robot_names

@@ -23,7 +23,7 @@ from swarm_consensus.flight_record.replay import replay
 from swarm_consensus.flight_record.simulated import RecordedSwarm
 from swarm_consensus.network import key_files
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import ExternalInput, Goal, TickInput, TickOutput, VelocityCommand
+from swarm_consensus.robot.messages import ExternalInput, Goal, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop

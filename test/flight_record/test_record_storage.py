@@ -19,7 +19,7 @@ from swarm_consensus.flight_record.reader import RecordGap, read_sessions
 from swarm_consensus.flight_record.recorded_agent import RecordedAgent
 from swarm_consensus.flight_record.recorder import FlightRecorder
 from swarm_consensus.flight_record.replay import replay
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse

@@ -15,9 +15,9 @@ from swarm_consensus.motion.batch import compiled, step
 from swarm_consensus.motion.batch.neighbours import padded, pairs_within
 from swarm_consensus.motion.behaviours.common.flock import FOLLOW, flock_acceleration
 from swarm_consensus.motion.potential import saturate
-from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.links import keep_linked
-from swarm_consensus.motion.safety.separation import keep_apart
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.links import keep_linked
+from swarm_consensus.safety.separation import keep_apart
 
 
 def test_no_neighbours_and_crowds_of_any_size() -> None:

@@ -23,9 +23,9 @@ from swarm_consensus.preflight.report import page
 from swarm_consensus.preflight.swarm_checks import clock_offsets, swarm_problems
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.state import Odometry, Status, TickInput
-from swarm_consensus.robot.states import LifeState, Reason
+from swarm_consensus.robot.messages import LifeState, Odometry, Status, TickInput
 from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Battery, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

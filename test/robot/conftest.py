@@ -8,9 +8,10 @@ import numpy as np
 import pytest
 
 from swarm_consensus.motion.behaviour import Task
-from swarm_consensus.robot.config import AgentConfig, Peer
-from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.config import Peer
 
 Orders = Callable[..., AgentConfig]
 EAST = np.array([5.0, 0.0, 1.0])

@@ -8,8 +8,8 @@ from dataclasses import replace
 import numpy as np
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import Odometry, Status
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.messages import Odometry, Status
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

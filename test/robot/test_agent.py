@@ -10,14 +10,14 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from swarm_consensus.motion.safety.limits import Kind, Limit
-from swarm_consensus.motion.safety.obstacles import Prism, fence_corners
 from swarm_consensus.network.frame import Frame, Sighting, Sightings, decode, encode, pack_ids, packed, unpack_ids
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.deadlock import _can_step_aside
-from swarm_consensus.robot.state import TickInput, TickOutput
-from swarm_consensus.robot.vehicle import RESERVE
+from swarm_consensus.robot.guidance.deadlock import _can_step_aside
+from swarm_consensus.robot.messages import TickInput, TickOutput
+from swarm_consensus.safety.limits import Kind, Limit
+from swarm_consensus.safety.obstacles import Prism, fence_corners
+from swarm_consensus.safety.vehicle import RESERVE
 
 Orders = Callable[..., AgentConfig]
 At = Callable[..., TickInput]

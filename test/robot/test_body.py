@@ -11,17 +11,18 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from swarm_consensus.motion.safety.trail import distance_to_segment
 from swarm_consensus.network.decoded_frame import from_decoded
 from swarm_consensus.network.frame import Heard, Trail, Trails, decode, messages_of
 from swarm_consensus.robot import vehicle
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.config import Peer
-from swarm_consensus.robot.following import follow, rest_point
+from swarm_consensus.robot.messages import Odometry, TickInput, TickOutput
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.state import Odometry, TickInput, TickOutput
-from swarm_consensus.robot.tracking_monitor import most_room
-from swarm_consensus.robot.vehicle import FOLLOW_GAIN, VEHICLES
+from swarm_consensus.robot.tracking.following import follow, rest_point
+from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.config import Peer
+from swarm_consensus.safety.tracking_monitor import most_room
+from swarm_consensus.safety.trail import distance_to_segment
+from swarm_consensus.safety.vehicle import FOLLOW_GAIN
 
 COPTER = presets()["copter_450"]
 HUSKY = presets()["outdoor_rover"]

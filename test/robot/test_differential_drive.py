@@ -8,9 +8,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from swarm_consensus.robot.following import Traits, lead
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.vehicle import LEASH, RESERVE
+from swarm_consensus.robot.tracking.following import Traits, lead
+from swarm_consensus.safety.vehicle import LEASH, RESERVE
 
 MODEL, PERIOD = presets()["turtlebot"], 0.05
 Planar = tuple[float, float]

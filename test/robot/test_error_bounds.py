@@ -8,9 +8,8 @@ import pytest
 from msgspec import Raw
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.error_bounds import ErrorBounds
-from swarm_consensus.robot.state import Odometry, TickInput
-from swarm_consensus.robot.states import Fix, LifeState, VehicleState
+from swarm_consensus.robot.messages import Fix, LifeState, Odometry, TickInput, VehicleState
+from swarm_consensus.safety.error_bounds import ErrorBounds
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse

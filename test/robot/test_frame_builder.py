@@ -8,9 +8,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec import Raw
 
+from swarm_consensus.network.decoded_frame import WORDS, note
 from swarm_consensus.network.frame import LONGEST, ROOM, Frame, FrameError, decode, encode
 from swarm_consensus.network.frame_reader import decode_frame
-from swarm_consensus.robot.frame_builder import WORDS, FrameBuilder, note
+from swarm_consensus.robot.radio.frame_builder import FrameBuilder
 
 PLAIN = Frame(1, 2, 3, (0.0, 0.0, 0.0), (0.0, 0.0, 0.0), b"\x01", False)
 BEACON = decode_frame(encode(PLAIN))

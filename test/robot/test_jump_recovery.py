@@ -10,9 +10,9 @@ import pytest
 from msgspec.structs import replace as with_fields
 from robot.recovery_rig import RATE, Rig, world
 
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import Odometry
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.messages import Odometry
+from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Sensors
 
 VEHICLES = pytest.mark.parametrize("vehicle", ["rover", "turtlebot"])  # without and with inertia

@@ -6,8 +6,8 @@ import numpy as np
 import pytest
 
 from swarm_consensus.motion.behaviour import Situation
-from swarm_consensus.robot.arbiter import BehaviourArbiter
-from swarm_consensus.robot.lazy_situation import LazySituation, whole
+from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter
+from swarm_consensus.robot.planning.lazy_situation import LazySituation, whole
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 

@@ -12,7 +12,7 @@ from msgspec import Raw
 
 from swarm_consensus.motion.mapping.tiles import OCCUPIED
 from swarm_consensus.network.decoded_frame import DecodedFrame, DecodedMessage
-from swarm_consensus.robot import link_sight
+from swarm_consensus.robot.peers import link_sight
 
 WALL = shapely.box(-0.1, 0.8, 0.1, 5.0)  # ends between the two pairs of robots in `PAIRS`
 PAIRS = [[-1.5, 0.0], [1.5, 0.0], [-3.0, 0.0], [3.0, 0.0]]

@@ -17,8 +17,8 @@ from swarm_consensus.graph import algebraic_connectivity
 from swarm_consensus.graph.families import cycle, path, random_geometric
 from swarm_consensus.network.frame import ROOM as FRAME_ROOM
 from swarm_consensus.network.frame import Frame, LinkClaim, LinkClaims, messages_of, pack_ids, packed
-from swarm_consensus.robot import link_state
-from swarm_consensus.robot.link_state import PER_FRAME, TOLD, LinkState
+from swarm_consensus.robot.peers import link_state
+from swarm_consensus.robot.peers.link_state import PER_FRAME, TOLD, LinkState
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
@@ -177,7 +177,7 @@ def test_the_eigenvalue_is_computed_only_when_the_graph_changed(monkeypatch: pyt
         calls.append(links)
         return algebraic_connectivity(links)
 
-    monkeypatch.setattr("swarm_consensus.robot.link_state.algebraic_connectivity", counted)
+    monkeypatch.setattr("swarm_consensus.robot.peers.link_state.algebraic_connectivity", counted)
     link_state._connectivity.cache_clear()
     Network(path(6)).run(10 * EVERY)
     assert len(calls) == 1  # the robots run in one process and share the cache

@@ -10,10 +10,10 @@ from changing_fleet import RATE, ChangingFleet, world
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.robot.admission.ledger_store import FILE
+from swarm_consensus.robot.admission.notices import NoticeOutcome, Word, pack_notice
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.robot.ledger_store import FILE
-from swarm_consensus.robot.notices import NoticeOutcome, Word, pack_notice
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.identities import simulated_notice
 
 DONE, SIGNED = {NoticeOutcome.DONE}, {"seal": "group"}

@@ -10,10 +10,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec import Raw
 
-from swarm_consensus.robot.ledger import NEWCOMER, Ledger, Seat, Stage
-from swarm_consensus.robot.ledger_gossip import read_note
-from swarm_consensus.robot.neighbours import bits_of
-from swarm_consensus.robot.notices import read_notice
+from swarm_consensus.robot.admission.ledger_gossip import read_note
+from swarm_consensus.robot.admission.notices import read_notice
+from swarm_consensus.robot.peers.neighbours import bits_of
+from swarm_consensus.safety.ledger import NEWCOMER, Ledger, Seat, Stage
 
 seats = st.builds(
     Seat,

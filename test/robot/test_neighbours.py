@@ -12,9 +12,8 @@ from robot.conftest import Orders
 from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement, from_decoded
 from swarm_consensus.network.frame import Heard, Sighting, Sightings, pack_ids
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.state import Odometry, TickInput
-from swarm_consensus.robot.states import Fix, LifeState, VehicleState
+from swarm_consensus.robot.messages import Fix, LifeState, Odometry, TickInput, VehicleState
+from swarm_consensus.robot.peers.neighbours import Neighbours
 
 HERE = (0.0, 0.0, 1.0)
 

@@ -11,7 +11,7 @@ import pytest
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.robot.vehicle import VEHICLES
 
 Orders = Callable[..., AgentConfig]

@@ -10,15 +10,15 @@ import shapely
 from yard_rig import EPOCH, RATE, Yard, yard
 
 from swarm_consensus.arrays import Point
-from swarm_consensus.motion.safety.obstacles import Prism
-from swarm_consensus.robot.geofence import Geofence
-from swarm_consensus.robot.landing_site import LandingSite
-from swarm_consensus.robot.navigation import PathPlanner
-from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.notices import Word, pack_notice
-from swarm_consensus.robot.safety import parking_clearance, wall_clearance
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.admission.notices import Word, pack_notice
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.geofence import Geofence
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.robot.sortie.landing_site import LandingSite
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.filter import parking_clearance, wall_clearance
+from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.reasons import Reason
 
 CONTROL = {"starts": "anywhere", "max_age_s": 0.5, "lost_after_s": 1.5, "absent_after_s": 2, "redundancy": 0}
 BAY = [[3, -1.5], [5, -1.5], [5, 1.5], [3, 1.5], [3, 1], [4.5, 1], [4.5, -1], [3, -1]]  # open to the west: a trap

@@ -11,14 +11,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from user_program import drive, first, twist, world
 
-from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.following import Traits, VehiclePose, rests_at
-from swarm_consensus.robot.pass_through import PassThrough
+from swarm_consensus.robot.messages import Odometry, TickInput, VelocityCommand
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.state import Odometry, TickInput, VelocityCommand
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.tracking.following import Traits, VehiclePose, rests_at
+from swarm_consensus.robot.tracking.pass_through import PassThrough
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 

@@ -9,7 +9,8 @@ from lone_robot import block, lone_world, run_alone
 from seen_space import ScannedSetpoint
 from user_program import twist
 
-from swarm_consensus.robot.states import LifeState, Reason
+from swarm_consensus.robot.messages import LifeState
+from swarm_consensus.safety.reasons import Reason
 
 RADIUS = 0.333  # m, of the Jackal
 WALL = [block(3, -25, 3.3, 25)]

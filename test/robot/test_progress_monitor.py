@@ -12,10 +12,10 @@ from robot.recovery_rig import RATE, Rig, world
 
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.motion.behaviour import PreferredVelocity
-from swarm_consensus.motion.safety.limits import Limit
-from swarm_consensus.robot.progress_monitor import BLOCKED_S, ProgressMonitor
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.planning.progress_monitor import BLOCKED_S, ProgressMonitor
 from swarm_consensus.run.progress import ProgressLine
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.reasons import Reason
 
 EAST = PreferredVelocity(np.array([0.5, 0.0, 0.0]), arrived=False)
 WALL = Limit("obstacle", name="obstacle 1")

@@ -10,11 +10,11 @@ from msgspec import Raw
 from true_path import true_path
 
 from swarm_consensus.network.decoded_frame import DecodedMessage
+from swarm_consensus.robot.admission.roll_call import RollCall
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.neighbours import bits_of
-from swarm_consensus.robot.roll_call import RollCall
-from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.messages import Odometry, TickInput
+from swarm_consensus.robot.peers.neighbours import bits_of
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse

@@ -8,10 +8,10 @@ import numpy as np
 import pytest
 from robot.recovery_rig import RATE, Rig, world
 
-from swarm_consensus.robot.stall_monitor import GENTLE, PAUSE_S
-from swarm_consensus.robot.state import Odometry
-from swarm_consensus.robot.states import Reason
-from swarm_consensus.robot.vehicle import RESERVE
+from swarm_consensus.robot.messages import Odometry
+from swarm_consensus.robot.tracking.stall_monitor import GENTLE, PAUSE_S
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.vehicle import RESERVE
 
 
 class SlippingWheels:

@@ -10,11 +10,11 @@ import pytest
 import start_checks
 from yard_rig import Yard, yard
 
-from swarm_consensus.motion.safety.obstacles import Prism
-from swarm_consensus.robot.following import VehiclePose
-from swarm_consensus.robot.start_check import StartCheck
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.admission.start_check import StartCheck
+from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.reasons import Reason
 
 CONTROL = {"starts": "anywhere", "max_age_s": 0.5, "lost_after_s": 1.5, "absent_after_s": 2}
 SQUARE = np.array([[0.0, 0.0], [2.0, 0.0], [2.0, 2.0], [0.0, 2.0]])

@@ -15,7 +15,7 @@ from swarm_consensus.scenario.reading.loading import parse
 
 MODULE = """
 from swarm_consensus.motion.behaviour import Wish
-from swarm_consensus.robot.system import RobotPart, System
+from swarm_consensus.robot.plugins.system import RobotPart, System
 from swarm_consensus.evaluation.judge import Judge
 from swarm_consensus.simulation.device import Device
 
@@ -171,8 +171,8 @@ def test_check_reports_why_a_system_cannot_run(module: str, use: str, options: d
 
 RELAYED = """
 from swarm_consensus.evaluation.judge import Judge
-from swarm_consensus.robot.component import SystemComponent
-from swarm_consensus.robot.system import System
+from swarm_consensus.robot.plugins.component import SystemComponent
+from swarm_consensus.robot.plugins.system import System
 from swarm_consensus.systems.shared_log.relay import MeshChannel
 
 class Greeting(System):

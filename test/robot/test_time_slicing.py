@@ -9,11 +9,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
-from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.network.decoded_frame import from_decoded
 from swarm_consensus.network.frame import Frame, encode, read
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.neighbours import Neighbours
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.safety.limits import Limit
 
 RATE = 4
 EAST, STILL = (0.6, 0.0, 0.0), (0.0, 0.0, 0.0)

@@ -9,12 +9,13 @@ import numpy as np
 import pytest
 
 from swarm_consensus.motion.deadlock.time_slicing import TURN, TimeSlicing
-from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.config import AgentConfig, Peer
-from swarm_consensus.robot.odometry_checks import carried_off
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.tracking.odometry_checks import carried_off
+from swarm_consensus.safety.config import Peer
+from swarm_consensus.safety.limits import Limit
 from swarm_consensus.scenario import Radio, Robot, Scenario, Sensors
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld

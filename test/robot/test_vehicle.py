@@ -9,8 +9,9 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from swarm_consensus.robot.following import admit, follow, followed_point, heading_of
-from swarm_consensus.robot.vehicle import FOLLOW_GAIN, RESERVE, VEHICLES
+from swarm_consensus.robot.tracking.following import admit, follow, followed_point, heading_of
+from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.vehicle import FOLLOW_GAIN, RESERVE
 
 ROVER, DRONE = VEHICLES["rover"], VEHICLES["multirotor"]
 numbers = st.floats(-2, 2)

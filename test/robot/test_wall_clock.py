@@ -10,7 +10,7 @@ import pytest
 from swarm_consensus.network.frame import Frame, encode, pack_ids
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.messages import TickInput
 
 TODAY = 36_000_000_000  # ticks at 20 Hz since 1970, in 2027
 

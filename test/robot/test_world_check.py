@@ -9,8 +9,8 @@ from yard_rig import Yard, yard
 from swarm_consensus.network.frame import Note, decode, messages_of, packed
 from swarm_consensus.network.frame_reader import decode_frame
 from swarm_consensus.network.seal import inside
-from swarm_consensus.robot.frame_builder import FrameBuilder
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.radio.frame_builder import FrameBuilder
+from swarm_consensus.safety.reasons import Reason
 
 STARTS = pytest.mark.parametrize("starts", ["file", "anywhere"])
 SEALS = pytest.mark.parametrize("security", [None, {"seal": "group"}], ids=["open", "sealed"])

@@ -14,9 +14,9 @@ from msgspec.structs import replace
 from situations import seen
 
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
-from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.yield_requests import FIRST, HOME, KEPT, YieldRequests
+from swarm_consensus.robot.guidance.yield_requests import FIRST, HOME, KEPT, YieldRequests
+from swarm_consensus.safety.limits import Limit
 
 PLACES = np.array([[2.0, 0.0], [0.0, 3.0], [-4.0, 0.0]])  # of robots 1, 2 and 3; robot 0 is at the origin
 Called = Callable[..., YieldRequests]

@@ -15,7 +15,7 @@ from scanned import scan_of
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.robot.state import Odometry, Status, TickInput
+from swarm_consensus.robot.messages import Odometry, Status, TickInput
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import simulated_secrets

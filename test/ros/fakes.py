@@ -10,8 +10,9 @@ import numpy as np
 from rclpy.serialization import serialize_message
 
 from swarm_consensus.motion.behaviour import Task
-from swarm_consensus.robot.config import AgentConfig, Peer
+from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.config import Peer
 from swarm_consensus.scenario import Control, Fault, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine

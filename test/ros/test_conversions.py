@@ -19,15 +19,17 @@ from sensor_msgs.msg import BatteryState
 from std_msgs.msg import Float64MultiArray
 
 from swarm_consensus.network.frame import FARTHEST, FASTEST
-from swarm_consensus.robot.state import (
+from swarm_consensus.robot.messages import (
+    Fix,
+    LifeState,
     Obeyed,
     Odometry,
     OrdersStatus,
     Status,
     Value,
+    VehicleState,
     VelocityCommand,
 )
-from swarm_consensus.robot.states import Fix, LifeState, Reason, VehicleState
 from swarm_consensus.ros.conversions import (
     charge_from_ros,
     charge_to_ros,
@@ -42,6 +44,7 @@ from swarm_consensus.ros.conversions import (
 )
 from swarm_consensus.ros.ticks import tick_nanoseconds
 from swarm_consensus.ros.wire import pack_stamp, pack_texts
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.systems.charging.status import Permit, lease_reports
 from swarm_consensus.systems.decisions.status import Decided
 from swarm_consensus.systems.files.status import BundleStatus

@@ -13,13 +13,13 @@ import pytest
 from fakes import orders
 from rclpy.node import Node
 
-from swarm_consensus.motion.sensing.scan import ScannerModel
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.ros.robot.preflight_probe import PreflightProbe
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
 from swarm_consensus.ros.station.preflight import PreflightNode
 from swarm_consensus.ros.station.queries import QueryNode
+from swarm_consensus.safety.sensing.scan import ScannerModel
 from swarm_consensus.systems.shared_log.live import Call
 
 POLICY = Path(__file__).parents[2] / "config" / "security" / "policy.xml"

@@ -15,7 +15,7 @@ from rclpy.parameter import Parameter
 from rclpy.time import Time
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.ros.conversions import odometry_to_ros
 from swarm_consensus.ros.drivers.deadman import DeadmanNode
 from swarm_consensus.ros.robot.robot_node import RobotNode

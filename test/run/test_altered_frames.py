@@ -8,7 +8,7 @@ import pytest
 from altered import Deceived, broken
 
 from swarm_consensus.network.frame import Frame, FrameError, Sighting, Sightings, encode, packed, read
-from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.robot.messages import TickInput, TickOutput
 
 WORLDS = ("bundle", "captured", "dismissed", "docks", "informed", "jobs", "maze", "plume")
 NEWS = packed(Sightings((Sighting(4, 90, 1.0, 2.0, 0.1), Sighting(5, 91, 1.5, -2.0, 0.1))))

@@ -13,8 +13,7 @@ from swarm_consensus.run.run import make_world
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
-from swarm_consensus.robot.state import Status, TickInput, TickOutput, VelocityCommand
-from swarm_consensus.robot.states import LifeState, VehicleState
+from swarm_consensus.robot.messages import LifeState, Status, TickInput, TickOutput, VehicleState, VelocityCommand
 from swarm_consensus.run.options import Options, Physics
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place

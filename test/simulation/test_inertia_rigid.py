@@ -13,8 +13,9 @@ from engines import BULLET, MUJOCO, build
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.vehicle import VEHICLES, VehicleModel
+from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.run.options import Physics
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Gust, Radio, Robot, Scenario, Sensors
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import DEFAULT, GRAVITY, airframe_of, hull_of

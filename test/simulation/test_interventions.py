@@ -9,7 +9,7 @@ import pytest
 from engines import BULLET, MUJOCO
 from small_world import small_world
 
-from swarm_consensus.robot.state import TickOutput, VelocityCommand
+from swarm_consensus.robot.messages import TickOutput, VelocityCommand
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.options import Options, Physics
 from swarm_consensus.scenario.reading.loading import dump, parse

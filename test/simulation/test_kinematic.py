@@ -7,7 +7,7 @@ import math
 import numpy as np
 import pytest
 
-from swarm_consensus.robot.following import heading_of
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.scenario import Obstacle, Radio, Robot, Scenario, Sensors
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics.airframe import GRAVITY

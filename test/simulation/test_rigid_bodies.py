@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 from engines import BULLET, MUJOCO, build
 
-from swarm_consensus.robot.following import heading_of
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.scenario import Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place

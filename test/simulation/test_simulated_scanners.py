@@ -12,10 +12,10 @@ from engines import BULLET, MUJOCO
 from open_site import EXACT, box, parsed, site
 
 from swarm_consensus import Simulation
-from swarm_consensus.motion.sensing.scan import Scan
-from swarm_consensus.robot.states import Reason
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.options import Options, Physics
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.rays import Fan, Outlines
 

@@ -10,8 +10,7 @@ from engines import BULLET, MUJOCO
 from sortie_rig import AUTOPILOTS, Rig, site
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.robot.state import Obeyed, OrdersStatus
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState, Obeyed, OrdersStatus
 from swarm_consensus.run.options import Physics
 
 PHYSICS = ["kinematic", BULLET, MUJOCO]

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 from sortie_rig import AUTOPILOTS, FAULT_S, Rig, site, with_fault
 
-from swarm_consensus.robot.states import Fix, LifeState
+from swarm_consensus.robot.messages import Fix, LifeState
 
 pytestmark = pytest.mark.parametrize("autopilot", AUTOPILOTS)
 

@@ -10,11 +10,11 @@ import numpy as np
 from swarm_consensus.network.frame import FrameError, decode
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.network.seal import inside
+from swarm_consensus.robot.admission.membership import LEAVE_S
+from swarm_consensus.robot.admission.notices import Word, notice_id, replies
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.robot.membership import LEAVE_S
-from swarm_consensus.robot.notices import Word, notice_id, replies
-from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import simulated_notice, simulated_secrets
 from swarm_consensus.scenario.placement import place

@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 
 from swarm_consensus.arrays import spatial, vector
-from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.span import RobotPlace, Span
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.span import RobotPlace, Span
 
 
 def place(reference: np.ndarray, tail: np.ndarray | None = None) -> RobotPlace:

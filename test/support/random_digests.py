@@ -10,7 +10,7 @@ import numpy as np
 from told import Noted
 
 from swarm_consensus.compiled import RUNS
-from swarm_consensus.robot.state import ExternalInput, Goal, TickInput, TickOutput, VelocityCommand
+from swarm_consensus.robot.messages import ExternalInput, Goal, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 

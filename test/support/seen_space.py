@@ -5,10 +5,10 @@ import math
 import msgspec
 import numpy as np
 
-from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.span import RobotPlace
-from swarm_consensus.motion.sensing.scan import Scan
-from swarm_consensus.robot.perception import Perception
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.sensing.perception import Perception
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

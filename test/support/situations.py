@@ -7,7 +7,7 @@ import shapely
 
 from swarm_consensus.motion.behaviour import Briefing, Situation, Task
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
-from swarm_consensus.motion.safety.obstacles import Prism
+from swarm_consensus.safety.obstacles import Prism
 
 SQUARE = np.array([[-5.0, -5.0], [5.0, -5.0], [5.0, 5.0], [-5.0, 5.0]])
 

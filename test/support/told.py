@@ -12,7 +12,7 @@ import numpy as np
 
 from swarm_consensus.compiled import RUNS
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.robot.messages import TickInput, TickOutput
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Mission, Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place

@@ -9,8 +9,8 @@ import numpy as np
 import yaml
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import ExternalInput, Status, VelocityCommand
+from swarm_consensus.robot.messages import ExternalInput, Status, VelocityCommand
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 

@@ -16,12 +16,12 @@ from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situat
 from swarm_consensus.motion.behaviours import SHIPPED as BEHAVIOURS
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.robot.state import ExternalInput, Goal
-from swarm_consensus.robot.states import Reason
-from swarm_consensus.robot.system import RobotPart, System
+from swarm_consensus.robot.messages import ExternalInput, Goal
+from swarm_consensus.robot.plugins.system import RobotPart, System
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.systems import SHIPPED as SYSTEMS
 from swarm_consensus.scenario.systems import systems_of

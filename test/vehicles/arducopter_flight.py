@@ -19,7 +19,7 @@ import numpy as np
 from mavlink_crew import MODEL
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace
 from swarm_consensus.vehicles.mavlink.link import Link
 from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pilot

@@ -14,10 +14,9 @@ from typing import Any
 
 import numpy as np
 
-from swarm_consensus.robot.following import in_world
+from swarm_consensus.robot.messages import LifeState, VelocityCommand
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.state import VelocityCommand
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.tracking.following import in_world
 from swarm_consensus.vehicles.crazyflie.pilot import CrazyfliePilot, CrazyflieTask
 from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState, Supervisor
 from swarm_consensus.vehicles.crazyflie.requests import (

@@ -9,9 +9,8 @@ from typing import Any
 
 import numpy as np
 
+from swarm_consensus.robot.messages import LifeState, VelocityCommand
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.state import VelocityCommand
-from swarm_consensus.robot.states import LifeState
 from swarm_consensus.scenario import Sortie
 from swarm_consensus.simulation.autopilots.endpoint import MavlinkEndpoint
 from swarm_consensus.simulation.autopilots.firmware import Firmware

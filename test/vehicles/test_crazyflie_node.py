@@ -20,8 +20,8 @@ from ros.fakes import FakeNode
 from scipy.spatial.transform import Rotation
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.robot.messages import LifeState, VehicleState
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.states import LifeState, VehicleState
 from swarm_consensus.ros.conversions import vehicle_state_from_ros
 from swarm_consensus.ros.drivers import crazyflie_node
 from swarm_consensus.ros.drivers.crazyflie_node import CrazyflieNode, load_flight

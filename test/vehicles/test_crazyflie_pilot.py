@@ -10,8 +10,7 @@ from crazyflie_vehicle import STEP, Flight
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarm_consensus.robot.state import VelocityCommand
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState, VelocityCommand
 from swarm_consensus.vehicles.crazyflie.requests import Ascend, Land, SelectVelocityController, SetMotors, WorldVelocity
 
 

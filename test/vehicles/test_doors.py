@@ -14,11 +14,11 @@ from engines import MUJOCO
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import TickInput, TickOutput
-from swarm_consensus.robot.wall_margin import WallMargin
+from swarm_consensus.robot.messages import TickInput, TickOutput
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.options import Physics
 from swarm_consensus.run.sweep import judged_run
+from swarm_consensus.safety.wall_margin import WallMargin
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.loading import parse
 

@@ -12,9 +12,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from mavlink_crew import MODEL, Crew
 
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import VelocityCommand
-from swarm_consensus.robot.states import Fix, LifeState
+from swarm_consensus.robot.messages import Fix, LifeState, VelocityCommand
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.simulation.autopilots.ardupilot import SimulatedArduPilot
 from swarm_consensus.simulation.autopilots.firmware import Firmware
 from swarm_consensus.simulation.autopilots.px4 import SimulatedPx4

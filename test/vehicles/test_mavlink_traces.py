@@ -11,9 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from swarm_consensus.robot.messages import STOP, Fix, LifeState
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.state import STOP
-from swarm_consensus.robot.states import Fix, LifeState
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace
 from swarm_consensus.vehicles.mavlink.link import decoded, dialect
 from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pilot

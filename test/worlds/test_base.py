@@ -16,7 +16,7 @@ from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.state import STOP, TickInput, TickOutput
+from swarm_consensus.robot.messages import STOP, TickInput, TickOutput
 from swarm_consensus.run.experiment import make_world
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options

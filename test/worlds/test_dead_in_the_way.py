@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.robot.navigation import PathsAroundFailed
+from swarm_consensus.robot.planning.navigation import PathsAroundFailed
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import systems
 from swarm_consensus.scenario.reading.loading import parse

@@ -10,8 +10,8 @@ import shapely
 from driven import NEAR, DrivenWorld, Program, traded
 from follower import PurePursuit, path_through
 
-from swarm_consensus.robot.state import STOP, ExternalInput, Goal, Odometry, VelocityCommand
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.messages import STOP, ExternalInput, Goal, Odometry, VelocityCommand
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.right_of_way import component
 from swarm_consensus.systems.right_of_way.messages import FIXED, MotionPlan, encode

@@ -11,11 +11,11 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.liveness import Liveness
-from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.sweep import judged_run
+from swarm_consensus.safety.liveness import Liveness
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Expect, Mission, Partition, Radio, Robot, Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import place

@@ -6,9 +6,9 @@ import numpy as np
 import pytest
 
 from swarm_consensus.arrays import Array, Vector
-from swarm_consensus.robot.known_places import View
-from swarm_consensus.robot.neighbours import Neighbours
+from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.run.sweep import judged_run
+from swarm_consensus.safety.known_places import View
 from swarm_consensus.scenario import Mission, Partition, Radio, Robot, Scenario
 from swarm_consensus.scenario.checks import check
 

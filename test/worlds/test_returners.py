@@ -10,7 +10,7 @@ from safety import deadly_run, late_run
 
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.robot.neighbours import Neighbours
+from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 

@@ -9,7 +9,7 @@ from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.arbiter import TickContext
+from swarm_consensus.robot.guidance.arbiter import TickContext
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 

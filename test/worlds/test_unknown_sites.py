@@ -10,7 +10,7 @@ import pytest
 from swarm_consensus import Simulation
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.behaviours.common.home import HOME, ROW
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.safety.reasons import Reason
 
 
 def corridor(length: float, vehicles: list[str], **changes: Any) -> dict[str, Any]:

@@ -2,7 +2,7 @@
 
 Robots exchange and merge their grids of explored cells. Each moves to the nearest frontier cell, preferring cells to
 which it is the nearest robot (Yamauchi, "Frontier-based exploration using multiple robots", 1998). If a link blocks two
-robots, the one nearer to its target goes first and the other follows (`robot.yield_requests`). A robot that remains
+robots, the one nearer to its target goes first and the other follows (`yield_requests`). A robot that remains
 blocked avoids its target for a while, with exponential back-off.
 
 If any robot has a scanner, `common.mapping_team` runs instead.
@@ -23,7 +23,7 @@ from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, S
 from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.survey import SIGHT, TRACKING_MARGIN, AreaSurvey
 from swarm_consensus.motion.potential import attraction
-from swarm_consensus.motion.safety.obstacles import Prism, blocking_walls
+from swarm_consensus.safety.obstacles import Prism, blocking_walls
 
 GAIN = 1.0  # 1/s
 SENSE_PERIOD_S = 0.25  # s between sensor updates

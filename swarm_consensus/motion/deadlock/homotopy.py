@@ -26,8 +26,8 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.path_planner import GRAZED, ShortestPaths
-from swarm_consensus.motion.safety.obstacles import Prism
-from swarm_consensus.motion.safety.tangents import Pieces, pieces_of
+from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.tangents import Pieces, pieces_of
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.planning.sensed_paths import SensedPaths

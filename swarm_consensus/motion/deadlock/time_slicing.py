@@ -18,7 +18,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from swarm_consensus.arrays import Vector, dot
-from swarm_consensus.motion.safety.limits import Limit
+from swarm_consensus.safety.limits import Limit
 
 TURN: Final = 1.0  # s
 HELD: Final = 0.05  # fraction of the preferred speed below which a robot is blocked

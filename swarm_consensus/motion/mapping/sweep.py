@@ -8,7 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.sensing.scan import Scan, ScannerModel
+from swarm_consensus.safety.sensing.scan import Scan, ScannerModel
 
 
 class ScanCoverage:

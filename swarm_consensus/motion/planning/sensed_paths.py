@@ -20,7 +20,7 @@ from swarm_consensus.motion.mapping.tiles import CELL, SIDE, Key, Points
 from swarm_consensus.motion.planning.detour import Detour
 from swarm_consensus.motion.planning.lattice import NOTHING, Lattice, distances
 from swarm_consensus.motion.planning.path_planner import GRAZE, ShortestPaths
-from swarm_consensus.motion.safety.obstacles import Prism
+from swarm_consensus.safety.obstacles import Prism
 
 BUDGET: Final = 400  # expansions per tick, for all searches together
 _REVIEW: Final = 0.19  # s between the reviews of a detour

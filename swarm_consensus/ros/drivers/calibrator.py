@@ -21,7 +21,7 @@ from rclpy.node import Node
 from rclpy.parameter import Parameter
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.robot.state import STOP, VelocityCommand
+from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.ros.conversions import command_to_ros, odometry_from_ros
 from swarm_consensus.ros.drivers.deadman import NAME as DEADMAN
 from swarm_consensus.ros.environment import client_environment

@@ -16,7 +16,7 @@ from diagnostic_msgs.msg import DiagnosticStatus
 from sensor_msgs.msg import BatteryState
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.drivers.crazyswarm import Crazyswarm, interfaces

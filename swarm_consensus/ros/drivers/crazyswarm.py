@@ -26,7 +26,7 @@ from rclpy.node import Node
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.robot.following import in_world
+from swarm_consensus.robot.tracking.following import in_world
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.wire import WORLD_FRAME
 from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState, Supervisor

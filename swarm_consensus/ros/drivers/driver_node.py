@@ -25,7 +25,7 @@ from rclpy.node import Node
 from sensor_msgs.msg import BatteryState
 
 from swarm_consensus.errors import SwarmError, nearest
-from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.wire import TWIST, WORLDS, first_text, read_numbers
 from swarm_consensus.scenario import Scenario

@@ -13,7 +13,7 @@ from geometry_msgs.msg import Twist, TwistStamped
 from rclpy.node import Node
 from rclpy.qos import QoSProfile
 
-from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.ros.conversions import command_to_ros
 from swarm_consensus.ros.drivers import deadman
 from swarm_consensus.ros.ticks import tick_nanoseconds

@@ -17,7 +17,7 @@ from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import ExternalInput
+from swarm_consensus.robot.messages import ExternalInput
 from swarm_consensus.ros.robot.goal_input import GoalInput
 from swarm_consensus.ros.robot.navigate_action import ACTION, NavigateServer, action_type, other_navigator
 from swarm_consensus.ros.robot.plan_input import PlanInput

@@ -10,8 +10,8 @@ from geometry_msgs.msg import PoseStamped
 from rclpy.node import Node
 
 from swarm_consensus.network.frame import FARTHEST
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import Goal
+from swarm_consensus.robot.messages import Goal
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.ros.robot.transforms import Pose, WorldFrames
 from swarm_consensus.systems.external.component import ExternalControl
 from swarm_consensus.systems.external.goals import REPLACED, GoalState

@@ -18,9 +18,8 @@ from std_msgs.msg import Float64MultiArray, UInt8MultiArray
 
 from swarm_consensus.network.frame import FrameError
 from swarm_consensus.network.tick_batch import is_bundle, unbundle
-from swarm_consensus.robot.odometry_checks import DEADMAN_S
-from swarm_consensus.robot.state import Odometry, TickInput
-from swarm_consensus.robot.states import VehicleState
+from swarm_consensus.robot.messages import Odometry, TickInput, VehicleState
+from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.conversions import (
     charge_from_ros,
     odometry_from_ros,
@@ -35,8 +34,8 @@ from swarm_consensus.ros.ticks import read_stamp, tick_at
 from swarm_consensus.ros.wire import frame_from_ros
 
 if TYPE_CHECKING:
-    from swarm_consensus.motion.sensing.scan import Scan
     from swarm_consensus.ros.robot.scan_input import ScanInput
+    from swarm_consensus.safety.sensing.scan import Scan
 
 OLD_CHARGE_S = 5.0  # s, age at which a battery state is stale; battery drivers publish slowly
 POLLS = 4  # clock polls per period, so that a tick starts at most a quarter of a period late

@@ -13,7 +13,7 @@ from rclpy.node import Node
 from rclpy.task import Future
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import Goal
+from swarm_consensus.robot.messages import Goal
 from swarm_consensus.ros.robot.goal_input import GoalInput
 from swarm_consensus.ros.robot.velocity_input import other_publishers
 from swarm_consensus.ros.ticks import write_stamp

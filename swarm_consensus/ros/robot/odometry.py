@@ -14,8 +14,8 @@ from nav_msgs.msg import Odometry as OdometryMessage
 from rclpy.serialization import deserialize_message
 
 from swarm_consensus.network.frame import FARTHEST
-from swarm_consensus.robot.odometry_checks import DEADMAN_S
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.messages import Odometry
+from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.conversions import UNIT_TOLERANCE, odometry_from_ros
 from swarm_consensus.ros.robot.transforms import Pose, Transforms, WorldFrames
 from swarm_consensus.ros.ticks import tick_at

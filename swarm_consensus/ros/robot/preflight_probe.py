@@ -31,8 +31,8 @@ from swarm_consensus.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
 from swarm_consensus.preflight.readiness import Readiness, encode
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.folder_disk import FOLDER
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.ros.drivers import deadman
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot.battery import BatteryReader

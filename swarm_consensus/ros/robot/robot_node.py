@@ -58,15 +58,14 @@ from swarm_consensus.flight_record.recorded_agent import RecordedAgent
 from swarm_consensus.flight_record.recorder import FlightRecorder
 from swarm_consensus.motion.planning.path_planner import load_graph_search
 from swarm_consensus.preflight.checks import settings_digest
+from swarm_consensus.robot.admission.membership import LEAVE_S
+from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.local_orders import LocalOrder
-from swarm_consensus.robot.membership import LEAVE_S
-from swarm_consensus.robot.notices import FLEET
-from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED
-from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, VelocityCommand
-from swarm_consensus.robot.states import LifeState, Reason
+from swarm_consensus.robot.messages import STOP, LifeState, Status, TickInput, TickOutput, VelocityCommand
+from swarm_consensus.robot.sortie.local_orders import LocalOrder
+from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, UNUSED
 from swarm_consensus.ros.conversions import status_to_ros
 from swarm_consensus.ros.environment import multicast_warning, robot_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session
@@ -105,6 +104,7 @@ from swarm_consensus.ros.stopwatch import Stopwatch
 from swarm_consensus.ros.switches import offer_switch
 from swarm_consensus.ros.ticks import tick_at
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.sortie import has_autopilot
 from swarm_consensus.scenario.reading.loading import dump

@@ -19,12 +19,12 @@ from swarm_consensus.network import key_files
 from swarm_consensus.network.frame import LARGEST_NETWORK, SMALLEST_NETWORK, room_in
 from swarm_consensus.network.keys import KeyFault
 from swarm_consensus.network.seal import WEAKNESS
+from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.folder_disk import FOLDER, FolderDisk, open_disk
 from swarm_consensus.robot.identity import Person, Secrets, Trust
-from swarm_consensus.robot.local_orders import may_rejoin
-from swarm_consensus.robot.notices import FLEET
+from swarm_consensus.robot.sortie.local_orders import may_rejoin
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import devices_of, freshness_of, open_secrets

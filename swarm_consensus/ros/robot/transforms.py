@@ -12,7 +12,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.robot.following import in_world
+from swarm_consensus.robot.tracking.following import in_world
 from swarm_consensus.ros.wire import WORLDS
 
 OLD_S = 2.0  # s, age at which a dynamic transform expires: its publisher is presumed dead

@@ -12,8 +12,8 @@ from rclpy.node import Node
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.network.frame import FASTEST
-from swarm_consensus.robot.odometry_checks import DEADMAN_S
-from swarm_consensus.robot.state import STOP, VelocityCommand
+from swarm_consensus.robot.messages import STOP, VelocityCommand
+from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.drivers import deadman
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot import commands

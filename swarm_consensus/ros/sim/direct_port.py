@@ -15,7 +15,7 @@ from typing import Any
 from rclpy.node import Node
 from std_msgs.msg import UInt8MultiArray
 
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.ros.qos import QosProfiles
 from swarm_consensus.ros.sim.audience import Audience
 from swarm_consensus.ros.sim.exchange import LEAVE, pack_input, unpack_output

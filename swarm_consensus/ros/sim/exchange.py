@@ -15,7 +15,7 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import FASTEST, MTU
-from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, VelocityCommand
+from swarm_consensus.robot.messages import STOP, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.scenario.systems import read_reports
 
 _AXES = 3  # components of a velocity

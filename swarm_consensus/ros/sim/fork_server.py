@@ -30,7 +30,7 @@ from rcl_interfaces.msg import ParameterEvent
 from rclpy.type_support import check_for_type_support
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.ros.executor import run_main, session
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.robot import robot_node

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 
-from swarm_consensus.robot.state import TickOutput
+from swarm_consensus.robot.messages import TickOutput
 from swarm_consensus.ros.executor import EventLoop
 from swarm_consensus.ros.qos import LOCKSTEP
 from swarm_consensus.ros.robot.robot_node import next_report

@@ -14,11 +14,9 @@ from rclpy.node import Node
 from sensor_msgs.msg import BatteryState
 from std_msgs.msg import Float64MultiArray, UInt8MultiArray
 
-from swarm_consensus.motion.sensing.scan import ScannerModel
 from swarm_consensus.network.frame import MTU
 from swarm_consensus.network.tick_batch import bundle
-from swarm_consensus.robot.state import STOP, Status, TickInput, VelocityCommand
-from swarm_consensus.robot.states import VehicleState
+from swarm_consensus.robot.messages import STOP, Status, TickInput, VehicleState, VelocityCommand
 from swarm_consensus.ros.conversions import (
     charge_to_ros,
     command_from_ros,
@@ -31,6 +29,7 @@ from swarm_consensus.ros.drivers.driver_node import vehicle_to_ros
 from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.ticks import read_stamp
 from swarm_consensus.ros.wire import WORLD_FRAME, frame_from_ros, frame_to_ros, pack_texts
+from swarm_consensus.safety.sensing.scan import ScannerModel
 
 if TYPE_CHECKING:
     from swarm_consensus.ros.sim.scan_topics import ScanTopics

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 
-from swarm_consensus.robot.state import STOP, TickOutput
+from swarm_consensus.robot.messages import STOP, TickOutput
 from swarm_consensus.ros.executor import EventLoop
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.sim.fleet import Fleet

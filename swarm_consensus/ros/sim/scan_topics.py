@@ -11,11 +11,11 @@ from rclpy.node import Node
 from sensor_msgs.msg import LaserScan, PointCloud2, PointField
 from std_msgs.msg import UInt8MultiArray
 
-from swarm_consensus.motion.sensing.scan import Scan, ScannerModel
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.scan_messages import LOCKSTEP_SCANS, pack_scans, scan_to_ros
 from swarm_consensus.ros.wire import frame_to_ros
+from swarm_consensus.safety.sensing.scan import Scan, ScannerModel
 from swarm_consensus.vehicles.scanners import scan_topic
 
 _BACKGROUND = 1.1  # distance of the point for a beam without a return, as a multiple of the range

@@ -18,7 +18,7 @@ from rclpy.parameter import Parameter
 from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.robot.messages import TickInput, TickOutput
 from swarm_consensus.ros.parameter_services import Values, offer_parameters
 from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.robot.robot_node import RobotNode

@@ -34,7 +34,7 @@ from swarm_consensus.console.station import ConsoleStation
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.network import key_files
 from swarm_consensus.preflight.live import LivePreflight
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.ros.conversions import status_from_ros
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session

@@ -17,7 +17,7 @@ from swarm_consensus.fleet.courier import AGAIN_S, Courier
 from swarm_consensus.fleet.record import GROUND, KEYS, WORLD
 from swarm_consensus.fleet.starter import HOME, START, copy_command
 from swarm_consensus.network import key_files
-from swarm_consensus.robot.notices import FLEET, WordKind
+from swarm_consensus.robot.admission.notices import FLEET, WordKind
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.systems.operators.roles import includes
 

@@ -21,7 +21,7 @@ from swarm_consensus.errors import SwarmError
 from swarm_consensus.preflight.live import LivePreflight
 from swarm_consensus.preflight.readiness import Readiness, decode
 from swarm_consensus.preflight.swarm_checks import gone
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.ros.conversions import status_from_ros
 from swarm_consensus.ros.executor import visit
 from swarm_consensus.ros.qos import CLOCK

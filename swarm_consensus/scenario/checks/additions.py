@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 
 from swarm_consensus.plugins import PluginError, guarded
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.roster import names_of

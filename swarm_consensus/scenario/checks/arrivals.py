@@ -17,9 +17,9 @@ import shapely
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.graph import components
-from swarm_consensus.motion.safety.obstacles import fence_corners
-from swarm_consensus.motion.safety.tangents import pieces_of
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.tangents import pieces_of
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Point, Scenario
 from swarm_consensus.scenario.checks.paths import POCKET, free_regions, start_of
 from swarm_consensus.scenario.checks.starts import nearest_parted

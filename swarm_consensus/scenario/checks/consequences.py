@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from swarm_consensus.robot.wall_margin import SPENT
+from swarm_consensus.safety.wall_margin import SPENT
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import ahead_at, fastest, model_of
 from swarm_consensus.scenario.placement import link_length, room, separation

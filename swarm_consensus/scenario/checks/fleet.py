@@ -8,8 +8,8 @@ from collections.abc import Iterator
 import shapely
 
 from swarm_consensus.errors import nearest
-from swarm_consensus.motion.safety.obstacles import fence_corners
-from swarm_consensus.robot.membership import LEAVE_S
+from swarm_consensus.robot.admission.membership import LEAVE_S
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Fault, Scenario
 from swarm_consensus.scenario.checks.references import label_problems
 from swarm_consensus.scenario.checks.robots import angle_problems

@@ -12,7 +12,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure

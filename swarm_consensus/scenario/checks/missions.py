@@ -10,8 +10,8 @@ import msgspec
 
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviours.loading import maker_of
-from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.plugins import PluginError
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.checks.base import role_problems
 from swarm_consensus.scenario.checks.references import label_problems

@@ -5,8 +5,8 @@ from __future__ import annotations
 import shapely
 
 from swarm_consensus.motion.planning.free_space import free_parts
-from swarm_consensus.motion.safety.obstacles import fence_corners
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import prisms, room

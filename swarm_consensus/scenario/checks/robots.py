@@ -6,8 +6,8 @@ import math
 import re
 from collections.abc import Iterator
 
-from swarm_consensus.robot.odometry_checks import DEADMAN_S
-from swarm_consensus.robot.vehicle import LEASH, VehicleModel
+from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
+from swarm_consensus.safety.vehicle import LEASH, VehicleModel
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure

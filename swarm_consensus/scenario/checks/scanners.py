@@ -8,8 +8,8 @@ from collections.abc import Iterator
 import numpy as np
 import shapely
 
-from swarm_consensus.motion.sensing.scan import ScannerModel, masked_beams
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.sensing.scan import ScannerModel, masked_beams
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Scanner, Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY, angle_problems
 from swarm_consensus.scenario.checks.vehicles import rounded_down, rounded_up
@@ -75,7 +75,7 @@ def _mask_problems(path: str, scanner: ScannerModel) -> Iterator[str]:
 
 
 def _reach_problems(path: str, scanner: ScannerModel, needed: float) -> Iterator[str]:
-    """Report a scanner that cannot show `needed` m to be free, by the formula of `motion.sensing.view`."""
+    """Report a scanner that cannot show `needed` m to be free, by the formula of `safety.sensing.view`."""
     step = blank_scan(scanner).angle_increment
     slit = 1e-9 if scanner.wide_beams else step
     why = f"so the vehicle cannot move: it needs {needed:.2f} m"

@@ -7,7 +7,7 @@ from functools import cache
 
 import shapely
 
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Point, Robot, Scenario
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.obstacle_index import ObstacleIndex

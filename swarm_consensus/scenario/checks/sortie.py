@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarm_consensus.errors import nearest
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario, SortieFault
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.roster import names_of

@@ -11,7 +11,7 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.graph import components, cut_nodes
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Robot, Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.obstacle_index import ObstacleIndex

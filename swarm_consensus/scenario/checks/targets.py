@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import shapely
 
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.paths import free_regions, is_reachable, start_regions
 from swarm_consensus.scenario.models import model_of

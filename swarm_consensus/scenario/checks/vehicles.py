@@ -10,9 +10,9 @@ import shapely
 
 from swarm_consensus.arrays import length
 from swarm_consensus.errors import nearest
-from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import pace
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Robot, Scenario, Vehicle
 from swarm_consensus.scenario.models import fastest, model_of, speed_of_rest
 from swarm_consensus.scenario.partly import sure

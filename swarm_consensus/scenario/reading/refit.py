@@ -11,7 +11,8 @@ import msgspec
 
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.vehicle import VehicleModel, pace
+from swarm_consensus.robot.vehicle import pace
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Scenario, Vehicle
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.models import model_of, pace_of, scanners_of

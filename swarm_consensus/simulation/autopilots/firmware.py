@@ -11,7 +11,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Vector
 from swarm_consensus.geodesy import GeoPlace
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Sortie
 from swarm_consensus.simulation.autopilots.drift import SensorDrift
 from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator, EstimatorTraits

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 from swarm_consensus.arrays import Vector
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator
 
 GAIN = 1.0  # 1/s: PSC_NE_POS_P of ArduCopter is 1, MPC_XY_P of PX4 0.95

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from swarm_consensus.arrays import Vector
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.vehicle import VehicleModel
 
 GRAVITY: Final = 9.81  # m/s^2
 

@@ -12,7 +12,7 @@ from swarm_consensus.simulation.physics.wind import position_gain, velocity_gain
 
 if TYPE_CHECKING:
     from swarm_consensus.arrays import Vector
-    from swarm_consensus.robot.vehicle import VehicleModel
+    from swarm_consensus.safety.vehicle import VehicleModel
     from swarm_consensus.simulation.physics.airframe import Airframe
 
 _TILT: Final = GRAVITY  # m/s^2, maximum horizontal acceleration: a tilt of 45 degrees

@@ -11,7 +11,7 @@ from shapely import Polygon
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.motion.safety.obstacles import convex_pieces, fence_corners
+from swarm_consensus.safety.obstacles import convex_pieces, fence_corners
 from swarm_consensus.scenario import LARGEST, Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import GRAVITY

@@ -13,7 +13,7 @@ import numpy as np
 from numpy.typing import NDArray
 from shapely import Polygon
 
-from swarm_consensus.motion.safety.obstacles import convex_pieces
+from swarm_consensus.safety.obstacles import convex_pieces
 from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import GRAVITY, airframe_of, hull_of

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 import numpy as np
 import shapely
 
-from swarm_consensus.motion.safety.obstacles import Prism, decomposed
+from swarm_consensus.safety.obstacles import Prism, decomposed
 from swarm_consensus.scenario import Obstacle
 
 FEW = 300  # pieces of a map that is built at once

@@ -8,7 +8,7 @@ from typing import Protocol
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.robot.following import heading_of
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.body_states import farthest, lowest

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.vehicle import VehicleModel
 
 # the default `rover`
 

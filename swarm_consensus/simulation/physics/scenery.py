@@ -11,7 +11,7 @@ from shapely import Polygon
 from shapely.geometry.polygon import orient
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.safety.obstacles import convex_pieces, fence_corners
+from swarm_consensus.safety.obstacles import convex_pieces, fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.world import is_present

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import hull_of
 

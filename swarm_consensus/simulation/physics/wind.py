@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
     from swarm_consensus.arrays import Vector
-    from swarm_consensus.robot.vehicle import VehicleModel
+    from swarm_consensus.safety.vehicle import VehicleModel
     from swarm_consensus.scenario import Gust
 
 HOLD: Final = 1.0  # 1/s, maximum position-hold gain: ArduCopter's default

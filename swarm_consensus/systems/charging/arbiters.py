@@ -13,7 +13,7 @@ from swarm_consensus.agreement.claim import NOBODY, Arbiter, Held
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.network.frame import notes_of
 from swarm_consensus.robot.devices import Voice, dock_device, plain
-from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import verifier_of, voice_of
 from swarm_consensus.simulation.device import Device

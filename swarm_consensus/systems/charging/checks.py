@@ -14,9 +14,9 @@ from swarm_consensus.agreement.errors import SettingsError
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviours.patrol import NEAR, POINTS
-from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.devices import dock_device
 from swarm_consensus.robot.vehicle import pace
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Agreement, Battery, Claims, Dock, Permits, Scenario
 from swarm_consensus.scenario.checks.paths import is_reachable, start_regions
 from swarm_consensus.scenario.checks.references import label_problems

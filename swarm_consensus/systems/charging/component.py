@@ -11,13 +11,13 @@ from swarm_consensus.agreement.machines import PERMITS
 from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.kinds import DOCK, PacketHandler
-from swarm_consensus.robot.component import Override, Priority, SystemComponent
 from swarm_consensus.robot.devices import Devices
-from swarm_consensus.robot.frame_builder import note
-from swarm_consensus.robot.robot_context import RobotContext
-from swarm_consensus.robot.safety import Closed
+from swarm_consensus.robot.plugins.component import Override, Priority, SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.filter import Closed
 from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanner, ChargingTask, packed_token
 from swarm_consensus.systems.charging.dock_claims import DockClaims
 from swarm_consensus.systems.charging.docks import DockConfig, Rights

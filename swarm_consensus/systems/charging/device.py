@@ -20,7 +20,7 @@ from swarm_consensus.agreement.lease import TokenGate
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Frame, notes_of
-from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import Dock
 from swarm_consensus.scenario.identities import verifier_of
 from swarm_consensus.simulation.device import Device, Now, Site

@@ -20,7 +20,7 @@ from swarm_consensus.network.frame import Choices, Message, packed
 from swarm_consensus.optimization.field import Basis, Survey
 from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettings, point_of
 from swarm_consensus.optimization.terms import Term
-from swarm_consensus.robot.state import Odometry, Value
+from swarm_consensus.robot.messages import Odometry, Value
 from swarm_consensus.systems.choices.power import Power, RunningPower, read_share
 from swarm_consensus.systems.choices.settling import ChoiceInput, RunningChoice, Settling, read_offer
 

@@ -8,13 +8,13 @@ from functools import lru_cache
 
 import numpy as np
 
-from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.optimization.cruise import Cruise
 from swarm_consensus.optimization.field import Basis, blended, grid
 from swarm_consensus.optimization.negotiation import Regret
 from swarm_consensus.optimization.negotiator import NegotiatorSettings
 from swarm_consensus.optimization.terms import Scaled, Term
 from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Choice, Interest, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import group_of

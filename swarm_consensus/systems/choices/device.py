@@ -13,7 +13,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.network.frame import Choices, Frame, messages_of
-from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import Choice
 from swarm_consensus.scenario.identities import verifier_of
 from swarm_consensus.simulation.device import Device, Now, Site

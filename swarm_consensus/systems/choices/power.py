@@ -18,7 +18,7 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.optimization.charging import Charging
 from swarm_consensus.optimization.loans import LARGEST, Loans, Purse, potential
 from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettings, Offer
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.systems.choices.settling import ChoiceInput, Settling
 
 RENEW = 4  # ticks between loan renewals

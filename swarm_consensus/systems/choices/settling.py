@@ -12,7 +12,7 @@ from msgspec import Raw
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.optimization.negotiator import Negotiator, Offer, offers_in
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.messages import Odometry
 
 _encoder = msgspec.msgpack.Encoder()
 _offer_decoder = msgspec.msgpack.Decoder(Offer)

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 import shapely
 
 from swarm_consensus.agreement.quorum import max_byzantine_faults
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import DecisionSpec, Scenario
 from swarm_consensus.scenario.checks.references import label_problems
 from swarm_consensus.scenario.roster import robot_names

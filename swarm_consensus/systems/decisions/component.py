@@ -7,8 +7,8 @@ from typing import Any
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.keys import KeyFault
-from swarm_consensus.robot.component import SystemComponent
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.plugins.component import SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.decisions.decisions import Decisions, DecisionsConfig, Keys
 from swarm_consensus.systems.shared_log.relay import relay_of
 

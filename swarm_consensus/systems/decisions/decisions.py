@@ -18,10 +18,10 @@ from swarm_consensus.agreement.byzantine.votes import KeyRing, KeySigner
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.robot.disk import Disk
+from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.systems.decisions.fragments import FragmentInbox, cut, read
 from swarm_consensus.systems.decisions.replicas import (
     ABORT,

@@ -20,7 +20,7 @@ from swarm_consensus.agreement.byzantine.messages import DecisionState, Message,
 from swarm_consensus.agreement.byzantine.votes import Conflict, Poll, Ring, SignedVote, Signer
 from swarm_consensus.agreement.quorum import byzantine_quorum
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.safety.obstacles import Prism
+from swarm_consensus.safety.obstacles import Prism
 
 COMMIT, ABORT = b"commit", b"abort"
 _PLACE = struct.Struct(">2d")

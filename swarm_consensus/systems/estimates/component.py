@@ -9,8 +9,8 @@ from msgspec import Raw
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Message, Values
-from swarm_consensus.robot.component import Priority, SystemComponent
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.plugins.component import Priority, SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.estimates.quantities import Quantities
 from swarm_consensus.systems.estimates.rounds import QuantityConfig

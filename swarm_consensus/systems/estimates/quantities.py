@@ -19,7 +19,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.census import LARGEST, Amount, Input
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Index, Message, Values, packed
-from swarm_consensus.robot.state import Value
+from swarm_consensus.robot.messages import Value
 from swarm_consensus.systems.estimates.rounds import LAWS, AveragingRounds, NeighbourValues, QuantityConfig
 
 MOST = 3  # quantities per scenario

@@ -15,12 +15,12 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import saturate
-from swarm_consensus.robot.component import Override, SystemComponent
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.robot_context import RobotContext
-from swarm_consensus.robot.state import STOP, ExternalInput, Goal, VelocityCommand
-from swarm_consensus.robot.states import Hold, Reason
+from swarm_consensus.robot.messages import STOP, ExternalInput, Goal, VelocityCommand
+from swarm_consensus.robot.plugins.component import Override, SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.systems.external.goals import REPLACED, GoalProgress, GoalState, GoalTrip, unreachable
 from swarm_consensus.systems.external.plan import UserPlan

@@ -13,14 +13,14 @@ from msgspec.structs import replace
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, straight
 from swarm_consensus.motion.behaviours.go_to import go_to
-from swarm_consensus.motion.safety.limits import Limit
-from swarm_consensus.robot.component import Override
-from swarm_consensus.robot.following import VehiclePose
-from swarm_consensus.robot.lazy_situation import whole
-from swarm_consensus.robot.progress_monitor import blocker
-from swarm_consensus.robot.robot_context import RobotContext
-from swarm_consensus.robot.state import Goal, VelocityCommand
+from swarm_consensus.robot.messages import Goal, VelocityCommand
+from swarm_consensus.robot.planning.lazy_situation import whole
+from swarm_consensus.robot.planning.progress_monitor import blocker
+from swarm_consensus.robot.plugins.component import Override
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.safety.limits import Limit
 
 TOLERANCE = 0.25  # m, from the goal to the nearest point that the robot can reach; Nav2's default
 HEADING_TOLERANCE = 0.05  # rad

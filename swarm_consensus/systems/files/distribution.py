@@ -19,7 +19,7 @@ from swarm_consensus.network.gossip import FileChunk, FileOffer, Message, Pace, 
 from swarm_consensus.network.gossip import pack as pack_message
 from swarm_consensus.network.manifest import BundleFault, Manifest, check
 from swarm_consensus.robot.disk import Disk
-from swarm_consensus.robot.ledger import Ledger
+from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.systems.files.status import BundleStatus
 
 TOPIC = "bundle"  # of the notes, and name of the state machine

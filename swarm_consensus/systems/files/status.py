@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 
-from swarm_consensus.robot.state import StatusReport
+from swarm_consensus.robot.messages import StatusReport
 
 
 @dataclass(frozen=True, slots=True)

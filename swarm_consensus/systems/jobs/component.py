@@ -8,8 +8,8 @@ from msgspec import Raw
 
 from swarm_consensus.agreement.machines import JOBS
 from swarm_consensus.network.kinds import RULING, PacketHandler
-from swarm_consensus.robot.component import Priority, SystemComponent
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.plugins.component import Priority, SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.jobs.worker import JobClient, JobConfig
 from swarm_consensus.systems.shared_log.component import LogComponent
 

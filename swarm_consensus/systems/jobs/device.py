@@ -12,7 +12,7 @@ from swarm_consensus.agreement.machines import JOBS
 from swarm_consensus.agreement.trigger import Executor, JobRuling, pack_ruling
 from swarm_consensus.network.frame import notes_of
 from swarm_consensus.robot.devices import EXECUTOR, Voice, plain
-from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario.identities import verifier_of, voice_of
 from swarm_consensus.simulation.device import Device, Now, Site
 from swarm_consensus.systems.jobs.worker import read_effort

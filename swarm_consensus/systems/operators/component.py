@@ -13,8 +13,8 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import ORDER, PacketHandler
 from swarm_consensus.robot.active_orders import Area
-from swarm_consensus.robot.component import SystemComponent
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.plugins.component import SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.audit_log import KEPT, SPAN, AuditLog
 from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator

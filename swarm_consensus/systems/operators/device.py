@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from swarm_consensus.network.frame import notes_of
-from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import CommandSpec, Scenario
 from swarm_consensus.scenario.identities import simulated_key, swarm_of, verifier_of
 from swarm_consensus.scenario.roster import members, robot_names

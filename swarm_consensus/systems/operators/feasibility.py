@@ -13,8 +13,9 @@ from typing import NamedTuple
 
 import shapely
 
-from swarm_consensus.robot.config import AgentConfig, Peer
-from swarm_consensus.robot.safety import CLEARANCE
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.safety.config import Peer
+from swarm_consensus.safety.filter import CLEARANCE
 from swarm_consensus.systems.operators.order_syntax import (
     Altitude,
     Behave,

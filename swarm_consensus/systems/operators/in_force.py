@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from swarm_consensus.robot.state import Obeyed, OrdersStatus
+from swarm_consensus.robot.messages import Obeyed, OrdersStatus
 
 
 def applying(report: OrdersStatus) -> list[Obeyed]:

@@ -16,8 +16,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.evaluation.judge import Expectation, Judge, Sheet, Tell
-from swarm_consensus.robot.state import Obeyed, OrdersStatus
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState, Obeyed, OrdersStatus
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import group_of, members

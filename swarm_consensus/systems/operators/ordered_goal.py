@@ -24,9 +24,9 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.potential import saturate
+from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
-from swarm_consensus.robot.frame_builder import note
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.order_syntax import ON_ROUTE, waypoints, words_of
 from swarm_consensus.systems.operators.roles import StandingOrder

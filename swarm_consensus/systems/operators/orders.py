@@ -30,9 +30,9 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Trust
-from swarm_consensus.robot.ledger import Ledger, Seat
-from swarm_consensus.robot.state import Obeyed, OrdersStatus
-from swarm_consensus.robot.states import NOT_ARMED, Descent, Hold, Reason
+from swarm_consensus.robot.messages import NOT_ARMED, Descent, Obeyed, OrdersStatus
+from swarm_consensus.safety.ledger import Ledger, Seat
+from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.systems.operators.authority import FreshnessGate
 from swarm_consensus.systems.operators.commands import (
     ABOUT,

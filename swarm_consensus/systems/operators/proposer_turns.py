@@ -16,8 +16,8 @@ import msgspec
 from msgspec import Raw
 
 from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Count, Message, Note
-from swarm_consensus.robot.frame_builder import note
 
 TOPIC = "proposed"  # of the note: the first bytes of the author's key, and the request's number
 FEW = 8  # robots; a fleet up to this size proposes at once

@@ -15,7 +15,7 @@ from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.network.seal import Identity
 from swarm_consensus.robot.identity import Trust
-from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import Agreement, Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import group_secret, simulated_key, swarm_of, trust_of

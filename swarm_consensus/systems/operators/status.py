@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 import msgspec
 
-from swarm_consensus.robot.state import StatusReport
+from swarm_consensus.robot.messages import StatusReport
 from swarm_consensus.systems.operators.commands import BUNDLE, Commands, read_line
 from swarm_consensus.systems.operators.roles import Ruling
 

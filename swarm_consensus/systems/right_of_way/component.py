@@ -19,12 +19,12 @@ from msgspec.structs import replace
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import saturate
-from swarm_consensus.motion.safety.limits import Limit
+from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
-from swarm_consensus.robot.component import SystemComponent
-from swarm_consensus.robot.frame_builder import note
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.plugins.component import SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.limits import Limit
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, MotionPlan, decode, encode
 from swarm_consensus.systems.right_of_way.priorities import MARGIN, Other, PrioritisedPlanner

@@ -6,8 +6,8 @@ from dataclasses import dataclass, replace
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.behaviour import Task
-from swarm_consensus.robot.component import SystemComponent
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.plugins.component import SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 
 THERE = 0.3  # m, within which a waypoint is reached
 

@@ -15,9 +15,9 @@ from swarm_consensus.agreement.replica import LogStorage
 from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.arrays import Array
 from swarm_consensus.plugins import PluginError
-from swarm_consensus.robot.component import Switch, SystemComponent
 from swarm_consensus.robot.devices import Devices
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.plugins.component import Switch, SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.shared_log.fleet_log import FleetLog
 from swarm_consensus.systems.shared_log.guarded_machine import GuardedMachine
 from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode

@@ -17,7 +17,7 @@ from swarm_consensus.agreement.raft.state import GENERATION
 from swarm_consensus.agreement.replica import Replica
 from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.robot.ledger import Ledger, Stage
+from swarm_consensus.safety.ledger import Ledger, Stage
 from swarm_consensus.systems.shared_log import recovery
 from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
 from swarm_consensus.systems.shared_log.recovery import CopyOffer

@@ -17,7 +17,7 @@ from numpy.typing import NDArray
 from swarm_consensus.agreement.quorum import has_majority
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.network.channel import Outage
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.radio import channel_model

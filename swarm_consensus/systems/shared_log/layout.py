@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from swarm_consensus.agreement.sessions import Machine
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.scenario.systems import shipped

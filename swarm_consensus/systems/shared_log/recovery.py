@@ -30,7 +30,7 @@ from swarm_consensus.agreement.raft.node import Node
 from swarm_consensus.agreement.raft.state import GENERATION
 from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.agreement.sessions import Machine, Sessions
-from swarm_consensus.robot.ledger import Ledger
+from swarm_consensus.safety.ledger import Ledger
 
 _FIRST = 2**12  # lowest generation of a recovered log, which leaves 2**32 entries to the original on any clock
 _ROBOTS = 256

@@ -13,9 +13,9 @@ from swarm_consensus.network.authors import Authors
 from swarm_consensus.network.frame import Message, Parcels
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.network.mesh_parts import AROUND, FRAGMENT, WIDEST
-from swarm_consensus.robot.component import Priority, SystemComponent
 from swarm_consensus.robot.identity import Secrets, Trust
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.plugins.component import Priority, SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 
 PARCEL = FRAGMENT + WIDEST + AROUND  # bytes that one fragment may need
 _CHANNEL = b"\xc0"  # first byte of a `MeshChannel` message; no shipped system starts one with it

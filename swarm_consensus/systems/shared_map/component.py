@@ -13,8 +13,8 @@ from swarm_consensus.motion.mapping.grid import MOST_CELLS, Grid, grid_of
 from swarm_consensus.motion.mapping.merge import SharedLayers
 from swarm_consensus.motion.mapping.tiles import SIDE, Key
 from swarm_consensus.network.frame import Message, Note
-from swarm_consensus.robot.component import Priority, SystemComponent
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.plugins.component import Priority, SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.shared_map.gossip import Gossip
 from swarm_consensus.systems.shared_map.jumps import JumpDetector

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from swarm_consensus.network.frame import notes_of
-from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario.identities import verifier_of
 from swarm_consensus.simulation.device import Device, Now, Site
 from swarm_consensus.systems.shared_map.messages import TOPIC, MapNote

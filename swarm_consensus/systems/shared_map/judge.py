@@ -15,8 +15,8 @@ from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.motion.mapping.merge import Layer, SharedLayers
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, TILE, Cells, Key
 from swarm_consensus.motion.planning.free_space import free_parts
-from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.network.frame import packed
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, prisms, room, solids
 from swarm_consensus.scenario.world import is_present

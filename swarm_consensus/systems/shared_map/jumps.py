@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.messages import Odometry
+from swarm_consensus.robot.tracking.following import heading_of
 
 JUMP_M, JUMP_RAD = 0.5, 0.15  # smaller corrections are left to newer scans
 _SETTLES_S = 1.0  # in which an outlier may return, and scans from before the jump arrive

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from swarm_consensus.motion.mapping.grid import Grid, grid_of
 from swarm_consensus.motion.mapping.merge import SharedLayers
 from swarm_consensus.motion.mapping.tiles import Cells, Key
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.shared_map.messages import MapNote
 from swarm_consensus.systems.shared_map.replica import MapReplica

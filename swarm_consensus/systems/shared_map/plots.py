@@ -12,7 +12,7 @@ from swarm_consensus.evaluation.discovered import final_map
 from swarm_consensus.evaluation.drawing import Plot
 from swarm_consensus.evaluation.plots import BLUE, GREY, Series
 from swarm_consensus.motion.mapping.grid import Grid
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 
 if TYPE_CHECKING:

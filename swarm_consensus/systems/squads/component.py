@@ -9,8 +9,8 @@ from typing import Any, cast
 from swarm_consensus.agreement.lease_client import RELEASED, lock_reply
 from swarm_consensus.agreement.machines import JOBS, LOCKS, PERMITS, REPORTS
 from swarm_consensus.arrays import Array
-from swarm_consensus.robot.component import Switch
-from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.plugins.component import Switch
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.squads.ledger import SQUAD, CommonMachine
 from swarm_consensus.systems.squads.logs import log_config

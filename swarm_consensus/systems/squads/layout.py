@@ -12,7 +12,7 @@ from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.agreement.trigger import Triggers
 from swarm_consensus.errors import InputError, nearest
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.roster import robot_names

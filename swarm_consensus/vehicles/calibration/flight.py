@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable, Generator
 from dataclasses import dataclass, replace
 
-from swarm_consensus.robot.state import VelocityCommand
-from swarm_consensus.robot.vehicle import CREEP, LEASH
+from swarm_consensus.robot.messages import VelocityCommand
+from swarm_consensus.safety.vehicle import CREEP, LEASH
 from swarm_consensus.vehicles.calibration.fit import (
     MAX_COMMAND_TIMEOUT_S,
     CalibrationError,

@@ -16,9 +16,10 @@ from itertools import cycle, islice
 import numpy as np
 
 from swarm_consensus.arrays import Array, spatial
-from swarm_consensus.motion.safety.trail import distance_to_segment, pursue
-from swarm_consensus.robot.following import Traits, eased, lead, rest_point
-from swarm_consensus.robot.vehicle import VEHICLES, VehicleModel, pace
+from swarm_consensus.robot.tracking.following import Traits, eased, lead, rest_point
+from swarm_consensus.robot.vehicle import VEHICLES, pace
+from swarm_consensus.safety.trail import distance_to_segment, pursue
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.vehicles.calibration.area import CalibrationArea
 from swarm_consensus.vehicles.calibration.fit import CalibrationError, Data
 from swarm_consensus.vehicles.calibration.pilot import CalibrationPilot, Steps

@@ -21,10 +21,9 @@ import math
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import VelocityCommand
-from swarm_consensus.robot.states import LifeState, VehicleState
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.robot.messages import LifeState, VehicleState, VelocityCommand
+from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.vehicles.crazyflie.reports import LOW, CrazyflieMotion, CrazyflieState, Supervisor
 from swarm_consensus.vehicles.crazyflie.requests import (
     Ascend,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from swarm_consensus.robot.states import Fix
+from swarm_consensus.robot.messages import Fix
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin
 from swarm_consensus.vehicles.mavlink.telemetry import Telemetry
 

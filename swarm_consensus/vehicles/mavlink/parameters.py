@@ -10,7 +10,7 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.vehicle import VehicleModel
 
 LATENCY = 0.1  # s, from the robot's last command to the start of the autopilot's timeout
 SHORTEST = 0.2  # s: with a shorter timeout the autopilot brakes for every lost command

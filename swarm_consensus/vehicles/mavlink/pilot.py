@@ -26,9 +26,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from swarm_consensus.arrays import Vector
-from swarm_consensus.robot.state import VelocityCommand
-from swarm_consensus.robot.states import Fix, LifeState, VehicleState
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.robot.messages import Fix, LifeState, VehicleState, VelocityCommand
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.vehicles.mavlink.accuracy import Accuracy
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from swarm_consensus.robot.vehicle import RESERVE
+from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import px4_projection
 from swarm_consensus.vehicles.mavlink.parameters import (

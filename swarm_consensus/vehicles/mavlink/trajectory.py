@@ -12,7 +12,7 @@ from __future__ import annotations
 import math
 
 from swarm_consensus.arrays import Vector
-from swarm_consensus.robot.vehicle import CALM, VehicleModel
+from swarm_consensus.safety.vehicle import CALM, VehicleModel
 from swarm_consensus.vehicles.mavlink.requests import Track
 
 SHORTEST_LAG = 0.3  # s, and

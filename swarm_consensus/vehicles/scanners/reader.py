@@ -10,8 +10,8 @@ from typing import Any
 
 import numpy as np
 
-from swarm_consensus.motion.sensing.scan import Scan, ScanError
-from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.safety.sensing.scan import Scan, ScanError
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.vehicles.scanners.cloud import cloud_beams, cloud_points
 from swarm_consensus.vehicles.scanners.laser import laser_beams, sweep_time
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose

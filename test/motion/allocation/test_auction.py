@@ -15,7 +15,7 @@ from scipy.optimize import linear_sum_assignment
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.allocation.assignment import assign
 from swarm_consensus.motion.allocation.auction import Auction
-from swarm_consensus.robot.frame_builder import WORDS
+from swarm_consensus.network.decoded_frame import WORDS
 
 SEEDS = st.integers(0, 2**32 - 1)
 

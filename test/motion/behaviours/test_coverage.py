@@ -11,7 +11,7 @@ from situations import SQUARE, brief, seen
 from swarm_consensus.motion.behaviour import Peak, Task
 from swarm_consensus.motion.behaviours.common.partition import density, free_samples, middles, voronoi_cell
 from swarm_consensus.motion.behaviours.coverage import Coverage
-from swarm_consensus.motion.safety.obstacles import Prism
+from swarm_consensus.safety.obstacles import Prism
 
 BLOCK = Prism(np.array([[-1.0, -1.0], [1.0, -1.0], [1.0, 1.0], [-1.0, 1.0]]), 2.0)
 

@@ -18,8 +18,8 @@ from swarm_consensus.motion.behaviours.common.home import HOME
 from swarm_consensus.motion.behaviours.common.survey import SIGHT, AreaSurvey, in_sight
 from swarm_consensus.motion.behaviours.explore import Explore
 from swarm_consensus.motion.planning.path_planner import planner_for
-from swarm_consensus.motion.safety.obstacles import Prism
-from swarm_consensus.robot.frame_builder import WORDS
+from swarm_consensus.network.decoded_frame import WORDS
+from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.scenario import Mission
 from swarm_consensus.scenario.reading.loading import parse
 

@@ -16,8 +16,8 @@ from swarm_consensus.motion.behaviour import Law, PreferredVelocity, Situation, 
 from swarm_consensus.motion.behaviours import BEHAVIOURS
 from swarm_consensus.motion.behaviours.common.gradient_propagation import Links
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
-from swarm_consensus.robot.navigation import PathPlanner
-from swarm_consensus.robot.yield_requests import YieldRequests
+from swarm_consensus.robot.guidance.yield_requests import YieldRequests
+from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 

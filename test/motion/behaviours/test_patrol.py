@@ -11,7 +11,7 @@ from situations import brief, seen
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.motion.behaviours.coverage import Coverage
 from swarm_consensus.motion.behaviours.patrol import POINTS, Patrol
-from swarm_consensus.robot.frame_builder import WORDS
+from swarm_consensus.network.decoded_frame import WORDS
 
 EAST, WEST = np.array([4.0, 0.0]), np.array([-4.0, 0.0])
 HERE = np.array([1.0, 0.0])  # nearer to the east

@@ -9,8 +9,8 @@ import pytest
 
 from swarm_consensus.motion.planning.free_space import free_parts
 from swarm_consensus.motion.planning.overflight import Overflight, part_of
-from swarm_consensus.motion.safety.obstacles import Prism, fence_corners
 from swarm_consensus.run.sweep import judged_run
+from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.scenario.reading.find import load
 
 FENCE = fence_corners([[-5, -3], [5, 3]])

@@ -18,7 +18,7 @@ from rclpy.signals import SignalHandlerOptions
 from rclpy.task import Future
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import Odometry, TickOutput
+from swarm_consensus.robot.messages import Odometry, TickOutput
 from swarm_consensus.ros.qos import LOCKSTEP
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.sim.port import Port

@@ -12,7 +12,7 @@ from nav_msgs.msg import Odometry as OdometryMessage
 from rclpy.serialization import serialize_message
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.robot.messages import TickInput, TickOutput
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot.inputs import DEADMAN_S, FromClock
 from swarm_consensus.ros.ticks import tick_nanoseconds, write_stamp

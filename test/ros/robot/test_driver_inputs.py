@@ -17,7 +17,7 @@ from nav_msgs.msg import Odometry as OdometryMessage
 from rclpy.serialization import deserialize_message, serialize_message
 from sensor_msgs.msg import BatteryState
 
-from swarm_consensus.robot.state import TickInput, VelocityCommand
+from swarm_consensus.robot.messages import TickInput, VelocityCommand
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot import tf
 from swarm_consensus.ros.robot.battery import BatteryReader

@@ -23,8 +23,8 @@ from rclpy.serialization import serialize_message
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.following import heading_of
-from swarm_consensus.robot.state import STOP, Goal
+from swarm_consensus.robot.messages import STOP, Goal
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.ros.qos import LOCKSTEP
 from swarm_consensus.ros.robot.goal_input import REPLACED, goal_from_ros
 from swarm_consensus.ros.robot.plan_input import MOST_POSES, PlanInput, path_from_ros

@@ -13,8 +13,7 @@ from std_msgs.msg import Float64MultiArray
 from swarm_consensus.network.frame import FrameError
 from swarm_consensus.network.tick_batch import bundle, unbundle
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import Odometry, TickInput
-from swarm_consensus.robot.states import Fix, LifeState, VehicleState
+from swarm_consensus.robot.messages import Fix, LifeState, Odometry, TickInput, VehicleState
 from swarm_consensus.ros.conversions import charge_to_ros, odometry_to_ros, readings_to_ros, vehicle_state_to_ros
 from swarm_consensus.ros.drivers.driver_node import vehicle_to_ros
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP

@@ -14,7 +14,7 @@ from nav2 import import_nav2
 from rclpy.action import ActionClient
 from rclpy.node import Node
 
-from swarm_consensus.robot.following import heading_of
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.systems.external.goals import REPLACED
 
 pytestmark = pytest.mark.slow

@@ -32,8 +32,7 @@ from swarm_consensus.network.frame import Frame, decode, encode
 from swarm_consensus.network.tick_batch import bundle
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.state import Odometry, Status, TickInput
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState, Odometry, Status, TickInput
 from swarm_consensus.ros.conversions import odometry_to_ros, status_from_ros
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QosProfiles

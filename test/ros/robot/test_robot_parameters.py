@@ -16,7 +16,7 @@ from swarm_consensus.errors import SwarmError
 from swarm_consensus.network import key_files
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.devices import EXECUTOR
-from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.ros.executor import INTERRUPTED, run_main, session
 from swarm_consensus.ros.parameters import check_types, read_parameters
 from swarm_consensus.ros.robot import robot_node

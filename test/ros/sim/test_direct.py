@@ -22,7 +22,7 @@ from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.network.frame import FASTEST, MTU
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import Odometry, Status, TickInput, TickOutput, Value, VelocityCommand
+from swarm_consensus.robot.messages import Odometry, Status, TickInput, TickOutput, Value, VelocityCommand
 from swarm_consensus.ros.conversions import odometry_from_ros
 from swarm_consensus.ros.qos import LOCKSTEP
 from swarm_consensus.ros.sim.exchange import pack_input, pack_output, unpack_input, unpack_output

@@ -9,14 +9,14 @@ import pytest
 from fakes import FakeCrew, FakeNode
 from open_site import EXACT, box, parsed, site
 
-from swarm_consensus.motion.sensing.scan import cleaned
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QosProfiles
 from swarm_consensus.ros.scan_messages import unpack_scans
 from swarm_consensus.ros.sim.fleet import Fleet
 from swarm_consensus.ros.wire import frame_from_ros
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.options import Options
+from swarm_consensus.safety.sensing.scan import cleaned
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
 from swarm_consensus.vehicles.scanners.reader import ScanReader
 

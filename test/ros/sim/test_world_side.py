@@ -13,7 +13,7 @@ from fakes import RATE, FakeClock, FakeCrew, FakeLoop, FakeNode, simulation
 from geometry_msgs.msg import TwistStamped
 
 from swarm_consensus.network.frame import MTU
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.ros.conversions import status_to_ros
 from swarm_consensus.ros.sim.lockstep import Lockstep
 from swarm_consensus.ros.sim.realtime import DEADMAN_S, RealTime

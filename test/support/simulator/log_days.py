@@ -16,7 +16,7 @@ from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import GENERATION
 from swarm_consensus.agreement.storage import NUMBERED
-from swarm_consensus.robot.ledger import Ledger, Seat, Stage
+from swarm_consensus.safety.ledger import Ledger, Seat, Stage
 from swarm_consensus.systems.shared_log.fleet_log import FleetLog
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 

@@ -14,13 +14,13 @@ from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.semaphore import Ask, GiveBack, Reclaim, Renew, Semaphores, pack
 from swarm_consensus.motion.behaviour import Task
+from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig, BatteryModel
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.frame_builder import note
-from swarm_consensus.robot.ledger import Ledger, Seat
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.ledger import Ledger, Seat
 from swarm_consensus.systems.charging import charging_task as charging
 from swarm_consensus.systems.charging.charging_task import ChargingPlanner
 from swarm_consensus.systems.charging.component import ChargingComponent

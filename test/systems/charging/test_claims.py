@@ -17,7 +17,7 @@ from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.network.seal import Identity
 from swarm_consensus.robot.devices import Devices, dock_device, voice
 from swarm_consensus.robot.identity import Trust
-from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.systems.charging import arbiters
 from swarm_consensus.systems.charging.arbiters import Station
 from swarm_consensus.systems.charging.dock_claims import CLAIM, DockClaims, pack_answer, read_note

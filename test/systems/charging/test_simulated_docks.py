@@ -13,7 +13,7 @@ from msgspec import Raw
 
 from swarm_consensus.network.frame import Frame, Note, decode, encode, packed
 from swarm_consensus.network.replay import MemoryMarks
-from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import Dock, Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.identities import devices_of

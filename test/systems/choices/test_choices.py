@@ -18,7 +18,7 @@ from swarm_consensus.optimization.field import blended, grid
 from swarm_consensus.optimization.negotiator import Offer
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.systems.choices.choices import ROOM, Chart, Choice, Chooser, Policy, Surveyor, chosen_in
 from swarm_consensus.systems.choices.component import ChoicesComponent
 from swarm_consensus.systems.choices.power import Power, Share

@@ -10,7 +10,7 @@ import pytest
 
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.robot.messages import TickInput, TickOutput
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Choice, Interest, Scenario
 from swarm_consensus.scenario.checks import check

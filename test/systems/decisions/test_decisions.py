@@ -17,7 +17,6 @@ from swarm_consensus.agreement.byzantine.messages import Certificate, Change, Pr
 from swarm_consensus.agreement.byzantine.votes import KeyRing, KeySigner, cast, digest_of, is_proof
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.quorum import majority
-from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.network.keys import KeyFault
 from swarm_consensus.network.mesh_parts import LARGEST
 from swarm_consensus.network.replay import MemoryMarks
@@ -26,6 +25,7 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.identity import Secrets, Trust
+from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.systems.decisions.component import DecisionsComponent
 from swarm_consensus.systems.decisions.decisions import (
     DecisionsConfig,

@@ -17,7 +17,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.network.gossip import FileChunk
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.folder_disk import FolderDisk
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario.identities import simulated_key
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse

@@ -15,6 +15,7 @@ from msgspec import Raw
 from swarm_consensus.consensus.census import Input
 from swarm_consensus.consensus.integral import Gains
 from swarm_consensus.motion.behaviour import Task
+from swarm_consensus.network.decoded_frame import WORDS
 from swarm_consensus.network.frame import (
     ROOM,
     Frame,
@@ -30,8 +31,7 @@ from swarm_consensus.network.frame import (
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.frame_builder import WORDS
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.systems.estimates.component import EstimatesComponent
 from swarm_consensus.systems.estimates.quantities import MOST, Quantities, ValueEntry, read, values_in, write
 from swarm_consensus.systems.estimates.rounds import LAWS, QuantityConfig

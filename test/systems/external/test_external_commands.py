@@ -9,8 +9,8 @@ import pytest
 from user_program import drive, first, twist, world
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.robot.state import ExternalInput, Goal
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.messages import ExternalInput, Goal
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.systems import read_reports
 from swarm_consensus.systems.external.component import ExternalControl
 from swarm_consensus.systems.external.goals import GoalState

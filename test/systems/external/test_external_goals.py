@@ -8,8 +8,8 @@ import numpy as np
 import pytest
 from user_program import drive, first, twist, world
 
-from swarm_consensus.robot.state import ExternalInput, Goal
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.messages import ExternalInput, Goal
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.systems.external.component import ExternalControl
 from swarm_consensus.systems.external.goals import GoalState
 from swarm_consensus.systems.external.status import ExternalStatus

@@ -5,8 +5,9 @@ from __future__ import annotations
 import numpy as np
 
 from swarm_consensus.motion.behaviour import Task
-from swarm_consensus.robot.config import AgentConfig, Peer
+from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.config import Peer
 
 FENCE = np.array([[-5.0, -5.0], [5.0, -5.0], [5.0, 5.0], [-5.0, 5.0]])
 ROVER = VEHICLES["rover"]

@@ -15,7 +15,7 @@ import pytest
 from swarm_consensus.agreement.machines import unpack
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.ledger import Ledger, Seat
+from swarm_consensus.safety.ledger import Ledger, Seat
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

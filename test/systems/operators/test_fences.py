@@ -15,11 +15,11 @@ from systems.operators.desks import CONFIG, FENCE
 
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.motion.planning.path_planner import planner_for
-from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.robot.active_orders import Area
-from swarm_consensus.robot.geofence import Geofence
-from swarm_consensus.robot.navigation import PathPlanner
+from swarm_consensus.robot.planning.geofence import Geofence
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.systems.operators import polygons as fences
 from swarm_consensus.systems.operators.order_syntax import MOST_CORNERS, Fence, Goto, OrderValidator, order
 from swarm_consensus.systems.operators.roles import Order, StandingOrder

@@ -13,8 +13,7 @@ import pytest
 from swarm_consensus import Simulation
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import Status, TickInput, TickOutput
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.messages import LifeState, Status, TickInput, TickOutput
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options

@@ -10,7 +10,7 @@ import pytest
 
 from swarm_consensus.evaluation import report
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.robot.state import Obeyed, OrdersStatus, Status
+from swarm_consensus.robot.messages import Obeyed, OrdersStatus, Status
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.record import TickRecord

@@ -16,7 +16,7 @@ from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.seal import Identity
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.identity import Freshness, Person, Trust
-from swarm_consensus.robot.state import Obeyed
+from swarm_consensus.robot.messages import Obeyed
 from swarm_consensus.systems.operators.commands import bring, read_line
 from swarm_consensus.systems.operators.in_force import in_force
 from swarm_consensus.systems.operators.order_syntax import (

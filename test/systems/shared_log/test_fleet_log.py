@@ -17,9 +17,9 @@ from swarm_consensus.agreement.raft.messages import Config
 from swarm_consensus.agreement.raft.state import GENERATION, State
 from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.agreement.storage import NUMBERED
+from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.notices import NoticeOutcome
 from swarm_consensus.systems.shared_log import fleet_log, recovery
 from swarm_consensus.systems.shared_log.status import LogStatus
 

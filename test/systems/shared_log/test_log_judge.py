@@ -9,7 +9,7 @@ import pytest
 
 from swarm_consensus.agreement import trigger
 from swarm_consensus.agreement.raft import leader
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load

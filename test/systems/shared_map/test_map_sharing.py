@@ -19,7 +19,7 @@ from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.tiles import FREE, OCCUPIED, UNKNOWN
 from swarm_consensus.network.frame import message_in
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.systems.shared_map.component import SharedMapComponent
 from swarm_consensus.systems.shared_map.status import MapStatus, read
 

@@ -12,7 +12,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.cli import main
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import judge
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.messages import Status
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.placement import place

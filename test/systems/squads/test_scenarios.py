@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.configuration import agent_configs

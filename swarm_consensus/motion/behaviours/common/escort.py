@@ -22,7 +22,7 @@ from scipy.spatial.distance import pdist, squareform
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Briefing, Situation
-from swarm_consensus.motion.topology.topology_control import FORM
+from swarm_consensus.safety.topology_control import FORM
 
 TAUT = 0.92  # share of the longest link from which it is about to block
 SHORTER = 0.05  # m by which one link is certainly shorter than another

@@ -21,7 +21,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, inner
 from swarm_consensus.motion.behaviour import Peak
-from swarm_consensus.motion.safety.obstacles import Prism
+from swarm_consensus.safety.obstacles import Prism
 
 SAMPLES = 2000  # maximum number in the bounding box of the geofence
 ROUNDS = 200  # maximum number of Lloyd iterations

@@ -17,7 +17,7 @@ from scipy.sparse import coo_array, csr_array
 from scipy.sparse.csgraph import dijkstra
 
 from swarm_consensus.arrays import Array, inner
-from swarm_consensus.motion.safety.obstacles import Prism
+from swarm_consensus.safety.obstacles import Prism
 
 SIGHT = 2.0  # m, default sensing range
 TRACKING_MARGIN = 0.25  # m, subtracted from the sensing range to allow for tracking error

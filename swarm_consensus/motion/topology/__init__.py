@@ -1,1 +1,0 @@
-"""Topology control: which radio links a robot maintains."""

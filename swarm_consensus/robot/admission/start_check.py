@@ -1,0 +1,189 @@
+"""Detects a wrong odometry frame at the start of a robot that may start anywhere.
+
+No start position is known to compare with, so the pose is compared with the fence, the known walls, the running robots
+and the scans. Each test allows for the vehicle's error bounds. A wrong pose that contradicts none of them passes.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Final
+
+import numpy as np
+import shapely
+from numpy.typing import NDArray
+
+from swarm_consensus.arrays import Array, Vector
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.robot.tracking.odometry_checks import astray
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.sensing.scan import Scan
+
+CONTRADICTED: Final = 0.2  # share of the beams that reach a known wall; a few may pass through glass or an open door
+_FEWEST: Final = 0.04  # share of a full turn that these beams must cover
+_HEADING: Final = 0.05  # rad, heading error of a working localiser
+_MAP: Final = 0.05  # m, error of the map
+_FARTHEST: Final = 8.0  # m; beyond it, dark walls give no return
+_BEAMS: Final = 120  # at most this many of a scan are tested
+_NOISE: Final = 0.1  # m or rad
+_REPAIR: Final = "correct its localisation"
+
+
+@dataclass(slots=True)
+class _Overlap:
+    """Evidence that this robot or another one is not where it reports."""
+
+    place: Vector  # m, this robot's position at that time
+    stays: bool  # the other robot was misplaced too, so only a correction can move its position
+
+
+class StartCheck:
+    """Call `fault` in every tick until the robot is admitted.
+
+    Attributes
+    ----------
+    reason
+        The kind of the last fault: MISPLACED, or NO_SCAN while no scan has been compared with the map.
+    """
+
+    def __init__(self, config: AgentConfig) -> None:
+        self._config, vehicle = config, config.vehicle
+        # m; without a bound on the position error, the tracking error bound covers it
+        self._error: float = vehicle.localisation[0] or vehicle.tracking
+        self._obstacles = shapely.STRtree([shapely.Polygon(each.polygon) for each in config.obstacles])
+        self._walls = shapely.STRtree([shapely.Polygon(each.polygon) for each in config.walls])
+        self._fence = shapely.Polygon(config.fence) if len(config.fence) else None
+        self._last: VehiclePose | None = None
+        self._since = 0  # tick of the first pose, or of its last jump
+        self._overlaps: dict[int, _Overlap] = {}  # by robot index
+        self._scans: dict[int, str] = {}  # by scanner: the fault of its last scan since then
+        self.reason = Reason.MISPLACED
+
+    def fault(self, pose: VehiclePose, neighbours: Neighbours, scans: Sequence[Scan]) -> str:
+        """Return the status text for an implausible pose, or ''. `scans` are this tick's, `cleaned`."""
+        config = self._config
+        if self._has_jumped(pose):
+            self._since, self._scans = pose.odometry.tick, {}
+        self._last, self.reason = pose, Reason.MISPLACED
+        for scan in scans:
+            if config.walls and scan.time >= (self._since - 0.5) * config.period:
+                self._scans[scan.scanner] = self._scan_fault(scan)
+        overlap = self._overlap(pose.position, neighbours)
+        fault = self.place_fault(pose) or overlap or next(filter(None, self._scans.values()), "")
+        if not fault and config.walls and len(self._scans) < len(config.vehicle.scanners):
+            self.reason = Reason.NO_SCAN
+            return "waits for a scan to compare with the map"
+        return fault
+
+    def place_fault(self, pose: VehiclePose) -> str:
+        """Return the status text for a position outside the fence, inside an obstacle or too high; or ''."""
+        config, vehicle, (x, y, z) = self._config, self._config.vehicle, pose.position
+        # A robot that is parked against a wall has its centre at least half its bounding radius from it.
+        around = shapely.Point(x, y).buffer(max(self._error - 0.5 * vehicle.radius, 1e-3))
+        if self._fence is not None and not self._fence.intersects(around):
+            distance = self._fence.distance(shapely.Point(x, y))
+            return f"{_says(x, y)}, {distance:.1f} m outside the fence: {_REPAIR}, or carry it inside"
+        top = z + vehicle.headroom if vehicle.dims == 3 else 0.0
+        near = [each for each in self._obstacles.query(around).tolist() if config.obstacles[each].height > top]
+        if near and shapely.union_all(self._obstacles.geometries[near]).covers(around):
+            return f"{_says(x, y)}, inside an obstacle of the world file: {_REPAIR}, or carry it out"
+        return astray(pose.odometry, config)
+
+    def _has_jumped(self, pose: VehiclePose) -> bool:
+        """Return whether the pose has changed faster than the vehicle moves, so that older data do not apply to it."""
+        last, vehicle = self._last, self._config.vehicle
+        if last is None:
+            return True
+        time = abs(pose.odometry.tick - last.odometry.tick) * self._config.period
+        turned = abs(math.remainder(pose.heading - last.heading, math.tau))
+        moved = math.dist(pose.position, last.position)
+        return moved > _NOISE + 2.0 * vehicle.speed * time or turned > _NOISE + vehicle.yaw_rate * time
+
+    def _overlap(self, place: Vector, neighbours: Neighbours) -> str:
+        """Return the status text if a running robot has reported this robot's position, and neither was corrected.
+
+        An admitted robot has passed these checks, so the newcomer counts as wrong, also after that robot has left. Of
+        two newcomers either may be wrong, and correcting one clears both; except for a robot at the origin, where
+        odometry without a localiser starts.
+        """
+        roster, is_at_origin = self._config.roster, math.hypot(place[0], place[1]) <= _NOISE
+        for robot in neighbours.heard:
+            if neighbours.newest(robot) <= self._since + 1 or robot in neighbours.lost:
+                continue
+            known = self._overlaps.get(robot)
+            if self._overlaps_now(place, neighbours, robot):
+                self._overlaps[robot] = _Overlap(place, robot in neighbours.misplaced)
+            elif known is not None and known.stays and not is_at_origin:
+                del self._overlaps[robot]
+        for robot, known in list(self._overlaps.items()):
+            if math.dist(place[:2], known.place[:2]) <= self._least(robot) + self._config.vehicle.localisation[0]:
+                name = roster[robot].name
+                return (
+                    f"{_says(place[0], place[1])}, where {name} has reported itself: localise both in the world frame;"
+                    " restart this robot's node if its position is right"
+                )
+            del self._overlaps[robot]
+        return ""
+
+    def _least(self, robot: int) -> float:
+        """Return how near its centre no other robot's setpoint can be, m. Parked bodies are within their spheres."""
+        vehicle = self._config.vehicle
+        return float(max(0.5 * (vehicle.radius + self._config.roster[robot].radius), vehicle.offset + 0.5 * _NOISE))
+
+    def _overlaps_now(self, place: Vector, neighbours: Neighbours, robot: int) -> bool:
+        places, vehicle, peer = neighbours.places, self._config.vehicle, self._config.roster[robot]
+        ends = (places.x[robot], places.y[robot]), (places.u[robot], places.v[robot])
+        if max(math.dist(place[:2], end) for end in ends) >= self._least(robot):
+            return False
+        z, (low, high) = place[2] if vehicle.dims == 3 else vehicle.height, sorted((places.z[robot], places.w[robot]))
+        return (vehicle.dims == 2 and not peer.flies) or max(low - z, z - high) < vehicle.radius + peer.radius
+
+    def _scan_fault(self, scan: Scan) -> str:
+        """Return the status text for a scan in which too many beams pass through known walls, or ''.
+
+        A short beam proves nothing, since something that is not on the map may have stopped it.
+        """
+        reached, passed = self.crossings(scan)
+        least = CONTRADICTED * (0.5 if self._scans.get(scan.scanner) else 1.0)  # so that noise clears no fault
+        if passed < least * reached or passed * _stride(scan) * scan.step < _FEWEST * math.tau:
+            return ""
+        return (
+            f"{_says(scan.position[0], scan.position[1])}, but {100 * passed / reached:.0f} % of the beams that reach "
+            f"a known wall pass through it: {_REPAIR}, the scanner's mounting pose or the map"
+        )
+
+    def crossings(self, scan: Scan) -> tuple[int, int]:
+        """Return how many of the tested beams reach a known wall, and how many of these certainly pass through it."""
+        vehicle, stride = self._config.vehicle, _stride(scan)
+        ranges, angles = scan.ranges[::stride], scan.angles()[::stride]
+        is_valid = ~np.isnan(ranges)
+        ranges, angles = np.minimum(ranges[is_valid], min(scan.range_max, _FARTHEST)), angles[is_valid]
+        error = self._error + vehicle.scanners[scan.scanner].error + _MAP
+        height = scan.position[2] + vehicle.headroom if vehicle.dims == 3 else vehicle.height
+        origin, ahead = complex(scan.position[0], scan.position[1]), np.exp(1j * angles)
+        passes = ranges > error
+        for side in (-1.0, -0.5, 0.0, 0.5, 1.0):  # all rays that the errors of the pose could make of the beam
+            start = origin + 1j * side * error * ahead
+            passes &= self._hit(start, start + (ranges - error) * ahead * np.exp(1j * side * _HEADING), height)
+        reaches = self._hit(np.full(len(ranges), origin), origin + (ranges + error) * ahead, height)
+        return int(reaches.sum()), int(passes.sum())
+
+    def _hit(self, starts: Array, ends: Array, height: float) -> NDArray[np.bool_]:
+        """Return which segments, between complex points in m, meet a known wall that is higher than `height`, m."""
+        points = np.stack((starts, ends), axis=1)
+        lines, walls = self._walls.query(shapely.linestrings(points.real, points.imag), predicate="intersects")
+        hit = np.zeros(len(starts), dtype=bool)
+        hit[lines[[self._config.walls[wall].height > height for wall in walls.tolist()]]] = True
+        return hit
+
+
+def _stride(scan: Scan) -> int:
+    return math.ceil(len(scan.ranges) / _BEAMS)
+
+
+def _says(x: float, y: float) -> str:
+    return f"odom says {round(x, 1) + 0.0:.1f}, {round(y, 1) + 0.0:.1f}"  # without a sign that flickers at zero

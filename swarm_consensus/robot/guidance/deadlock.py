@@ -1,0 +1,106 @@
+"""Deadlock resolution of one robot: the mechanisms, and the order in which they apply.
+
+The safety filter alone can leave robots blocking each other for good. Each mechanism below changes only the preferred
+velocity, or stops the robot, so none of them affects safety, and none waits for a reply. In the order of a tick:
+
+1. Yield requests: a robot that a link blocks asks the neighbour to follow it. The arbiter sends and answers them.
+2. Time slicing: blocked robots take turns to stop, so that the other one can count on their position.
+3. The right-hand rule turns the preferred velocity aside while the filter blocks it.
+4. Making way: a robot that stays blocked sets ``pushing`` in its beacon, and robots that have arrived step aside.
+
+In worlds with walls or routes, the system `right_of_way` plans around other robots before any of these apply.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from swarm_consensus.arrays import Vector, dot
+from swarm_consensus.motion.behaviour import PreferredVelocity, Way
+from swarm_consensus.motion.deadlock.right_hand_rule import BLOCKED, RightHandRule
+from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.guidance.yield_requests import YieldRequests
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.ledger import Ledger
+from swarm_consensus.safety.limits import Limit
+
+_STATIC: Final = frozenset({"obstacle", "scan", "unseen", "fence", "floor", "ceiling"})
+# Share of its preferred velocity below which a robot turns further aside from a cylinder. A cylinder is so wide that
+# a robot which only slid along it would never get up to speed.
+_DEFLECTED: Final = 0.95
+
+
+class DeadlockResolver:
+    """The tick calls `before_filter` and `after_filter` around the safety filter."""
+
+    def __init__(self, config: AgentConfig, path: Way) -> None:
+        self.requests = YieldRequests(config, path)
+        self._right_hand = RightHandRule(config.index, config.period)
+        longest = max(peer.silence for peer in config.roster)
+        self._time_slicing = TimeSlicing(config.index, len(config.roster), config.rate, longest)
+        self._revision: int = -1  # of the ledger
+
+    def follow(self, config: AgentConfig, fleet: Ledger) -> None:
+        """Divide the time slices among the robots that are running, so that none goes to one that has left."""
+        if fleet.revision == self._revision:
+            return
+        self._revision = fleet.revision
+        robots = [robot for robot in range(len(fleet.seats)) if robot == config.index or not fleet.is_gone(robot)]
+        longest = max([config.roster[robot].silence for robot in robots])
+        self._time_slicing.reschedule(robots.index(config.index), len(robots), longest)
+
+    def must_stay(self, tick: int) -> bool:
+        """Return whether the robot has announced that its setpoint does not move in this tick."""
+        return self._time_slicing.until > tick
+
+    def stay(self, tick: int) -> None:
+        """Start announcing a stop, for a reason other than a deadlock."""
+        self._time_slicing.stay(tick)
+
+    def excuse_if_apart(self, tick: int, constraints: Constraints) -> None:
+        """Keep an idle robot from announcing a stop, unless another robot is near enough to constrain it."""
+        if constraints.blocked is None and all(row.limit.robot is None for row in constraints.rows):
+            self._time_slicing.excuse(tick)
+
+    def announcement(self, tick: int, velocity: Vector) -> int:
+        """Return the beacon's field ``stays``, given the setpoint's velocity in m/s."""
+        return self._time_slicing.promised(tick, velocity)
+
+    def before_filter(self, velocity: Vector, keeps_course: bool) -> Vector:
+        """Return the velocity to filter instead of the preferred one, m/s."""
+        return velocity if keeps_course else self._right_hand.turn(velocity)
+
+    def after_filter(
+        self,
+        tick: int,
+        preferred: PreferredVelocity,
+        original: Vector,
+        requested: Vector,
+        filtered: Vector,
+        active: tuple[Limit, ...],
+        near_cylinder: bool,
+    ) -> bool:
+        """Update from the filter's result, and return whether to ask robots that have arrived to make way.
+
+        `original` is the argument of `before_filter`. `requested` is what the filter got, after acceleration limits:
+        a robot that only accelerates slowly is not blocked.
+        """
+        slowed = dot(requested, filtered) < (_DEFLECTED if near_cylinder else BLOCKED) * dot(requested, requested)
+        aside = (
+            slowed and _can_step_aside(active, preferred.guided) and not (preferred.arrived or preferred.keeps_course)
+        )
+        blocked = self._right_hand.learn(original, filtered, aside)
+        self._time_slicing.learn(tick, requested, filtered, active)
+        return blocked and preferred.pushing
+
+    def after_fixed_course(self, tick: int, requested: Vector, filtered: Vector, active: tuple[Limit, ...]) -> None:
+        """Update in a tick in which turning aside is impossible: only zero is allowed, or the motion is vertical."""
+        self._time_slicing.learn(tick, requested, filtered, active)
+
+
+def _can_step_aside(active: Iterable[Limit], guided: bool) -> bool:
+    """Turning aside does not help against links or unseen space, nor against walls alone if the path planner leads."""
+    kinds = {limit.kind for limit in active if limit.kind != "people"}
+    return not kinds <= {"link", "unseen"} and not (guided and kinds <= _STATIC)

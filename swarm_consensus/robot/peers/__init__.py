@@ -1,0 +1,1 @@
+"""The other robots as behaviours see them, and the link state that spreads through the swarm."""

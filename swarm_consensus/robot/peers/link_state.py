@@ -1,0 +1,287 @@
+"""Link-state flooding: each robot's view of all maintained links, and the algebraic connectivity of that graph.
+
+Each frame lists the sender's maintained links, which change only at the end of an epoch (`motion.topology`). The
+advertisement "robot j maintains these links in epoch e" therefore holds for the whole epoch, whichever robot relays it.
+Robots relay new advertisements first, each a few times, and a later epoch replaces an earlier one. A wave of
+advertisements crosses the swarm at about one hop per tick. A lost one is repaired by a repetition or by the next epoch.
+
+Each robot computes lambda_2 of the graph of links that *both* ends maintain, without the lost robots. The result is
+exact for what it knows. It is None until all advertisements are known, and while one is older than `lost_after`. No
+safety guarantee depends on it.
+
+The usual method is power iteration with averaging in between (P. Yang et al., "Decentralized estimation and control of
+graph connectivity for mobile sensor networks", Automatica 46, 2010). It sends fewer bytes, but its error shrinks only
+by (1 - a lambda_3) / (1 - a lambda_2) per step, with a < 2 / lambda_n. On a path of 20 robots (lambda_2 = 0.025,
+lambda_3 = 0.098, lambda_n < 4), each step leaves over 96 % of the error, not counting the averaging. Packet loss also
+biases the averages.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from functools import lru_cache
+from typing import Final
+
+import numpy as np
+from librt.vecs import append, vec
+from msgspec import Raw
+from mypy_extensions import i64
+
+from swarm_consensus.arrays import Array, Numbers
+from swarm_consensus.graph import algebraic_connectivity
+from swarm_consensus.motion.deadlock.homotopy import Network
+from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement
+from swarm_consensus.network.frame import ROBOTS
+from swarm_consensus.network.frame_writer import FrameWriter
+from swarm_consensus.safety.link_obstruction import Anchor
+
+PER_FRAME: Final = 6  # advertisements per frame: those of 100 robots are all relayed within an epoch of 20 ticks
+ROOM: Final = 140  # their byte budget per frame, for any swarm size
+ANCHORED: Final = 238  # the same if they carry anchors
+AROUND: Final = 10  # bytes of message overhead
+TOLD: Final = 6  # times that each is relayed; with two, a path of 20 robots at 30 % packet loss never converges
+_FRAMING: Final = 10  # bytes of an advertisement without its bitmap, up to epoch 2^32
+_ANCHOR: Final = 16  # bytes of an anchor, at most
+_UNHEARD: Final = -1
+_NEVER: Final = 2**60  # epoch of this robot and of unused indices, so that no advertisement is newer
+
+
+class _Queue:
+    """A fixed-size ring buffer of unboxed integers."""
+
+    def __init__(self, room: int) -> None:
+        self._ring: vec[i64] = vec[i64]([0] * room)
+        self._first: i64 = 0
+        self.count: i64 = 0
+
+    @property
+    def is_full(self) -> bool:
+        return self.count == len(self._ring)
+
+    def put(self, number: i64) -> None:
+        self._ring[(self._first + self.count) % len(self._ring)] = number
+        self.count += 1
+
+    def take(self) -> i64:
+        number = self._ring[self._first]
+        self._first = (self._first + 1) % len(self._ring)
+        self.count -= 1
+        return number
+
+
+class LinkState:
+    """One robot's table of link advertisements.
+
+    Parameters
+    ----------
+    own, count
+        Its robot index, and the size of the roster.
+    epoch
+        Length of an epoch, ticks.
+    lost_after
+        Age at which an advertisement expires, ticks.
+    every
+        Minimum ticks between two estimates. They fall near the end of an epoch, when all robots know the same graph,
+        and are staggered so that not all robots compute in one tick.
+    anchored
+        Whether advertisements carry the robot's position at the start of the epoch.
+    marked
+        Whether they have a second bit for each robot, which marks an obstructed link.
+    """
+
+    def __init__(
+        self,
+        own: int,
+        count: int,
+        epoch: int,
+        lost_after: int,
+        every: int,
+        anchored: bool = False,
+        marked: bool = False,
+    ) -> None:
+        self.lambda2: float | None = 0.0 if count == 1 else None  # None: unknown
+        self._own = own
+        self._count: i64 = count
+        self._length: i64 = epoch
+        self._lost_after = lost_after
+        self._every = epoch * math.ceil(every / epoch)
+        self._phase = epoch - 1 - own % max(epoch // 4, 1)  # by then the epoch's advertisements have spread
+        self._due = 0  # tick of the next estimate
+        self._width = ((2 * count if marked else count) + 7) // 8  # bytes of a bitmap
+        self._anchored = anchored
+        self._most = _per_frame(self._width, anchored)
+        self.longest = (ANCHORED if anchored else ROOM) + AROUND  # bytes of a message of advertisements
+        # Epoch of each robot's newest advertisement; contiguous, since a tick reads it hundreds of times.
+        self.epochs: vec[i64] = vec[i64]([_UNHEARD] * count + [_NEVER] * (ROBOTS - count))
+        self.epochs[own] = _NEVER
+        self._newest: i64 = _UNHEARD  # the newest of these epochs
+        self._lacks: i64 = count - 1  # robots whose advertisement of that epoch is missing
+        self._claims = [LinkAdvertisement(robot, 0, b"", None) for robot in range(count)]
+        self._relayed: vec[i64] = vec[i64]([0] * count)  # how often each was relayed
+        self._fresh = _Queue(count)  # robots whose advertisement was not relayed yet
+        self._waits: vec[bool] = vec[bool]([False] * count)  # whether a robot is in that queue
+        self._again = _Queue(2 * count)  # advertisements to repeat: see `_mark`
+        self._learnt: vec[i64] = vec[i64]([0] * count)  # advertisements received of each robot
+        self.network: Network | None = None  # the known graph, if advertisements carry anchors
+
+    def grow(self) -> None:
+        """Append a robot. Advertisements that wait for a repetition are dropped; the next epoch replaces them."""
+        robot = int(self._count)
+        self._count, self._lacks, self._width = robot + 1, self._lacks + 1, max(self._width, robot // 8 + 1)
+        self.epochs[robot], self._most = _UNHEARD, _per_frame(self._width, self._anchored)
+        self._claims.append(LinkAdvertisement(robot, 0, b"", None))
+        self._relayed, self._learnt = append(self._relayed, 0), append(self._learnt, 0)
+        self._fresh, self._again = _Queue(robot + 1), _Queue(2 * robot + 2)
+        self._waits = vec[bool]([False] * (robot + 1))
+        self.network = None
+
+    def note_frame(self, frame: DecodedFrame) -> None:
+        """Record the links of an accepted frame's sender."""
+        epoch = (frame.tick - 1) // self._length
+        if epoch > self.epochs[frame.sender] and len(frame.held) <= self._width:
+            self._learn(LinkAdvertisement(frame.sender, epoch, frame.held, frame.anchor if self._anchored else None))
+
+    def held_by(self, robot: int, tick: int) -> frozenset[int]:
+        """Return a robot's maintained links at a tick; empty if only an older advertisement is known."""
+        claim = self._claims[robot]
+        return claim.links if claim.epoch >= tick // self._length else frozenset()
+
+    def take_in(self, tick: i64, claims: list[LinkAdvertisement]) -> list[LinkAdvertisement]:
+        """Record the advertisements that a frame relays, and return the new ones."""
+        epoch: i64 = (tick - 1) // self._length
+        new: list[LinkAdvertisement] = []
+        if epoch <= self._newest and not self._lacks:  # the usual case: the wave has passed
+            return new
+        for claim in claims:
+            known: i64 = self.epochs[claim.robot]
+            if known < claim.epoch <= epoch and self._is_fit(claim):  # a later epoch cannot be known yet
+                self._learn(claim)
+                new.append(claim)
+        return new
+
+    def _is_fit(self, claim: LinkAdvertisement) -> bool:
+        """Refuse an advertisement that is longer than necessary: relaying it would displace others."""
+        return len(claim.held) <= self._width and (self._anchored or not claim.has_anchor)
+
+    def _learn(self, claim: LinkAdvertisement) -> None:
+        robot = claim.robot
+        if claim.epoch > self._newest:
+            self._newest, self._lacks = claim.epoch, self._count - 1
+        if claim.epoch == self._newest:
+            self._lacks -= 1
+        self.epochs[robot] = claim.epoch
+        self._claims[robot] = claim
+        self._relayed[robot] = 0
+        self._learnt[robot] += 1
+        if not self._waits[robot]:
+            self._waits[robot] = True
+            self._fresh.put(robot)
+
+    def _mark(self, robot: i64) -> i64:
+        """Return a queue entry that identifies a robot's newest advertisement. Entries of older ones are skipped."""
+        return self._learnt[robot] * self._count + robot
+
+    def _repeat(self, robot: i64) -> None:
+        """Queue a robot's advertisement for a repetition."""
+        if self._again.is_full:  # discard outdated entries
+            for _ in range(self._again.count):
+                mark = self._again.take()
+                if mark == self._mark(mark % self._count):
+                    self._again.put(mark)
+        self._again.put(self._mark(robot))
+
+    def claims(self) -> tuple[Raw, ...]:
+        """Return the next advertisements to relay as a frame message; none if all were relayed often enough."""
+        chosen: list[i64] = []
+        while self._fresh.count and len(chosen) < self._most:
+            robot = self._fresh.take()
+            self._waits[robot] = False
+            chosen.append(robot)
+        while self._again.count and len(chosen) < self._most:
+            mark = self._again.take()
+            robot = mark % self._count
+            if mark == self._mark(robot):
+                chosen.append(robot)
+        for robot in chosen:
+            self._relayed[robot] += 1
+            if self._relayed[robot] < TOLD:
+                self._repeat(robot)
+        if not chosen:
+            return ()
+        message = FrameWriter()
+        message.begin(b"claims", len(chosen))
+        for robot in chosen:
+            claim = self._claims[robot]
+            message.claim(claim)
+        return (Raw(message.written()),)
+
+    def look(self, tick: int, held: bytes, dead: Sequence[int], anchor: Anchor = (0, 0, 0)) -> None:
+        """Update the estimate if it is due.
+
+        `held` is the bitmap of this robot's maintained links and `anchor` its anchor; `dead` are the lost robots.
+        """
+        if tick < self._due:
+            return
+        self._due = tick + 1 + (self._phase - tick - 1) % self._every
+        self._claims[self._own] = LinkAdvertisement(self._own, tick // self._length, held, anchor)
+        rows = b"".join([claim.held.ljust(self._width, b"\0") for claim in self._claims])
+        links, bits = _mutual(rows, self._count, tuple(dead))
+        if self._anchored:
+            self.network = Network(links, self._places())
+        oldest = max((tick - self._lost_after) // self._length, 0)
+        for robot in range(self._count):
+            if self.epochs[robot] < oldest and robot not in dead:
+                self.lambda2 = None
+                return
+        self.lambda2 = _connectivity(bits, self._count, tuple(dead))
+
+    def unlinked(self) -> list[int]:
+        """Return the robots to which no path of links leads in `network`."""
+        if self.network is None:
+            return []
+        reached = [self._own]
+        for robot in reached:
+            reached += [other for other in np.flatnonzero(self.network.links[robot]).tolist() if other not in reached]
+        return [robot for robot in range(int(self._count)) if robot not in reached]
+
+    def _places(self) -> Array:
+        """Return the anchors of all robots, (n, 3) m; NaN if unknown."""
+        numbers = Numbers()
+        for claim in self._claims:
+            unit = 0.001 if claim.has_anchor else math.nan
+            numbers.add(unit * float(claim.at_x))
+            numbers.add(unit * float(claim.at_y))
+            numbers.add(unit * float(claim.at_z))
+        return numbers.array().reshape(self._count, 3)
+
+
+def _per_frame(width: int, anchored: bool) -> int:
+    """Return how many advertisements with bitmaps of `width` bytes a frame relays."""
+    room, each = (ANCHORED, _FRAMING + _ANCHOR) if anchored else (ROOM, _FRAMING)
+    return max(min(PER_FRAME, room // (width + each)), 1)
+
+
+@lru_cache(maxsize=256)  # links seldom change, and robots of one process mostly know the same graph
+def _mutual(rows: bytes, count: int, dead: tuple[int, ...]) -> tuple[Array, bytes]:
+    """Return the links that both ends advertise, without lost robots, as an adjacency matrix (n, n) and as bits.
+
+    `rows` is the concatenation of all robots' bitmaps, of equal length.
+    """
+    table = np.frombuffer(rows, dtype=np.uint8).reshape(count, -1)
+    advertised = np.unpackbits(table, axis=1, count=count, bitorder="little").astype(bool)
+    links = advertised & advertised.T
+    np.fill_diagonal(links, False)
+    gone = list(dead)
+    links[gone] = links[:, gone] = False
+    adjacency = links.astype(float)
+    adjacency.flags.writeable = False  # the cache shares it
+    return adjacency, np.packbits(links).tobytes()
+
+
+@lru_cache(maxsize=256)
+def _connectivity(bits: bytes, count: int, dead: tuple[int, ...]) -> float:
+    """Return the algebraic connectivity of the result of `_mutual`, without the lost robots."""
+    links = np.unpackbits(np.frombuffer(bits, dtype=np.uint8), count=count * count).reshape(count, count)
+    living = [robot for robot in range(count) if robot not in dead]
+    return algebraic_connectivity(links[np.ix_(living, living)].astype(float))

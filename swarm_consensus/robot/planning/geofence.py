@@ -1,0 +1,109 @@
+"""An ordered geofence on one robot: a wall from inside, a goal from outside.
+
+It adds to the world file's fence, which no order changes. A robot inside the geofence is kept there by the same
+constraints that keep it off walls. For a robot outside, those constraints would freeze it or keep it out. Such a robot
+instead heads for the nearest point inside, through the safety filter, and the constraints apply from the tick at which
+it is inside.
+
+A multirotor below its altitude band also counts as outside: it restarts where it came down, and takes off first.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import numpy as np
+import shapely
+
+from swarm_consensus.arrays import Array, Vector, spatial
+from swarm_consensus.robot.active_orders import Area
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.safety.obstacles import FreeSpace
+
+DEEP: Final = 0.3  # m, how far beyond the boundary a returning robot aims
+ANEW: Final = 5.0  # s after which a robot that is still outside picks a new target
+_TOUCHING: Final = 1e-9  # m
+
+
+class Geofence:
+    """`clearance` is the minimum distance between the setpoint and a fence, m."""
+
+    def __init__(self, config: AgentConfig, clearance: float) -> None:
+        self._config, self._clearance = config, clearance
+        self._flies: bool = config.vehicle.dims == 3
+        self.index = 0  # log index of the order; 0: no geofence was ordered
+        self.corners: Array = config.fence  # (m, 2) m, the fence in force
+        self.band: tuple[float, float] = config.altitude  # m
+        self.wall: FreeSpace | None = None  # set once the robot is inside
+        self.outside = False
+        self._within = True  # inside the polygon, at any altitude
+        self._free: shapely.Geometry = shapely.Polygon()  # where the setpoint may be
+        self._aim: Array | None = None  # (2,) m
+        self._looked = 0  # tick at which the target was picked
+
+    def order(self, area: Area | None) -> None:
+        """Switch to an ordered geofence."""
+        if area is None or area.index == self.index:
+            return
+        self.index = area.index
+        self.corners = np.array(area.corners, dtype=float)
+        low, high = self._config.altitude
+        self.band = (max(low, area.altitude[0]), min(high, area.altitude[1])) if area.altitude else (low, high)
+        self._free = shapely.Polygon(self.corners).buffer(-self._clearance)
+        self.wall, self.outside, self._within, self._aim = None, True, False, None
+
+    def look(self, reference: Vector, tail: Array | None = None) -> None:
+        """Activate the constraints once the setpoint and the tail, m, are both inside."""
+        if not self.outside and (not self._flies or reference[2] >= self.band[0]):
+            return
+        ends = [reference] if tail is None else [reference, spatial(tail)]
+        if not self._within and all(self._free.distance(shapely.Point(end[:2])) <= _TOUCHING for end in ends):
+            self.wall, self._within = FreeSpace((), self.corners), True
+        self.outside = not self._within or not all(self._is_level(end[2]) for end in ends)
+
+    def aim(self, reference: Array, tick: int) -> Array:
+        """Return the target for getting inside, (3,) m."""
+        if self._within:
+            self._aim = reference[:2]
+        elif self._aim is None or tick - self._looked >= ANEW * self._config.rate:
+            self._aim, self._looked = self._nearest(reference[:2]), tick
+        low, high = self._levels
+        deep = min(DEEP, (high - low) / 2.0)  # the approach is asymptotic, so aim beyond the boundary
+        low, high = low + deep, high - deep
+        return np.array([*self._aim, min(max(float(reference[2]), low), high)])
+
+    def _nearest(self, place: Array) -> Array:
+        """Return the nearest point inside that is clear of walls, well inside if possible, (2,) m."""
+        walls = shapely.union_all([shapely.Polygon(wall.polygon) for wall in self._config.obstacles])
+        closed = walls.buffer(self._clearance)
+        for deep in (DEEP, 0.0):
+            room = self._free.buffer(-deep).difference(closed)
+            if not room.is_empty:
+                return np.asarray(shapely.get_coordinates(shapely.shortest_line(room, shapely.Point(place)))[0])
+        return place
+
+    @property
+    def _levels(self) -> tuple[float, float]:
+        room = self._config.vehicle.headroom
+        return self.band[0] + room, self.band[1] - room
+
+    def level(self, altitude: float) -> float:
+        """Return the nearest altitude at which a drone's setpoint may be, m."""
+        low, high = self._levels
+        return min(max(altitude, low), high)
+
+    def _is_level(self, z: float) -> bool:
+        low, high = self._levels
+        return self._config.vehicle.dims == 2 or low - _TOUCHING <= z <= high + _TOUCHING
+
+    @property
+    def told(self) -> str:
+        """``inside`` or ``outside``; '' without an ordered geofence."""
+        return "" if not self.index else "outside" if self.outside else "inside"
+
+    @property
+    def errand(self) -> str:
+        """Status text of a robot outside; '' for one inside."""
+        if not self.outside:
+            return ""
+        return "returns into the fence" if self.index else "takes off"

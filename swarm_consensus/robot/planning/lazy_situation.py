@@ -1,0 +1,157 @@
+"""A `Situation` whose arrays are built on first use.
+
+Most behaviours read only a few of them, and arrays over all robots are expensive. Shipped behaviours get this class;
+users' behaviours and systems get a complete `Situation`.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+from msgspec import Raw
+from mypy_extensions import mypyc_attr
+from numpy.typing import NDArray
+
+from swarm_consensus.arrays import Array, Vector
+from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.robot.tick_context import TickContext
+
+
+@mypyc_attr(free_list_len=1)
+class LazySituation:
+    """Has the attributes and methods of `Situation`, which documents them."""
+
+    def __init__(
+        self,
+        context: TickContext,
+        planner: PathPlanner,
+        dims: int,
+        goal: Array | None,
+        speed: float,
+        count: int,
+        base: int | None,
+    ) -> None:
+        self.context, self._planner, self._dims = context, planner, dims
+        self.tick = context.tick
+        self.position: Array = context.reference if dims == 3 else context.reference[:2]
+        self.goal = goal
+        self.speed = speed
+        self.count = count
+        self.base = base
+        self._waypoint: Any = None
+        self._is_led = False  # whether `_waypoint` is computed
+        self._offset: Array | None = None
+        self._distance: Array | None = None
+        self._separation: Array | None = None
+
+    @property
+    def velocity(self) -> Array:
+        return self.context.velocity[: self._dims]
+
+    @property
+    def waypoint(self) -> Any:
+        if not self._is_led:
+            self._is_led = True
+            self._waypoint = self._planner.to_goal(self.context.neighbours, self.goal)
+        return self._waypoint
+
+    @property
+    def others(self) -> NDArray[np.intp]:
+        return self.context.neighbours.living
+
+    @property
+    def offset(self) -> Array:
+        if self._offset is None:
+            self._offset = self.context.neighbours.offsets(self._dims)
+        return self._offset
+
+    @property
+    def distance(self) -> Array:
+        if self._distance is None:
+            self._distance = self.context.neighbours.distances()
+        return self._distance
+
+    @property
+    def separation(self) -> Array:
+        if self._separation is None:
+            self._separation = self.context.neighbours.separations()
+        return self._separation
+
+    @property
+    def other_velocity(self) -> Array:
+        return self.context.neighbours.velocities(self._dims)
+
+    @property
+    def linked(self) -> NDArray[np.bool_]:
+        return self.context.neighbours.linked()
+
+    @property
+    def pushing(self) -> NDArray[np.bool_]:
+        return self.context.neighbours.pushing()
+
+    @property
+    def notes(self) -> tuple[tuple[int, Raw], ...]:
+        return self.context.notes
+
+    @property
+    def dead(self) -> Any:
+        return self._planner.dead
+
+    @property
+    def beside(self) -> Any:
+        return self._planner.beside(self.context)
+
+    @property
+    def charge(self) -> float | None:
+        return self.context.charge
+
+    @property
+    def readings(self) -> tuple[float, ...]:
+        return self.context.readings
+
+    @property
+    def moving(self) -> NDArray[np.bool_]:
+        return np.asarray(self.others != (-1 if self.base is None else self.base))
+
+    @property
+    def widest(self) -> float:
+        return self.context.neighbours.widest
+
+    def towards(self, goal: Array) -> Array:
+        way = self.waypoint
+        return goal if way is None else self._planner.in_company(self.context, way(self.position, goal), goal)
+
+    def repulsion(self, width: float, speed: float) -> Vector:
+        return self.context.neighbours.repulsion(width, speed, self._dims == 3)
+
+    def whole(self) -> Situation:
+        return Situation(
+            tick=self.tick,
+            position=self.position,
+            velocity=self.velocity,
+            goal=self.goal,
+            waypoint=self.waypoint,
+            others=self.others,
+            offset=self.offset,
+            distance=self.distance,
+            separation=self.separation,
+            other_velocity=self.other_velocity,
+            linked=self.linked,
+            pushing=self.pushing,
+            speed=self.speed,
+            count=self.count,
+            notes=self.notes,
+            dead=self.dead,
+            beside=self.beside,
+            charge=self.charge,
+            readings=self.readings,
+            base=self.base,
+        )
+
+
+def whole(situation: Situation) -> Situation:
+    """Return a complete `Situation`, for a user's code."""
+    seen: Any = situation
+    return seen.whole() if isinstance(seen, LazySituation) else situation

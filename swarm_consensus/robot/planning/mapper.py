@@ -1,0 +1,73 @@
+"""Keeps a robot's map, and the paths on it, up to date with its scans."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+import numpy as np
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.mapping.observations import RANGE
+from swarm_consensus.motion.mapping.site_map import SiteMap
+from swarm_consensus.motion.mapping.static_layer import StaticLayer
+from swarm_consensus.motion.planning.path_planner import ShortestPaths
+from swarm_consensus.motion.planning.sensed_paths import SensedPaths
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.obstacles import Prism, blocking_walls
+
+_MOST_UNCERTAIN: Final = 1.0  # m; a silent teammate may be farther off, but would then hide the walls around it
+
+
+class Mapper:
+    """The map of a robot that keeps `clearance`, m, from known walls."""
+
+    def __init__(self, config: AgentConfig, clearance: float) -> None:
+        self._config, self._clearance = config, clearance
+        error = max([scanner.error for scanner in config.vehicle.scanners], default=0.0)
+        self.site = SiteMap((), config.fence, clearance + error)
+        self._back: list[SensedPaths] = []
+
+    def reconfigure(self, known: ShortestPaths, altitude: float, fence: Array, closed: Sequence[Prism]) -> SensedPaths:
+        """Return the paths at an altitude, m, inside a fence; `known` are those among the known walls.
+
+        `closed` areas bound the paths, but are not on the map.
+        """
+        self._walls = [wall.polygon for wall in blocking_walls(self._config.obstacles, altitude, self._clearance)]
+        self.site.set_static(self._walls, fence)
+        self._walls = [*self._walls, *[area.polygon for area in closed]]
+        self.paths = SensedPaths(self.site, StaticLayer(self._walls, fence) if closed else self.site.static, known)
+        return self.paths
+
+    def way_back(self, known: ShortestPaths) -> SensedPaths:
+        """Return the paths inside the world's fence, for a robot that is outside an ordered one."""
+        self._back = [SensedPaths(self.site, StaticLayer(self._walls, self._config.fence), known)]
+        return self._back[0]
+
+    def update(self, context: TickContext, dead: Sequence[Prism]) -> None:
+        """Map the scans of one tick. `dead` are the lost robots as walls."""
+        config, site, now = self._config, self.site, context.tick / self._config.rate
+        for scan in context.scans:
+            # a teammate whose position is unknown would be mapped as a wall
+            if site.own.is_due(scan) and not context.neighbours.awaits_states:
+                robots = _teammates(config, context, now - scan.time)
+                site.own.add(scan, config.vehicle.scanners[scan.scanner], robots)
+        x, y, _ = context.here.numbers
+        changed, active = site.advance(now, x, y), context.active
+        is_held = any(limit.kind == "scan" for limit in active) and all(limit.robot is None for limit in active)
+        for paths in (self.paths, *self._back):
+            paths.advance(complex(x, y), changed, is_held, dead)
+
+
+def _teammates(config: AgentConfig, context: TickContext, age: float) -> Array:
+    """Return where the other robots may have been `age` seconds ago, as `Observations.add` takes it."""
+    neighbours, places, rows = context.neighbours, context.neighbours.places, []
+    for robot in neighbours.placed:
+        peer = config.roster[robot]
+        body = peer.radius + peer.reach + neighbours.extra_errors[robot] + neighbours.wide[robot]
+        radius = body + min(places.rho[robot] + peer.speed * max(age, 0.0), _MOST_UNCERTAIN)
+        height = min(abs(places.z[robot] - neighbours.here.z), abs(places.w[robot] - neighbours.here.z))
+        if places.distance[robot] < RANGE + radius and height < radius + neighbours.high[robot]:
+            rows.append((places.x[robot], places.y[robot], places.u[robot], places.v[robot], radius))
+    return np.array(rows)

@@ -1,0 +1,288 @@
+"""One robot's path planning: around or over walls, and around sensed obstacles, closed areas and lost robots.
+
+The position of a lost robot is uncertain, so the safety filter keeps a wide distance from it. In the open, other robots
+slide past. Between walls it can block a passage, so the planner treats it as a wall wherever a path around it exists.
+Where none exists, the planner ignores it: a robot that is already within that distance may still pass, and the others
+wait in front of it, where an operator can see what blocks them.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+import shapely
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.behaviour import Aside, Rise, Task, Way, level, straight
+from swarm_consensus.motion.deadlock.homotopy import HomotopyAlignment
+from swarm_consensus.motion.planning.guidance import PathGuide, forwarding
+from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
+from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for, planner_with_walls
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.filter import parking_clearance
+from swarm_consensus.safety.known_places import View
+from swarm_consensus.safety.obstacles import Prism, blocking_walls, convex_pieces
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.mapping.site_map import SiteMap
+    from swarm_consensus.robot.planning.mapper import Mapper
+
+GRAIN: Final = 0.05  # m; positions of lost robots are rounded to this, so that robots of one process share a map
+SLACK: Final = 0.1  # m of extra distance, for the rounding, and because a path along the constraint's edge is slow
+
+
+class PathsAroundFailed:
+    """Paths in a map that changes only when robots are lost.
+
+    `closed` are parking areas and what operators have closed, as walls. The other arguments are those of `Overflight`.
+    """
+
+    def __init__(
+        self,
+        altitude: float,
+        ceiling: float,
+        walls: Sequence[Prism],
+        fence: Array,
+        clearance: float,
+        closed: Sequence[Prism] = (),
+    ) -> None:
+        self._clearance = clearance
+        self._closed = tuple(closed)
+        self._among = partial(Overflight, altitude, ceiling, tuple(walls), fence, clearance)
+        self._plain = self._among(self._closed)
+        self._dead: tuple[tuple[float, ...], ...] = ()  # x, y, z and the distance to keep, m, for each lost robot
+        self._past: Overflight | None = None  # the planner with lost robots as walls
+        self.dead: tuple[Prism, ...] = ()  # these walls
+
+    def mind(self, neighbours: Neighbours, view: View) -> None:
+        """Update the positions of the lost robots."""
+        lost = [robot for robot in neighbours.lost if robot in neighbours.placed]  # one that is away has no position
+        if not lost and not self._dead:
+            return
+        distance = (neighbours.separation + view.rho)[lost, None]
+        places = np.round(np.hstack((neighbours.positions(lost), distance)) / GRAIN) * GRAIN
+        dead = tuple(map(tuple, places.tolist()))
+        if dead != self._dead:
+            self._dead = dead
+            self.dead = tuple(map(self._wall, dead))
+            self._past = self._among((*self._closed, *self.dead)) if dead else None
+
+    def _wall(self, dead: tuple[float, ...]) -> Prism:
+        """Return a wall that keeps paths as far from a lost robot as the safety filter does."""
+        x, y, z, distance = dead
+        around = shapely.Point(x, y).buffer(distance + SLACK - self._clearance, quad_segs=4)
+        return Prism(shapely.get_coordinates(around)[:-1], z + distance - self._clearance)
+
+    def waypoint(self, position: Array, goal: Array, followers: Array = NOBODY) -> Array:
+        """Return the next waypoint, as `Overflight.waypoint` does."""
+        past = self._past
+        paths = past if past is not None and past.leads(position, goal) else self._plain
+        return paths.waypoint(position, goal, followers)
+
+    def past_walls(self, position: Array, goal: Array) -> Array:
+        """Return the next waypoint, ignoring lost robots."""
+        return self._plain.waypoint(position, goal)
+
+    def rise(self, position: Array, other: Array) -> float:
+        """Return the climb that clears the walls towards another robot, as `Overflight.rise` does."""
+        return self._plain.rise(position, other)
+
+    def leads(self, position: Array, goal: Array) -> bool:
+        """Return whether a path exists, ignoring lost robots."""
+        return self._plain.leads(position, goal)
+
+    def cut_off(self, position: Array, goal: Array) -> bool:
+        """Return whether lost robots block every path between two free points, (d,) m."""
+        past = self._past
+        if past is None or past.leads(position, goal):
+            return False
+        return past.leads(position, position) and past.leads(goal, goal) and self._plain.leads(position, goal)
+
+
+class PathPlanner:
+    """Plans one robot's paths to its goal, to docks and to other robots. `clearance` from walls is in m."""
+
+    def __init__(self, config: AgentConfig, clearance: float) -> None:
+        self._config, self.clearance = config, clearance
+        self._dims = config.vehicle.dims
+        self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
+        self._back: PathGuide | None = None
+        self.asked: Array | None = None  # (d,) m, the last goal given to `ahead`: where a behaviour may be heading
+        self._parking_clearance = 0.0  # m, from the parking areas; 0 while they are open
+        self._parking: tuple[Prism, ...] = ()  # the closed ones as walls
+        self._areas = [shapely.Polygon(area.polygon) for area in config.parking]
+        self.map: SiteMap | None = None  # None if no robot has a scanner
+        self._mapper: Mapper | None = None
+        if any(peer.sees for peer in config.roster):
+            from swarm_consensus.robot.planning import mapper  # noqa: PLC0415 - other worlds start faster without it
+
+            self._mapper = mapper.Mapper(config, clearance)
+            self.map = self._mapper.site
+
+    def reconfigure(self, task: Task, fence: Array, ceiling: float) -> None:
+        """Reconfigure for a task, a fence (m, 2) m and a ceiling, m."""
+        config, altitude = self._config, _altitude(self._config, task)
+        mapper, ordered = self._mapper, fence
+        self._settings = task, fence, ceiling
+        fence, closed = self._changes(fence)
+        closed = (*closed, *self._parking)
+        known = self._guidance(task, fence, closed)
+        sensed = None if mapper is None else mapper.reconfigure(known, altitude, ordered, self._parking)
+        self.guidance: PathGuide = known if sensed is None else sensed
+        highest = ceiling - config.vehicle.headroom if self._dims == 3 else 0.0
+        walled = config.obstacles or not known.open  # concave corners of a fence are walls too
+        self._among_dead = partial(
+            PathsAroundFailed, altitude, highest, config.obstacles, fence, self.clearance, closed
+        )
+        self._paths = self._among_dead() if walled else None
+        blocks = bool(config.blocking) or (sensed is not None and config.walls_block)
+        self._company = HomotopyAlignment(config.index, known, config.obstacles, not blocks, sensed)
+
+    @property
+    def lasting_guidance(self) -> PathGuide:
+        """`guidance` for a behaviour, which keeps it while parking areas close and open."""
+        return forwarding(self, "guidance") if self._areas else self.guidance
+
+    def _mind_parking(self, is_closed: bool) -> None:
+        """Plan around the parking areas while they are closed, as far from them as the safety filter stays."""
+        clearance = parking_clearance(self._config) if is_closed else 0.0
+        if clearance == self._parking_clearance:
+            return
+        wider = [area.buffer(clearance - self.clearance + GRAIN, quad_segs=4) for area in self._areas if is_closed]
+        self._parking = tuple([Prism(shapely.get_coordinates(area.exterior)[:-1], math.inf) for area in wider])
+        self._parking_clearance, self._back = clearance, None
+        task, fence, ceiling = self._settings
+        self.reconfigure(task, fence, ceiling)
+
+    def closed_at(self, x: float, y: float) -> str:
+        """Name the closed parking area that keeps the robot from a point, m; '' if there is none."""
+        if self._parking:
+            point = shapely.Point(x, y)
+            for number, area in enumerate(self._areas):
+                if area.distance(point) < self._parking_clearance - GRAIN:
+                    return f"parking area {number + 1}"
+        return ""
+
+    def floor_at(self, x: float, y: float) -> float:
+        """Return the lowest altitude at which a setpoint above a point, m, clears the mapped walls, m."""
+        point, floor = shapely.Point(x, y), 0.0
+        for wall in self._config.obstacles:
+            if shapely.Polygon(wall.polygon).distance(point) < self.clearance:
+                floor = max(floor, float(wall.height) + self.clearance + GRAIN)
+        return floor
+
+    def _changes(self, fence: Array) -> tuple[Array, tuple[Prism, ...]]:
+        """Return the world's fence, and what an ordered geofence closes of it as walls, so that the map is reused."""
+        lasting = self._config.fence
+        if not self._config.obstacles or np.array_equal(fence, lasting):  # without walls a new map is cheap
+            return fence, ()
+        outside = shapely.Polygon(lasting).difference(shapely.Polygon(fence))
+        corners = [shapely.get_coordinates(piece)[:-1] for piece in convex_pieces(outside)]
+        return lasting, tuple([Prism(polygon, math.inf) for polygon in corners])
+
+    def _guidance(self, task: Task, fence: Array, closed: Sequence[Prism] = ()) -> ShortestPaths:
+        """Prepare shortest paths around the obstacles; for a drone, those that reach its altitude."""
+        blocking = blocking_walls(self._config.obstacles, _altitude(self._config, task), self.clearance)
+        guidance = planner_for([wall.polygon for wall in blocking], fence, self.clearance)
+        guidance = planner_with_walls(guidance, [wall.polygon for wall in closed])
+        if task.goal is not None:
+            guidance.prepare(task.goal)
+        return guidance
+
+    def update(self, context: TickContext) -> None:
+        """Map the scans. Update the lost robots once per second, since a new map is expensive.
+
+        In the open a robot slides past one lost robot, but it can get stuck between several.
+        """
+        if self._areas:
+            self._mind_parking(context.neighbours.parking_closed)
+        if self._mapper is not None:
+            self._mapper.update(context, self.dead)
+        self._company.held_back.update(
+            [limit.robot for limit in context.active if limit.kind in {"link", "sight"} and limit.robot is not None]
+        )
+        if context.tick % self._config.rate:
+            return
+        if self._paths is None and len(context.neighbours.lost) > 1 and len(self._config.fence):
+            self._paths = self._among_dead()
+        if self._paths is not None:
+            self._paths.mind(context.neighbours, context.view)
+
+    @property
+    def dead(self) -> tuple[Prism, ...]:
+        """The lost robots as walls, if the planner is in use."""
+        return () if self._paths is None else self._paths.dead
+
+    @property
+    def rise(self) -> Rise:
+        """The function that gives the climb to clear the walls towards another robot."""
+        return level if self._paths is None or self._dims == 2 else self._paths.rise
+
+    def ahead(self, position: Array, goal: Array) -> Array:
+        """Return the next waypoint towards any point, (d,) m."""
+        self.asked = goal
+        return self._waypoint(position, goal)
+
+    def past_known(self, position: Array, goal: Array) -> Array:
+        """Return `ahead` for a setpoint that moves without its vehicle, which sensed obstacles do not concern."""
+        self.asked = goal
+        return goal if self._paths is None else self._paths.waypoint(position, goal)
+
+    def _waypoint(self, position: Array, goal: Array, followers: Array = NOBODY) -> Array:
+        ahead = goal if self._paths is None else self._paths.waypoint(position, goal, followers)
+        return ahead if self._mapper is None else self._mapper.paths.around(position, goal, ahead)
+
+    def past_walls(self, position: Array, goal: Array) -> Array:
+        """Return the next waypoint, ignoring sensed obstacles and lost robots."""
+        return goal if self._paths is None else self._paths.past_walls(position, goal)
+
+    def leads(self, position: Array, goal: Array) -> bool:
+        """Return whether a path around or over the walls joins two free points, (d,) m."""
+        return self._paths is None or self._paths.leads(position, goal)
+
+    def cut_off(self, position: Array, goal: Array) -> bool:
+        """Return whether lost robots block every path between two points, (d,) m."""
+        return self._paths is not None and self._paths.cut_off(position, goal)
+
+    def to_goal(self, neighbours: Neighbours, goal: Array | None) -> Way | None:
+        """Return the waypoint function for the mission's goal; None without a goal or without walls."""
+        if goal is None or (self._paths is None and self._mapper is None):
+            return None
+        if self._goes_alone:
+            return self._waypoint
+        return partial(self._waypoint, followers=neighbours.positions(neighbours.links.held))
+
+    def back_inside(self, aim: Array) -> Way:
+        """Return the waypoint function from outside an ordered geofence to a point inside, (3,) m."""
+        if self._back is None:
+            known = self._guidance(Task("go_to", goal=aim), self._config.fence, self._parking)
+            self._back = known if self._mapper is None else self._mapper.way_back(known)
+        return self._back.waypoint
+
+    def beside(self, context: TickContext) -> Aside:
+        """Return the function that passes walls on the same side as the linked robots."""
+        return straight if context.neighbours.link_state.network is None else partial(self.in_company, context)
+
+    def in_company(self, context: TickContext, ahead: Array, goal: Array) -> Array:
+        """Return the waypoint that keeps this robot on its neighbours' side of walls; alone it would take `ahead`."""
+        network = context.neighbours.link_state.network
+        followed = None if network is None else self._company.followed(context.reference, network, goal)
+        if followed is None or followed not in context.neighbours.links.held:
+            return ahead
+        aim = ahead.copy()  # keep the altitude: the path may lead over a wall
+        aim[:2] = context.neighbours.positions([followed])[0, :2]
+        # a link through a wall is not a path
+        return aim if self._config.blocking and self._mapper is None else self.guidance.waypoint(context.reference, aim)
+
+
+def _altitude(config: AgentConfig, task: Task) -> float:
+    """Return the planning altitude, m: the goal's or the robot's own, or 0 if it must keep ground robots in sight."""
+    if config.vehicle.dims == 2 or (task.grounded and config.blocking):
+        return 0.0
+    return task.altitude if task.goal is None else float(task.goal[2])

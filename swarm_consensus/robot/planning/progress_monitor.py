@@ -1,0 +1,80 @@
+"""Tells whether a robot that follows its mission has arrived, waits or is blocked. It affects only the status."""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+from swarm_consensus.arrays import Vector, norm, spatial
+from swarm_consensus.motion.behaviour import PreferredVelocity
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.reasons import Reason
+
+BLOCKED_S: Final = 4.0  # s for which a robot wants to move without progress before it reports that
+_STEP: Final = 0.3  # m of progress; for a slow robot, one second of travel
+_IDLE: Final = 0.05  # share of the speed limit below which a robot does not want to move
+
+
+class ProgressMonitor:
+    def __init__(self, config: AgentConfig) -> None:
+        speed: float = config.roster[config.index].speed
+        self._config = config
+        self._period: float = config.period
+        self._step = min(_STEP, speed)
+        self._idle = _IDLE * speed
+        turning: float = math.pi / config.vehicle.yaw_rate if config.vehicle.dims == 2 else 0.0  # s, on the spot
+        self._patience: float = BLOCKED_S + 2.0 * config.vehicle.lag + turning
+        self._place: Vector = (math.inf, 0.0, 0.0)  # m, where the setpoint last made progress
+        self._wanted: Vector = (0.0, 0.0, 0.0)  # m, integral of the preferred velocity since then
+        self._time = 0.0  # s for which it has wanted to move since then
+        self._limit: Limit | None = None  # the constraint that was last active since then
+        self._arrived = False
+        self._waits_for: int | None = None
+        self.at_goal: bool | None = None  # whether it stands at an ordered goal; None: the behaviour tells
+
+    def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...]) -> None:
+        """Update with this tick's preferred velocity, setpoint and active constraints."""
+        self._arrived = bool(preferred.arrived) if self.at_goal is None else self.at_goal
+        self._waits_for = preferred.waits_for
+        (u, v, w), (x, y, z) = spatial(preferred.velocity), self._place
+        is_idle = self._arrived or (self._waits_for is None and norm(u, v, w) < self._idle)
+        if is_idle or norm(here[0] - x, here[1] - y, here[2] - z) > self._step:
+            self._place, self._wanted, self._time, self._limit = here, (0.0, 0.0, 0.0), 0.0, None
+        elif self._waits_for is None:
+            (x, y, z), period = self._wanted, self._period
+            self._wanted, self._time = (x + period * u, y + period * v, z + period * w), self._time + period
+            if active:
+                self._limit = _foremost(active)
+
+    @property
+    def waits(self) -> bool:
+        """Whether the robot gives right of way."""
+        return self._waits_for is not None
+
+    def report(self) -> tuple[Reason, str]:
+        """Return the status keys ``reason`` and ``detail``."""
+        if self._waits_for is not None and 0 <= self._waits_for < len(self._config.roster):
+            return Reason.WAITING, self._config.roster[self._waits_for].name
+        if self._arrived:
+            return Reason.ARRIVED, ""
+        x, y, z = self._wanted
+        if self._time >= self._patience and norm(x, y, z) > 2.0 * self._step:
+            return Reason.BLOCKED, "" if self._limit is None else blocker((self._limit,), self._config.names)
+        return Reason.NONE, ""
+
+
+def blocker(active: tuple[Limit, ...], names: tuple[str, ...]) -> str:
+    """Name what blocks a robot: "rover_2", "link rover_2" or "obstacle 1"; '' without active constraints."""
+    if not active:
+        return ""
+    limit = _foremost(active)
+    return names[limit.robot] if limit.kind == "near" and limit.robot is not None else limit.words(names)
+
+
+def _foremost(active: tuple[Limit, ...]) -> Limit:
+    """Prefer a constraint of another robot, since the path planner leads along walls."""
+    for limit in active:
+        if limit.robot is not None:
+            return limit
+    return active[0]

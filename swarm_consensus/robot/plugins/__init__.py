@@ -1,0 +1,1 @@
+"""The interface of systems, and the guard around those of users."""

@@ -1,0 +1,182 @@
+"""Dispatches each hook of `SystemComponent` to all components of one robot."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, TypeVar
+
+from msgspec import Raw
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
+from swarm_consensus.network.frame import Message
+from swarm_consensus.network.kinds import Demultiplexer
+from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.plugins.component import Override, Priority, Switch, SystemComponent
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.filter import Closed
+from swarm_consensus.safety.limits import Limit
+
+_Kind = TypeVar("_Kind")
+
+
+class Components:
+    """The components, in the order of their systems. Where one answer is needed, the first that is not None counts."""
+
+    def __init__(self) -> None:
+        self._all: list[SystemComponent] = []
+        self._kinds: Demultiplexer | None = None  # None: no component handles packets other than frames
+
+    def make(self, systems: Iterable[Equipment], robot: object) -> None:
+        """Create the components; `robot` is the `RobotContext`."""
+        for system in systems:
+            part = system.part(system.orders, robot)
+            if part is not None:
+                self._all.append(part)
+        for part in self._all:
+            part.complete()
+        packet_handlers = {kind: taker for part in self._all for kind, taker in part.packet_handlers().items()}
+        self._kinds = Demultiplexer(packet_handlers) if packet_handlers else None
+
+    def add(self, part: SystemComponent) -> None:
+        """Add a shared component, ahead of the one that is being created."""
+        self._all.append(part)
+
+    def find(self, kind: type[_Kind]) -> _Kind | None:
+        """Return the component of a shipped system by its type, or None."""
+        for part in self._all:
+            if isinstance(part, kind):
+                return part
+        return None
+
+    def begin(self, tick: int, packets: Sequence[bytes]) -> Sequence[bytes]:
+        """Start a tick, dispatch the packets that are not frames, and return the frames."""
+        for part in self._all:
+            part.begin(tick)
+        return packets if self._kinds is None else self._kinds.hand_over(packets)
+
+    def meet(self, sender: int) -> None:
+        for part in self._all:
+            part.meet(sender)
+
+    def hear(self, sender: int, tick: int, message: Message) -> None:
+        for part in self._all:
+            part.hear(sender, tick, message)
+
+    def act(self, position: Array | None) -> None:
+        for part in self._all:
+            part.act(position)
+
+    def observe(self, context: TickContext) -> None:
+        for part in self._all:
+            part.observe(context)
+
+    def reason_to_hold(self, binding: bool) -> str | None:
+        """Return the first reason to stop among the binding components, or among the others."""
+        if not self._all:
+            return None
+        return _first([part.reason_to_hold() for part in self._all if part.binding == binding])
+
+    def prefer(self, situation: Situation) -> Override | None:
+        for part in self._all:
+            override = part.prefer(situation)
+            if override is not None:
+                return override
+        return None
+
+    def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
+        for part in self._all:
+            preferred = part.adjust(situation, preferred)
+        return preferred
+
+    def aim(self) -> Array | None:
+        return _first([part.aim() for part in self._all])
+
+    def route(self) -> Array | None:
+        return _first([part.route() for part in self._all])
+
+    @property
+    def take_commands(self) -> bool:
+        return any(part.takes_commands for part in self._all)
+
+    def closed(self) -> list[Closed]:
+        return [disc for part in self._all for disc in part.closed()]
+
+    def add_constraints(self, into: Constraints) -> None:
+        for part in self._all:
+            for each in part.constraints():
+                x, y = float(each.direction[0]), float(each.direction[1])
+                size, label = math.hypot(x, y), Limit("system", name=f"system {each.source}")
+                into.add(x / size, y / size, 0.0, 0.0, float(each.bound), label)
+
+    def say(self, priority: Priority, room: int, later_first: bool = False) -> list[tuple[Raw, ...]]:
+        """Return the messages of each component with this priority. The caller checks that they fit."""
+        found: list[tuple[Raw, ...]] = []
+        if not self._all:
+            return found
+        for part in reversed(self._all) if later_first else self._all:
+            if part.priority == priority:
+                messages = part.say(room)
+                room -= sum(map(len, messages))
+                found.append(messages)
+        return found
+
+    def reserved_bytes(self) -> int:
+        return sum([part.reserved_bytes() for part in self._all]) if self._all else 0
+
+    def value(self, name: str) -> Array | None:
+        return _first([part.value(name) for part in self._all])
+
+    def goal(self) -> Array | None:
+        return _first([part.goal() for part in self._all])
+
+    @property
+    def answers(self) -> bool:
+        """Whether any component answers queries."""
+        return any(getattr(part.answer, "__func__", None) is not SystemComponent.answer for part in self._all)
+
+    def answer(self, question: bytes, now: float) -> bytes | None:
+        return _first([part.answer(question, now) for part in self._all])
+
+    def switches(self) -> dict[str, Switch]:
+        return {name: switch for part in self._all for name, switch in part.switches().items()}
+
+    def status(self) -> dict[str, Any]:
+        """Return fields of `Status`. Values that several components report for one field are concatenated."""
+        found: dict[str, Any] = {}
+        for part in self._all:
+            for name, reported in part.status().items():
+                if name not in found:
+                    found[name] = reported
+                else:
+                    found[name] = (
+                        {**found[name], **reported} if isinstance(reported, Mapping) else found[name] + reported
+                    )
+        return found
+
+    def refused(self) -> dict[str, int]:
+        found: dict[str, int] = {}
+        for part in self._all:
+            for cause, count in part.refused().items():
+                found[cause] = found.get(cause, 0) + count
+        return found
+
+    def grow(self) -> None:
+        for part in self._all:
+            part.grow()
+
+    def leave(self) -> bool:
+        return all([part.leave() for part in self._all])  # noqa: C419 - every component is called
+
+    def close(self) -> None:
+        for part in self._all:
+            part.close()
+
+
+def _first(answers: list[_Kind | None]) -> _Kind | None:
+    for answer in answers:
+        if answer is not None:
+            return answer
+    return None

@@ -1,0 +1,37 @@
+"""The parts of a robot that a system's component can access."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.identity import Secrets
+from swarm_consensus.robot.planning.geofence import Geofence
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
+from swarm_consensus.robot.plugins.components import Components
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.ledger import Ledger
+
+
+@dataclass(frozen=True, slots=True)
+class RobotContext:
+    """Passed to each component's constructor."""
+
+    config: AgentConfig
+    active_orders: ActiveOrders
+    geofence: Geofence
+    planner: PathPlanner
+    situation: Callable[[TickContext], Situation]  # a tick as behaviours see it
+    clearance: float  # m, between the setpoint and a wall
+    disk: Disk  # small files that survive a restart
+    storage: Any  # of the replicated log; None: in memory
+    secrets: Secrets | None
+    components: Components  # those created so far; shipped systems come first
+    progress: ProgressMonitor
+    fleet: Ledger  # read only; with ``starts: file`` every robot is a member

@@ -1,0 +1,156 @@
+"""Assembles one tick's messages into a frame, within its byte budget.
+
+The beacon is always sent, with the small messages that systems send in every tick. Next come the behaviour's message
+and other per-tick messages, which alternate if both do not fit. Link advertisements, relayed states and the systems'
+other traffic share the rest.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec import Raw
+from mypy_extensions import i64, mypyc_attr
+
+from swarm_consensus.network.decoded_frame import DecodedFrame
+from swarm_consensus.network.frame import LONGEST, ROOM, FrameError
+from swarm_consensus.network.frame_writer import FrameWriter
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.plugins.component import Priority
+from swarm_consensus.robot.plugins.components import Components
+
+RELAYED: Final = 3  # relayed states per frame, so the whole table is relayed in n / 3 ticks
+_ALWAYS: Final = Priority.ALWAYS
+_TURNS: Final = Priority.TURNS
+_OFFERED: Final = Priority.OFFERED
+_TASK: Final = Priority.TASK
+_REST: Final = Priority.REST
+_MANY: Final = 2  # bytes that MessagePack needs for the length of a list of more than 15 messages
+
+
+@mypyc_attr(free_list_len=1)
+class FrameBuilder:
+    """A frame under construction: a beacon, and messages up to `room` bytes in all."""
+
+    def __init__(self, beacon: DecodedFrame, room: int = ROOM) -> None:
+        to = self._to = FrameWriter()
+        to.head()
+        to.add(b"\x9a")  # a list of ten
+        to.whole(beacon.sender)
+        to.whole(beacon.sequence)
+        to.whole(beacon.tick)
+        to.vector(beacon.position)
+        to.vector(beacon.velocity)
+        to.bitmap(beacon.held)
+        to.truth(beacon.pushing)
+        self._place: i64 = len(to)  # offset of the message count
+        to.many(0)
+        last = FrameWriter()
+        last.anchor(beacon)
+        last.whole(beacon.stays)
+        self._last = last.written()
+        self._count: i64 = 0
+        self.left = int(room - len(to) - len(last) - _MANY)  # bytes still free
+
+    def add(self, messages: tuple[Raw, ...]) -> None:
+        """Append messages that are known to fit."""
+        for message in messages:
+            self._to.add(bytes(message))
+            self._count += 1
+            self.left -= len(message)
+
+    def offer(self, messages: tuple[Raw, ...], spare: int = 0) -> None:
+        """Append messages if they leave `spare` bytes free."""
+        if messages and _size(messages) + spare <= self.left:
+            self.add(messages)
+
+    def frame(self) -> bytes:
+        """Return the encoded frame, or raise `FrameError` if it is oversized."""
+        whole = self._to.frame(self._place, self._count, self._last)
+        if len(whole) > LONGEST:
+            raise FrameError("oversized")
+        return whole
+
+
+class StateRelay:
+    """Relays other robots' states, a few in each frame."""
+
+    def __init__(self) -> None:
+        self._next = 0
+
+    def messages(self, neighbours: Neighbours) -> tuple[Raw, ...]:
+        """Return the next few states to relay as messages of a frame, cycling through the table.
+
+        Lost robots are included: a robot that has just started must learn where they are.
+        """
+        placed, places = neighbours.heard, neighbours.places
+        if not placed:
+            return ()
+        count = min(RELAYED, len(placed))
+        chosen = [placed[(self._next + i) % len(placed)] for i in range(count)]
+        self._next = (self._next + count) % len(placed)
+        trailing = [robot for robot in chosen if places.trails[robot]]
+        messages = []
+        if len(trailing) < count:
+            message = FrameWriter()
+            message.begin(b"sightings", count - len(trailing))
+            for robot in chosen:
+                if not places.trails[robot]:
+                    message.sighting(robot, places.ticks[robot], places.x[robot], places.y[robot], places.z[robot])
+            messages.append(Raw(message.written()))
+        if trailing:
+            message = FrameWriter()
+            message.begin(b"trails", len(trailing))
+            for robot in trailing:
+                here = (places.x[robot], places.y[robot], places.z[robot])
+                tail = (places.u[robot], places.v[robot], places.w[robot])
+                error = neighbours.extra_errors[robot]
+                message.trail(robot, places.ticks[robot], here, tail, error, robot in neighbours.adrift)
+            messages.append(Raw(message.written()))
+        return (*messages, *neighbours.bounds.note(chosen)) if neighbours.bounds.reports else tuple(messages)
+
+
+def build(
+    beacon: DecodedFrame,
+    own: tuple[Raw, ...],
+    behaviour: tuple[Raw, ...],
+    neighbours: Neighbours,
+    relay: StateRelay,
+    parts: Components,
+    room: int,
+    spare: tuple[Raw, ...] = (),
+) -> bytes:
+    """Return this tick's frame, at most `room` bytes.
+
+    `own` are messages about the robot itself, which always fit. `behaviour` is the behaviour's message. `spare`
+    are sent only if they displace nothing.
+    """
+    frame, odd = FrameBuilder(beacon, room), beacon.sequence % 2 == 1
+    frame.add(own)
+    for messages in parts.say(_ALWAYS, frame.left):
+        frame.add(messages)
+    if neighbours.sensed is not None:
+        frame.offer(neighbours.sensed.note(neighbours.links.held, neighbours.heard))
+    turns = [behaviour, *parts.say(_TURNS, frame.left)]
+    for messages in turns if odd else reversed(turns):
+        frame.offer(messages)
+    for messages in parts.say(_OFFERED, frame.left, later_first=not odd):
+        frame.offer(messages)
+    sightings = relay.messages(neighbours)
+    links = neighbours.link_state.longest + _size(sightings)
+    for messages in parts.say(_TASK, frame.left - links):
+        frame.add(messages)
+    if frame.left >= links:
+        frame.add(neighbours.link_state.claims())
+    frame.offer(sightings, spare=parts.reserved_bytes() if odd else 0)
+    for messages in parts.say(_REST, frame.left):
+        frame.add(messages)
+    frame.offer(spare)
+    return frame.frame()
+
+
+def _size(messages: tuple[Raw, ...]) -> int:
+    total = 0
+    for message in messages:
+        total += len(message)
+    return total

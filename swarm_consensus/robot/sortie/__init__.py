@@ -1,0 +1,1 @@
+"""The life cycle of a robot: arming, take-off, return and landing."""

@@ -1,0 +1,292 @@
+"""Drives a robot's life cycle from its position and its neighbours: take-off clearance, climb, return and landing.
+
+A *sortie* is one flight from take-off to landing. A drone's *column* is the vertical line between the ground and the
+altitude band, in which its autopilot takes off or lands. The drone broadcasts the column as its segment
+(`safety.trail`), so the separation constraint keeps other robots out of it. A robot is *cut off* while it lacks
+the state updates that it needs to move (`supervisor`).
+"""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+import numpy as np
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.messages import Descent, LifeState
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.geofence import Geofence
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.robot.sortie.arming import Arming
+from swarm_consensus.robot.sortie.endurance import TAKEOFF_MARGIN, Endurance
+from swarm_consensus.robot.sortie.landing import LANDING_PATIENCE_S, NEAR, Landing, LandingPhase
+from swarm_consensus.robot.sortie.landing_site import NOISE, LandingSite
+from swarm_consensus.robot.sortie.life_cycle import ON_GROUND, Facts, LifeCycle
+from swarm_consensus.robot.sortie.local_orders import LocalOrders
+from swarm_consensus.robot.sortie.vehicle_monitor import VehicleMonitor
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.vehicle import takeoff_altitude
+from swarm_consensus.safety.reasons import Hold, Reason
+
+_CLIMB_S: Final = 10.0  # maximum duration of the climb to the start altitude, which other robots may block
+_NOT_LANDING: Final = ON_GROUND | {LifeState.PILOT, LifeState.LANDED}
+_HALTED: Final = Hold(Reason.HALTED, "halted")
+_AT_HOME: Final = Hold(Reason.ORDERED_DOWN, "at home: waits for an order to resume")
+_RELEASED: Final = Hold(Reason.ORDERED_DOWN, "lands")
+_UNCONFIRMED: Final = Hold(Reason.NO_QUORUM, "waits above its take-off point until it is in contact with a majority")
+
+
+class SortieControl:
+    """Feeds one robot's `LifeCycle` in each tick, and provides the goal of its climb or landing.
+
+    `disk` stores the robot's local orders across restarts.
+    """
+
+    def __init__(
+        self, config: AgentConfig, active_orders: ActiveOrders, geofence: Geofence, planner: PathPlanner, disk: Disk
+    ) -> None:
+        self._config, self._active_orders, self._geofence = config, active_orders, geofence
+        me, model = config.roster[config.index], config.vehicle
+        self._flies: bool = model.dims == 3
+        self._rate: int = config.rate
+        self.orders = LocalOrders(config, active_orders, disk)
+        self.life = LifeCycle(active_orders, config.rate, self._flies, config.restarted, self.orders.flown)
+        self.vehicle = VehicleMonitor(config, self.life)
+        self._facts, self._arming = Facts(), Arming(config)
+        self._site = LandingSite(config, geofence, planner)
+        self._endurance = Endurance(config.battery_reserve or 0.0, me.speed)
+        self._cruise: float = config.task.altitude if me.home is None else me.home[2]  # m, start altitude
+        self.top: float = takeoff_altitude(model, config.altitude[0], self._cruise or math.inf)  # m, top of the column
+        self.ground: float = model.height  # m, altitude of the body's centre at rest on the take-off point
+        self._pad = None if me.home is None or config.start is not None else (me.home[0], me.home[1])  # m
+        self._landing: Landing | None = None
+        self._cut_off = self._climbing = 0  # ticks for which the robot has been cut off, and has been climbing
+        self._parked: int | None = None  # last tick at which the robot reported that it is on the ground
+        self._no_clearance: Hold | None = None
+        self.halted: Hold | None = None
+        self.stops = False  # command zero velocity instead of tracking the setpoint
+        self.insists = False  # the robot may move although it is cut off, because it must land
+        self.uncontrolled = False  # the vehicle has moved without the safety filter, and has not rejoined since
+        self.cause: Hold | None = None  # reason for the current return or landing
+
+    @property
+    def reserves(self) -> bool:
+        """Whether the vehicle hovers while the setpoint descends to reserve the column below it."""
+        return self.vehicle.state is LifeState.IN_SWARM and self.passes_floor
+
+    @property
+    def passes_floor(self) -> bool:
+        """Whether the setpoint may descend below the altitude band."""
+        return self._landing is not None and self._landing.passes_floor(self.vehicle.state is not None)
+
+    @property
+    def _is_down(self) -> bool:
+        return self._landing is not None and self._landing.phase is LandingPhase.DOWN
+
+    @property
+    def column(self) -> LifeState | None:
+        """READY, TAKING_OFF or LANDING while the robot occupies its column under the autopilot's control; else None."""
+        vehicle = self.vehicle.state
+        if vehicle is None or vehicle is LifeState.IN_SWARM or not self._config.vehicle.trails:
+            return None
+        if vehicle in ON_GROUND and not (vehicle is LifeState.BOOTING and self.life.active):
+            return LifeState.TAKING_OFF if self.life.motors == "armed" else LifeState.READY
+        if vehicle in (LifeState.ARMED, LifeState.TAKING_OFF):
+            return LifeState.TAKING_OFF
+        return vehicle if vehicle is LifeState.LANDING and not self.uncontrolled else None
+
+    @property
+    def has_goal(self) -> bool:
+        """Whether the robot climbs after its take-off, returns or lands."""
+        return self._landing is not None or self.life.climbs
+
+    @property
+    def unpowered(self) -> bool:
+        """Whether a vehicle without a driver is disarmed. It does not hold its position, so a person may carry it."""
+        return self.vehicle.state is None and self.life.motors == "disarmed"
+
+    def forget_start(self) -> None:
+        """Take the next position as the point that ``home`` returns to."""
+        self._pad = None
+
+    def boot(self, tick: int) -> None:
+        """Advance the life cycle before the robot has its first position."""
+        self._facts.vehicle = self.vehicle.state
+        self._step(tick)
+
+    def observe(self, context: TickContext, unfit: Hold | None, cut_off: Hold | None, unheard: Hold | None) -> None:
+        """Advance the life cycle by one tick.
+
+        Each of the last three arguments is a reason to stop, or None. `unfit`: a start check fails. `cut_off`: the
+        robot lacks recent states of a majority or of a linked neighbour. `unheard`: another robot has not acknowledged
+        this one yet, or its scanner does not deliver.
+        """
+        facts, active_orders, tick, vehicle = self._facts, self._active_orders, context.tick, self.vehicle.state
+        self.stops = self.orders.halts(tick)
+        self.halted = _HALTED if self.stops else None if active_orders.halt_yields else active_orders.halted
+        self._cut_off = self._cut_off + 1 if cut_off is not None or active_orders.uncertain else 0
+        facts.vehicle, facts.located, facts.unfit, facts.halted = vehicle, True, unfit, self.halted is not None
+        if unfit is None:
+            self.orders.note_checked()
+            self._pad = self._pad or (context.neighbours.here.x, context.neighbours.here.y)
+        if vehicle is None:
+            self._watch_direct(context, unfit is None)
+        elif vehicle in ON_GROUND:
+            self._watch_ground(context, cut_off or unheard)
+        else:
+            self._watch_flight(context)
+        climbs = self.life.state is LifeState.TAKING_OFF and (vehicle is None or vehicle is LifeState.IN_SWARM)
+        self._climbing = self._climbing + 1 if climbs else 0
+        facts.climbed = climbs and (
+            context.here.numbers[2] >= self._climb_to - NEAR or self._climbing > _CLIMB_S * self._rate
+        )
+        self._step(tick)
+        lands = _RELEASED if self.life.descent is not Descent.NONE else None
+        active_orders.stop = self.halted or active_orders.disarmed or lands
+        if lands is not None or self._landing is not None or self.insists:
+            self._land(context, cut_off is not None)
+
+    def _step(self, tick: int) -> None:
+        life, active_orders, vehicle = self.life, self._active_orders, self.vehicle.state
+        life.step(tick, self._facts)
+        active_orders.motors = life.motors
+        active_orders.descends = life.descent is not Descent.NONE and (
+            vehicle is not None or active_orders.descent is not Descent.NONE or self._arming.sinks
+        )
+        if vehicle is None:
+            return
+        if life.active:
+            self.orders.note_flight()
+        if life.state in (LifeState.PILOT, LifeState.FAILSAFE):
+            self.uncontrolled = True
+        elif life.released:
+            self.uncontrolled = self.uncontrolled or (vehicle is LifeState.IN_SWARM and not self._is_down)
+        elif vehicle is LifeState.IN_SWARM or life.motors == "armed":
+            self.uncontrolled = False
+
+    def _watch_direct(self, context: TickContext, started: bool) -> None:
+        """Update the life cycle's inputs for a vehicle without a driver."""
+        facts, disarmed, low = self._facts, self._active_orders.disarmed, self._geofence.band[0]
+        if started and (disarmed is not None or self._arming.stage != "armed"):
+            self._arming.look("" if disarmed is None else disarmed.text, context.reference, context.odometry, low)
+        facts.resting, facts.low = self._arming.stage, self._flies and context.neighbours.here.z < low
+        if self.life.descent is not Descent.HOME:
+            facts.released = not self._flies or context.neighbours.here.z < self.ground + NEAR
+
+    def _watch_ground(self, context: TickContext, unsafe: Hold | None) -> None:
+        """Check whether the drone may take off from its position."""
+        facts, reserve, charge = self._facts, self._config.battery_reserve, context.charge
+        if self.life.active and self.vehicle.state is LifeState.BOOTING:  # the driver has restarted in flight
+            self._watch_flight(context)
+            return
+        facts.forced, facts.low, facts.released = Descent.NONE, False, False
+        self._endurance.reset()
+        if self.life.motors == "armed":
+            here = context.neighbours.here
+            self._pad, self.ground = (here.x, here.y), min(here.z, here.w, self._config.vehicle.height)
+        else:
+            self._parked = context.tick
+        if context.tick % self._rate == 0 or facts.blocked is not self._no_clearance:
+            self._no_clearance = self._clearance(context)
+        facts.blocked = unsafe or self._no_clearance
+        if facts.unfit is None and reserve is not None and charge is not None and charge < reserve + TAKEOFF_MARGIN:
+            words = f"battery at {100 * charge:.0f} %, must be {100 * (reserve + TAKEOFF_MARGIN):.0f} % for a take-off"
+            facts.unfit = Hold(Reason.LOW_BATTERY, f"{words}: change it")
+
+    def _clearance(self, context: TickContext) -> Hold | None:
+        neighbours = context.neighbours
+        for robot in neighbours.placed:
+            lack = neighbours.contact[robot] - neighbours.gap(robot).distance
+            if lack > NOISE:
+                name = self._config.roster[robot].name
+                words = f"too close to {name} for a take-off: must be {neighbours.apart[robot]:.1f} m from it"
+                return Hold(Reason.NO_CLEARANCE, words, name)
+        if not self._site.is_open((context.neighbours.here.x, context.neighbours.here.y)):
+            return Hold(Reason.NO_CLEARANCE, "too close to an obstacle or to the fence for a take-off: move it")
+        return None
+
+    def _watch_flight(self, context: TickContext) -> None:
+        """Check whether a low battery, lost contact or a wrong start position forces a return or a landing."""
+        facts, config, charge, tick = self._facts, self._config, context.charge, context.tick
+        if tick % self._rate == 0 and charge is not None and config.battery_reserve is not None:
+            way = 0.0 if self._pad is None else self._site.way_to(context.reference, self._pad)
+            self._endurance.update(tick * config.period, charge, way, context.neighbours.here.z)
+        facts.forced = Descent.HOME if self._endurance.must_return else Descent.NONE
+        drained = charge is not None and config.battery_reserve is not None and charge <= config.battery_reserve
+        must_land = facts.unfit is not None and facts.unfit.reason in (Reason.MISPLACED, Reason.LEFT)
+        if self._cut_off >= config.land_after or must_land or (drained and self.halted is not None):
+            facts.forced = Descent.HERE
+
+    def _land(self, context: TickContext, cut_off: bool) -> None:
+        """Begin, advance or end the landing."""
+        life, facts, landing, vehicle = self.life, self._facts, self._landing, self.vehicle.state
+        # without a driver, `BehaviourArbiter` lowers the robot to the bottom of the altitude band
+        if vehicle is None and life.descent is Descent.HERE:
+            self._landing, self.cause = None, None
+            self.insists = self._flies and self._cut_off >= LANDING_PATIENCE_S * self._rate
+        elif life.descent is Descent.NONE or (self._flies and life.state in _NOT_LANDING):
+            self._landing, self.cause = None, None
+            self.insists = facts.arrived = facts.released = False
+        elif life.released:
+            if vehicle is LifeState.LANDING and not self.uncontrolled:
+                self._parked = context.tick
+        elif life.state not in _NOT_LANDING:
+            if landing is None or (landing.descent is not life.descent and landing.phase is LandingPhase.APPROACH):
+                landing = self._landing = self._begin_landing(context)
+            landing.advance(context, facts, cut_off)
+            self.insists, facts.arrived = landing.insists, not landing.returns
+            facts.released = landing.gives_up or landing.phase is LandingPhase.DOWN
+
+    def _begin_landing(self, context: TickContext) -> Landing:
+        descent, active_orders, (x, y, z) = self.life.descent, self._active_orders, context.here.numbers
+        what = "lands"
+        if descent is Descent.HOME and self._pad is not None:
+            what, (x, y), z = "returns home", self._pad, max(z, self._cruise)
+        if active_orders.disarmed is not None or (active_orders.descent >= descent and not active_orders.rearmed):
+            self.cause = Hold(Reason.ORDERED_DOWN, f"{what}, as ordered")
+        elif self._cut_off >= self._config.land_after:
+            self.cause = Hold(Reason.NO_QUORUM, f"{what}: cut off from the swarm")
+        else:
+            self.cause = self._facts.unfit or Hold(Reason.LOW_BATTERY, f"{what}: low battery")
+        landing = Landing(self._config, self._geofence, self._site, descent, (x, y, z), self.ground, self.top)
+        self._site.review(context.neighbours, context.reference, False)
+        return landing
+
+    def hold(self, neighbours: Neighbours) -> Hold | None:
+        """Return why the life cycle keeps a robot where it is, or None."""
+        life, vehicle = self.life, self.vehicle.state
+        if vehicle is None:
+            if self._arming.reason_to_hold is not None:
+                disarmed = self._active_orders.disarmed
+                return disarmed or Hold(Reason.TRACKING_ERROR, self._arming.reason_to_hold)
+            return self.halted or life.hold or (_AT_HOME if self._is_down and not self._flies else None)
+        if self.halted is not None or life.released:
+            return self.halted or _RELEASED
+        if self._parked is not None:
+            # robots that lose contact with a drone on the ground assume that it stays there
+            if not neighbours.liveness.has_majority(self._parked + self._config.max_age):
+                return _UNCONFIRMED
+            self._parked = None
+        return None
+
+    def goal(self, context: TickContext) -> Array:
+        """Return the target of the climb or the landing, (3,) m."""
+        if self._landing is not None:
+            return self._landing.goal(self.vehicle.state is not None)
+        x, y, _ = context.here.numbers
+        return np.array([x, y, self._climb_to])
+
+    @property
+    def _climb_to(self) -> float:
+        """The altitude at which a take-off ends, m: the start altitude, or a lower ordered one."""
+        ordered = self._active_orders.altitude
+        return self._geofence.level(self._cruise if ordered is None else min(self._cruise, ordered))
+
+    @property
+    def is_vertical(self) -> bool:
+        """Whether the goal is straight above or below."""
+        return self._landing is None or self._landing.phase is not LandingPhase.APPROACH

@@ -1,0 +1,128 @@
+"""The return and the landing of one robot.
+
+A drone flies to a free spot and descends to the bottom of the altitude band. Its setpoint then continues to the ground,
+through the safety filter, while the vehicle hovers. The robot's segment now spans the whole column below the vehicle,
+and the separation constraint keeps it clear like any other segment. Only then does the autopilot land. A drone without
+a driver follows its setpoint to the ground, and a rover stops at its spot.
+
+Hovering until the battery is empty is not safe either. A drone that makes no progress therefore drops these precautions
+one by one, after the timeouts below.
+"""
+
+from __future__ import annotations
+
+import math
+from enum import IntEnum
+from typing import Final
+
+import numpy as np
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.messages import Descent, LifeState
+from swarm_consensus.robot.planning.geofence import Geofence
+from swarm_consensus.robot.sortie.landing_site import NOISE, LandingSite
+from swarm_consensus.robot.sortie.life_cycle import Facts
+from swarm_consensus.robot.tick_context import TickContext
+
+# Seconds without progress after which a drone does the following:
+RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as long with a low battery
+SIDESTEP_S: Final = 5  # move away from a robot or an obstacle below, even while cut off from the swarm
+LANDING_PATIENCE_S: Final = 15  # land without a reserved column, if nothing is known to be below
+LAST_RESORT_S: Final = 60  # land regardless of what is below
+NEAR: Final = 0.3  # m, arrival tolerance at a spot or an altitude
+_UPRIGHT: Final = 0.1  # m, largest horizontal distance from tail to setpoint in a column
+
+
+class LandingPhase(IntEnum):
+    """The phases of a landing, in order."""
+
+    APPROACH = 0
+    SINK = 1
+    RESERVE = 2  # the setpoint descends below the hovering vehicle
+    DOWN = 3  # the column is reserved; without a driver, the robot is on the ground
+
+
+class Landing:
+    """The state machine of one landing, preceded by a return if `descent` is HOME.
+
+    `place` is the preferred spot with the altitude of the approach, m; `site` chooses the actual spot. `ground` is the
+    altitude of the body's centre on the ground, and `top` that of the column's upper end, m.
+    """
+
+    def __init__(
+        self,
+        config: AgentConfig,
+        geofence: Geofence,
+        site: LandingSite,
+        descent: Descent,
+        place: tuple[float, float, float],
+        ground: float,
+        top: float,
+    ) -> None:
+        self._config, self._geofence, self._site = config, geofence, site
+        self._altitude, self._ground, self._top = place[2], ground, top
+        self._resting = 0  # ticks on the ground
+        self.descent = descent
+        self.phase = LandingPhase.APPROACH
+        self.returns = descent is Descent.HOME  # still heading for the take-off point
+        self.insists = False  # the robot may move although it is cut off from the swarm
+        self.gives_up = False  # the autopilot must land without a reserved column
+        site.aim(place[0], place[1])
+
+    def advance(self, context: TickContext, facts: Facts, cut_off: bool) -> None:
+        """Advance by one tick."""
+        here, in_control = context.neighbours.here, facts.vehicle is None or facts.vehicle is LifeState.IN_SWARM
+        waits = self.returns and facts.forced is Descent.NONE and (cut_off or not in_control)
+        if context.tick % self._config.rate == 0 and not (waits or (facts.halted and facts.forced is not Descent.HERE)):
+            self._review(context, facts)
+        off = math.hypot(here.x - self._site.spot[0], here.y - self._site.spot[1])
+        if not in_control or off > (NEAR if self.phase is LandingPhase.APPROACH else 2.0 * NEAR):
+            self.phase = LandingPhase.APPROACH
+        elif not facts.halted:
+            self.phase, self.returns = self._next(context, facts.vehicle is not None), False
+        self.insists = self.insists and cut_off and self.phase is LandingPhase.APPROACH
+
+    def _review(self, context: TickContext, facts: Facts) -> None:
+        """Update the landing spot, and apply the timeouts for a lack of progress."""
+        site, here = self._site, context.neighbours.here
+        site.review(context.neighbours, context.reference, self.phase is not LandingPhase.APPROACH)
+        if self.returns:
+            patience = RETURN_PATIENCE_S if facts.forced is Descent.NONE else RETURN_PATIENCE_S // 2
+            if self._config.vehicle.dims == 3 and site.stalled >= patience:
+                self.returns = False
+                site.aim(here.x, here.y)
+        elif facts.vehicle is not None:
+            is_clear = site.below(context.neighbours) is None and site.is_open((here.x, here.y))
+            self.insists = self.insists or (not is_clear and site.stalled >= SIDESTEP_S)
+            self.gives_up = site.stalled >= (LANDING_PATIENCE_S if is_clear else LAST_RESORT_S)
+
+    def _next(self, context: TickContext, has_driver: bool) -> LandingPhase:
+        """Return the phase of a robot that is above its spot."""
+        here, odometry, model = context.neighbours.here, context.odometry, self._config.vehicle
+        if model.dims == 2:
+            return LandingPhase.DOWN
+        if self.phase is LandingPhase.APPROACH:
+            return LandingPhase.SINK
+        if not has_driver:
+            low = odometry is not None and odometry.position[2] < self._ground + model.localisation[1] + 2.0 * NOISE
+            self._resting = self._resting + 1 if low and here.z <= self._ground else 0
+            return LandingPhase.DOWN if self._resting >= self._config.rate else self.phase
+        if self.phase is not LandingPhase.SINK:
+            return LandingPhase.DOWN if here.z <= self._ground else self.phase
+        is_low = max(here.z, here.w) <= self._geofence.level(self._top) + NEAR
+        if is_low and math.hypot(here.x - here.u, here.y - here.v) < _UPRIGHT:
+            return LandingPhase.RESERVE if model.trails else LandingPhase.DOWN
+        return self.phase
+
+    def passes_floor(self, has_driver: bool) -> bool:
+        """Return whether the setpoint may descend below the altitude band."""
+        return self.phase >= (LandingPhase.RESERVE if has_driver else LandingPhase.SINK)
+
+    def goal(self, has_driver: bool) -> Array:
+        """Return the setpoint's target, (3,) m."""
+        x, y = self._site.spot
+        if self.passes_floor(has_driver):  # aim below the ground, since the approach is asymptotic
+            return np.array([x, y, self._ground - 2.0 * NOISE - self._config.vehicle.localisation[1]])
+        altitude = self._altitude if self.phase is LandingPhase.APPROACH else self._top
+        return np.array([x, y, self._geofence.level(altitude)])

@@ -1,0 +1,130 @@
+"""Selects a free landing spot, and measures the robot's progress towards it."""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+import numpy as np
+import shapely
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.geofence import Geofence
+from swarm_consensus.robot.planning.navigation import PathPlanner
+
+NOISE: Final = 0.05  # m, tolerance for noise in the positions of stationary robots
+_PROGRESS: Final = 0.2  # m, minimum approach that counts as progress
+_RINGS: Final = 12  # rings of candidate spots around the preferred one, half a separation apart
+_CHANGES: Final = 5  # a change of spot counts as progress at most this many times
+_CORNERS: Final = 50  # maximum number of corners when a path is measured
+
+
+class LandingSite:
+    def __init__(self, config: AgentConfig, geofence: Geofence, planner: PathPlanner) -> None:
+        self._config, self._geofence, self._planner = config, geofence, planner
+        me = config.roster[config.index]
+        self._clearance: float = planner.clearance  # m, from walls and the fence
+        self._step = me.radius + me.reach + me.localisation[0]  # m
+        self._walls = shapely.STRtree([shapely.Polygon(wall.polygon) for wall in config.obstacles])
+        self._preferred = self.spot = (0.0, 0.0)  # m
+        self._best, self._changes = math.inf, 0
+        self.stalled = 0  # s without progress
+
+    def aim(self, x: float, y: float) -> None:
+        """Begin a landing with a preferred spot, m."""
+        self._preferred = self.spot = (x, y)
+        self._best, self._changes, self.stalled = math.inf, 0, 0
+
+    def review(self, neighbours: Neighbours, here: Array, settled: bool) -> None:
+        """Choose another spot if this one is occupied, and measure progress. Call this once per second.
+
+        `here` is the setpoint, (3,) m. `settled` is true once the descent has begun. The robot then keeps its spot even
+        if the preferred one becomes free.
+        """
+        kept = (self.spot,) if settled else (self._preferred, self.spot)
+        near = math.dist(here[:2], self._preferred) < 6.0 * self._step
+        others = [robot for robot in neighbours.placed if self._is_in_the_way(neighbours, robot, near)]
+        spot = next((each for each in kept if self._is_free(neighbours, others, each, -NOISE)), None)
+        spot = spot or self._nearest_free(neighbours, others, here) or self.spot
+        if spot != self.spot and self._changes < _CHANGES:
+            self._best, self._changes = math.inf, self._changes + 1
+        self.spot = spot
+        left = self.way_to(here, spot) + float(here[2])
+        if left < self._best - _PROGRESS:
+            self._best, self.stalled = left, 0
+        else:
+            self.stalled += 1
+
+    def way_to(self, here: Array, place: tuple[float, float]) -> float:
+        """Return the length of the path around the obstacles to a point, m."""
+        dims = self._config.vehicle.dims
+        position, goal, length = here[:dims], np.array([*place, here[2]])[:dims], 0.0
+        for _ in range(_CORNERS):
+            corner = self._planner.past_walls(position, goal)
+            step = math.dist(position, corner)
+            if step < NOISE:
+                break
+            position, length = corner, length + step
+        return length + math.dist(position, goal)
+
+    def below(self, neighbours: Neighbours) -> int | None:
+        """Return a robot that is estimated to be in the column below this one, or None."""
+        for robot in neighbours.placed:
+            gap = neighbours.gap(robot)
+            if self._is_in_the_way(neighbours, robot, True) and gap.across < neighbours.least(robot) - NOISE:
+                return robot
+        return None
+
+    def is_open(self, place: tuple[float, float], ordered: bool = False) -> bool:
+        """Return whether a point, m, is clear of obstacles and closed areas, and inside the fence or `ordered` one."""
+        point, least = shapely.Point(place), self._clearance - NOISE
+        corners = self._geofence.corners if ordered else self._config.fence
+        if len(self._walls.query(point, predicate="dwithin", distance=least)) or self._planner.closed_at(*place):
+            return False
+        if not len(corners):
+            return True
+        fence = shapely.Polygon(corners)
+        return bool(fence.contains(point) and fence.exterior.distance(point) >= least)
+
+    def _is_in_the_way(self, neighbours: Neighbours, robot: int, near: bool) -> bool:
+        """Return whether another robot can block a spot.
+
+        A drone in normal flight counts only once this robot is `near` the spot, since it may have flown on by then.
+        """
+        places, peer = neighbours.places, self._config.roster[robot]
+        lowest = min(places.z[robot], places.w[robot])
+        if (
+            not peer.flies
+            or robot in neighbours.absent
+            or neighbours.descends(robot)
+            or lowest < peer.height + _PROGRESS
+        ):
+            return True
+        own = max(neighbours.here.z, neighbours.here.w)
+        return near and self._config.vehicle.dims == 3 and (lowest < own - 0.5 or self.stalled > 3 > lowest - own)
+
+    def _is_free(self, neighbours: Neighbours, others: list[int], place: tuple[float, float], spare: float) -> bool:
+        places = neighbours.places
+        for robot in others:
+            # an uncertainty larger than the search area cannot be avoided, so avoid only the estimated position
+            least = (
+                neighbours.apart[robot] if neighbours.apart[robot] < _RINGS * self._step else neighbours.least(robot)
+            )
+            if math.hypot(place[0] - places.x[robot], place[1] - places.y[robot]) < least + spare:
+                return False
+        return self.is_open(place, ordered=True)
+
+    def _nearest_free(self, neighbours: Neighbours, others: list[int], here: Array) -> tuple[float, float] | None:
+        """Return the free spot nearest to the preferred one; ties go to the spot nearest to the robot."""
+        spare = 0.3 + max([min(neighbours.places.rho[robot], self._step + 1.0) for robot in others], default=0.0)
+        x, y = self._preferred
+        for ring in range(1, _RINGS + 1):
+            radius, count = ring * self._step, 6 * ring + 6
+            turns = [2.0 * math.pi * index / count for index in range(count)]
+            spots = [(x + radius * math.cos(turn), y + radius * math.sin(turn)) for turn in turns]
+            for spot in sorted(spots, key=lambda each: math.dist(each, here[:2])):
+                if self._is_free(neighbours, others, spot, spare):
+                    return spot
+        return None

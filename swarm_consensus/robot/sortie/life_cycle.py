@@ -1,0 +1,166 @@
+"""The life cycle of a robot, from power-on to landing, as a state machine without geometry.
+
+::
+
+    booting -> preflight -> ready -> armed -> taking_off -> in_swarm -> returning -> landing -> landed -> armed ...
+                                                  any state in the air <-> pilot, failsafe
+
+It enforces three rules:
+
+- The motors start only on an `arm` that is newer than both the robot's start and its last landing. ``armed: true`` in
+  the world file counts as one such order.
+- `land`, `home` and `disarm` are executed in every state, except while a pilot has control.
+- The autopilot is ordered to land only once the robot *releases* the vehicle to it. The robot never revokes that order.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.messages import Descent, LifeState, Motors
+from swarm_consensus.safety.reasons import Hold, Reason
+
+ARM_VALID_S: Final = 120.0  # an unexecuted `arm` expires, so that the motors never start unexpectedly
+ON_GROUND: Final = frozenset({LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.READY})  # as a driver reports them
+# Faults that a person repairs at the drone. They cancel a pending `arm`, or else the repair would start the motors.
+_BY_HAND: Final = frozenset({Reason.MISPLACED, Reason.NO_CLEARANCE, Reason.LOW_BATTERY})
+_NEEDS_ORDER: Final = Hold(Reason.DISARMED, "on the ground, disarmed: waits for an order to arm")
+
+
+class Facts:
+    """The inputs of the life cycle in one tick."""
+
+    def __init__(self) -> None:
+        # the driver's report; None: no driver, and the vehicle follows every command
+        self.vehicle: LifeState | None = None
+        self.located = False  # the robot has had a position
+        self.unfit: Hold | None = None  # a failed start check
+        self.blocked: Hold | None = None  # why the robot may not take off now
+        self.halted = False
+        self.forced: Descent = Descent.NONE  # required by a low battery or by lost contact
+        self.low = False  # without a driver: the robot is below the altitude band
+        self.climbed = False  # the robot has reached its start altitude
+        self.arrived = False  # the robot is above its landing spot
+        self.released = False  # the autopilot may complete the landing; without a driver: the robot is on the ground
+        self.resting: Motors = "disarmed"  # without a driver: progress of a `disarm`
+
+
+class LifeCycle:
+    """The life-cycle state of one robot.
+
+    `rate` is in ticks per second, and `flies` is true for a drone. `rejoins` is true after a restart, when the drone
+    may be in the air. `flown` is true if it has flown before that restart.
+    """
+
+    def __init__(
+        self, active_orders: ActiveOrders, rate: int, flies: bool, rejoins: bool = False, flown: bool = False
+    ) -> None:
+        self._active_orders, self._flies, self._rejoins, self._flown = active_orders, flies, rejoins, flown
+        self._valid = round(ARM_VALID_S * rate)
+        self._spent: int | None = None  # an `arm` from before this tick is ignored
+        self._parked = False  # without a driver: the robot has landed
+        self.climbs = False  # the robot has taken off, and has not reached its start altitude yet
+        self._arrived = False
+        self.active = False  # the driver has reported running motors, and no landing since
+        self.released = False
+        self.state: LifeState = LifeState.BOOTING
+        self.motors: Motors = "disarmed"
+        self.descent: Descent = Descent.NONE  # the descent being executed
+        self.hold: Hold | None = None  # why the robot stays on the ground
+
+    def step(self, tick: int, facts: Facts) -> None:
+        """Advance by one tick."""
+        if self._spent is None:
+            self._spent = tick
+        vehicle, before = facts.vehicle, self.descent
+        self.descent, self.hold = max(self._ordered(), facts.forced), None
+        self._arrived = self.descent is before and (self._arrived or facts.arrived)
+        if vehicle is None:
+            self._without_driver(tick, facts, before)
+        elif vehicle is LifeState.BOOTING and (self.active or self._rejoins):
+            self.state = LifeState.FAILSAFE if self.active else vehicle
+            self.motors = "disarmed" if self.released else "disarming"
+        elif vehicle in ON_GROUND:
+            self._on_ground(tick, facts, vehicle)
+        else:
+            self._in_flight(facts, vehicle)
+        self._active_orders.cruises = self.state is LifeState.IN_SWARM
+
+    def _ordered(self) -> Descent:
+        active_orders = self._active_orders
+        if active_orders.disarmed is not None:
+            return Descent.HERE
+        return Descent.NONE if active_orders.rearmed else active_orders.descent
+
+    def _on_ground(self, tick: int, facts: Facts, vehicle: LifeState) -> None:
+        if self.active or self.released:
+            self._spent, self._flown = tick, True
+        self.active = self.released = self._rejoins = False
+        if any(hold is not None and hold.reason in _BY_HAND for hold in (facts.unfit, facts.blocked)):
+            self._spent = tick + 1
+        elif self.descent is not Descent.NONE and self._active_orders.arming_at is not None:
+            self._spent = max(self._spent or 0, self._active_orders.arming_at + 1)
+        self.motors, self.hold = "disarmed", facts.unfit or facts.blocked
+        if not facts.located or vehicle is LifeState.BOOTING:
+            self.state = LifeState.BOOTING
+        elif facts.unfit is not None or vehicle is LifeState.PREFLIGHT:
+            self.state, self.hold = LifeState.PREFLIGHT, facts.unfit
+        else:
+            self.state = LifeState.LANDED if self._flown else LifeState.READY
+            if not self._may_arm(tick):
+                self.hold = _NEEDS_ORDER if facts.blocked is None or self.descent else facts.blocked
+            elif facts.blocked is None and not facts.halted:
+                self.motors, self.climbs, self._parked = "armed", True, False
+
+    def _may_arm(self, tick: int) -> bool:
+        given = self._active_orders.arming_at
+        if self.descent is not Descent.NONE or self._spent is None:
+            return False
+        return not self._flown if given is None else self._spent <= given >= tick - self._valid
+
+    def _in_flight(self, facts: Facts, vehicle: LifeState) -> None:
+        self.active, descends = True, self.descent is not Descent.NONE
+        if vehicle is LifeState.PILOT:
+            self.released = self.climbs = False
+        # still in its reserved column, so it can abort by landing
+        elif vehicle in (LifeState.ARMED, LifeState.TAKING_OFF):
+            self.released = self.released or descends or facts.halted or facts.unfit is not None
+        else:
+            self.released = self.released or vehicle is LifeState.LANDING or (descends and facts.released)
+        self.motors = "disarmed" if self.released else "disarming" if descends else "armed"
+        if vehicle is not LifeState.IN_SWARM:
+            self.state = vehicle
+        elif self.released:
+            self.state = LifeState.LANDING
+        else:
+            self.state = self._in_control(facts)
+
+    def _in_control(self, facts: Facts) -> LifeState:
+        self.climbs = self.climbs and not facts.climbed and self.descent is Descent.NONE
+        if self.descent is Descent.NONE:
+            return LifeState.TAKING_OFF if self.climbs or facts.low else LifeState.IN_SWARM
+        return LifeState.RETURNING if self.descent is Descent.HOME and not self._arrived else LifeState.LANDING
+
+    def _without_driver(self, tick: int, facts: Facts, before: Descent) -> None:
+        """Advance a vehicle without a driver, which `disarm` and `land` only bring to rest."""
+        # in the first tick of a return, `released` still describes the place where the robot is
+        released = facts.released and (self.descent is before or self.descent is not Descent.HOME)
+        if self._flies and self.state is LifeState.LANDING and self.descent is Descent.HOME and released:
+            self._parked = self.released = True
+        if self._parked:
+            self._on_ground(tick, facts, LifeState.READY)
+        elif not facts.located or facts.unfit is not None:
+            self.state = LifeState.PREFLIGHT if facts.located else LifeState.BOOTING
+            self.motors, self.hold = self._before_start(), facts.unfit
+        else:
+            self.motors, self.state = facts.resting, self._in_control(facts)
+            self._flown = self._flown or facts.resting == "armed"
+            if self.descent is not Descent.NONE and released:
+                self.state = LifeState.LANDED if self._flown else LifeState.READY
+
+    def _before_start(self) -> Motors:
+        """Return the order for a driver that may not have reported yet; "disarming" starts no take-off or landing."""
+        if self._active_orders.disarmed is not None and not self._rejoins:
+            return "disarmed"
+        return "disarming" if self._flies or self._active_orders.disarmed is not None else "armed"

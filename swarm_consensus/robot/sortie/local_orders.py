@@ -1,0 +1,120 @@
+"""Local orders, which a robot receives through its node's services, and their persistence across restarts."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Final, Literal, TypeAlias
+
+import msgspec
+
+from swarm_consensus.agreement.errors import StorageError
+from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.messages import NOT_ARMED, Descent
+from swarm_consensus.safety.reasons import Hold, Reason
+
+LocalOrder: TypeAlias = Literal["halt", "resume", "land", "home", "arm", "disarm"]
+FILE: Final = "local.json"
+UNCHECKED: Final = "unchecked"  # a marker file, non-empty until the robot has passed its start checks
+_DISARMED: Final = Hold(Reason.DISARMED, "disarmed")
+
+
+class LocalRecord(msgspec.Struct, omit_defaults=True):
+    """The content of `FILE`. A start without ``rejoin`` discards everything except the halt."""
+
+    halted_at: int | None = None  # tick
+    armed: bool | None = None  # None: as the world file says
+    descent: Descent = Descent.NONE
+    flown: bool = False  # the take-off that ``armed: true`` allows has happened
+
+
+def may_rejoin(disk: Disk, asked: bool) -> bool:
+    """Return whether a starting node may skip the start checks: it has `asked` to, and has passed them before."""
+    with suppress(StorageError):  # preflight reports disk failures
+        if asked:
+            return not disk.load(UNCHECKED)
+        disk.save(UNCHECKED, b"the start checks have not passed\n")
+    return False
+
+
+class LocalOrders:
+    """Applies local orders to a robot's `ActiveOrders`, and stores them on its disk."""
+
+    def __init__(self, config: AgentConfig, active_orders: ActiveOrders, disk: Disk) -> None:
+        self._active_orders, self._disk = active_orders, disk
+        stored = self._load()
+        self._record = stored if config.restarted else LocalRecord(stored.halted_at)
+        if self._record != stored:
+            self._save()
+        armed = self._record.armed
+        if armed is None:
+            active_orders.disarmed = None if config.armed else NOT_ARMED
+        else:
+            active_orders.disarmed, active_orders.arming_at = None if armed else _DISARMED, -1
+        active_orders.descent = self._record.descent
+        self._unchecked = bool(disk.load(UNCHECKED))
+
+    @property
+    def flown(self) -> bool:
+        """Whether the robot has taken off since its last start without ``rejoin``."""
+        return self._record.flown
+
+    def give(self, order: LocalOrder, tick: int) -> None:
+        """Apply and store an order."""
+        active_orders, record = self._active_orders, self._record
+        if order in ("arm", "disarm"):
+            record.armed, active_orders.arming_at = order == "arm", tick
+            active_orders.disarmed = None if record.armed else _DISARMED
+            if record.armed:
+                record.descent = active_orders.descent = Descent.NONE
+        elif order == "halt":
+            record.halted_at = tick
+            if active_orders.arming_at is not None and active_orders.arming_at >= tick:
+                active_orders.arming_at = (
+                    tick - 1 if active_orders.disarmed else tick
+                )  # within one tick the later order counts
+        else:
+            record.halted_at = None
+            record.descent = active_orders.descent = {"land": Descent.HERE, "home": Descent.HOME}.get(
+                order, Descent.NONE
+            )
+        self._save()
+
+    def halts(self, tick: int) -> bool:
+        """Return whether a local halt is in force. A later operator's order lifts it; a later `disarm` overrides it."""
+        active_orders, since = self._active_orders, self._record.halted_at
+        if since is None:
+            return False
+        if since > tick:  # stored before a restart, and the clock has since been set back
+            since = self._record.halted_at = tick
+        if active_orders.released > since:
+            self._record.halted_at = None
+            self._save()
+            return False
+        return active_orders.disarmed is None or active_orders.arming_at is None or active_orders.arming_at < since
+
+    def note_flight(self) -> None:
+        """Remember that the motors have run."""
+        if not self._record.flown:
+            self._record.flown = True
+            self._save()
+
+    def note_checked(self) -> None:
+        """Remember that the start checks have passed, so that the robot may rejoin from anywhere."""
+        if self._unchecked:
+            self._unchecked = False
+            with suppress(StorageError):
+                self._disk.save(UNCHECKED, b"")
+
+    def _load(self) -> LocalRecord:
+        data = self._disk.load(FILE)
+        try:
+            return LocalRecord() if data is None else msgspec.json.decode(data, type=LocalRecord)
+        except UNREADABLE:
+            return LocalRecord(halted_at=2**53, flown=True)  # a corrupt file may have contained a halt
+
+    def _save(self) -> None:
+        with suppress(StorageError):  # the order is obeyed anyway; preflight reports disk failures
+            self._disk.save(FILE, msgspec.json.encode(self._record))

@@ -1,0 +1,248 @@
+"""The tracking controller: the velocity command that keeps a vehicle at its setpoint."""
+
+from __future__ import annotations
+
+import math
+from typing import Final, TypeAlias
+
+import numpy as np
+from mypy_extensions import mypyc_attr
+
+from swarm_consensus.arrays import Array, Vector, spatial
+from swarm_consensus.robot.messages import Odometry, VelocityCommand
+from swarm_consensus.robot.tracking.differential_drive import DifferentialDrive
+from swarm_consensus.safety.vehicle import LEASH, RESERVE, VehicleModel
+from swarm_consensus.safety.wall_margin import WallMargin
+
+Turn: TypeAlias = tuple[float, float, float, float]
+"""A quaternion x, y, z, w."""
+_RESERVE: Final[float] = RESERVE
+_LEASH: Final[float] = LEASH
+_EASE: Final = 0.7  # share of the braking deceleration with which a preferred velocity may change
+
+
+class Traits:
+    """The values of a `VehicleModel` as plain attributes, for compiled code."""
+
+    def __init__(self, model: VehicleModel) -> None:
+        self.flies: bool = model.dims == 3
+        self.trails: bool = model.trails
+        self.lookahead: float = model.offset
+        self.drive = DifferentialDrive(model) if model.on_axle else None
+        self.lag: float = model.lag
+        self.braking: float = model.braking
+        self.gain: float = model.gain
+        self.yaw_rate: float = model.yaw_rate
+        self.tracking: float = model.tracking
+        self.silence: float = model.silence
+
+
+@mypyc_attr(free_list_len=1)
+class VehiclePose:
+    """A vehicle's odometry as plain numbers, converted once per tick."""
+
+    def __init__(self, odometry: Odometry) -> None:
+        self.odometry = odometry
+        self.position = spatial(odometry.position)
+        self.turn = _quaternion(odometry.orientation)
+        self.heading = _heading(self.turn)  # rad, counter-clockwise from east
+
+    @property
+    def is_known(self) -> bool:
+        """Whether position and orientation are finite."""
+        x, y, z = self.position
+        a, b, c, d = self.turn
+        total = x + y + z + a + b + c + d
+        return total - total == 0.0
+
+
+def eased(traits: Traits, asked: Vector, before: Vector, period: float) -> Vector:
+    """Limit the change from the velocity `before` to `asked`, m/s, to what the body can follow.
+
+    A setpoint can turn and stop instantly, and does so when a constraint requires it. An accelerating body then
+    overshoots, so preferred velocities alone do not ask for it.
+    """
+    if not traits.trails:
+        return asked
+    x, y, z = asked[0] - before[0], asked[1] - before[1], asked[2] - before[2]
+    most, change = _EASE * traits.braking * period, math.sqrt(x * x + y * y + z * z)
+    share = most / change if change > most else 1.0
+    return before[0] + share * x, before[1] + share * y, before[2] + share * z
+
+
+def heading_of(orientation: Array) -> float:
+    """Return the yaw of a quaternion (x, y, z, w), rad, counter-clockwise from east."""
+    return _heading(_quaternion(orientation))
+
+
+def _heading(turn: Turn) -> float:
+    x, y, z, w = turn
+    return math.atan2(2.0 * (w * z + x * y), 1.0 - 2.0 * (y * y + z * z))
+
+
+def followed_point(model: VehicleModel, position: Array, heading: float) -> Array:
+    """Return the point of a vehicle that tracks the setpoint, (3,) m.
+
+    This is its centre, except for a rover without inertia. That has a look-ahead point, which unlike the axle can move
+    in any direction at once.
+    """
+    return np.array(_followed(Traits(model), spatial(position), heading)) if model.offset else position
+
+
+def _followed(traits: Traits, position: Vector, heading: float) -> Vector:
+    x, y, z = position
+    ahead = traits.lookahead
+    return x + ahead * math.cos(heading), y + ahead * math.sin(heading), z
+
+
+def rest_point(model: VehicleModel, odometry: Odometry) -> Array:
+    """Return where the tracked point would come to rest after a stop command, (3,) m.
+
+    Unlike the body, this point responds to commands without inertia.
+    """
+    return np.array(rests_at(Traits(model), VehiclePose(odometry)))
+
+
+def rests_at(traits: Traits, pose: VehiclePose) -> Vector:
+    """Return `rest_point` for a converted pose."""
+    x, y, z = _followed(traits, pose.position, pose.heading) if traits.lookahead else pose.position
+    if not traits.trails:
+        return x, y, z
+    u, v, w = _followed_velocity(traits, pose)
+    ahead = traits.lag + 0.5 * math.sqrt(u * u + v * v + w * w) / traits.braking
+    return x + ahead * u, y + ahead * v, z + ahead * w
+
+
+def followed_velocity(traits: Traits, pose: VehiclePose) -> Array:
+    """Return the velocity of the tracked point, (3,) m/s, world frame."""
+    return np.array(_followed_velocity(traits, pose))
+
+
+def _followed_velocity(traits: Traits, pose: VehiclePose) -> Vector:
+    u, v, w = _turned(pose.turn, spatial(pose.odometry.velocity))
+    if traits.lookahead:
+        turn = traits.lookahead * spatial(pose.odometry.angular_velocity)[2]
+        u, v = u - turn * math.sin(pose.heading), v + turn * math.cos(pose.heading)
+    return u, v, w if traits.flies else 0.0
+
+
+def in_world(orientation: Array, vector: Array) -> Array:
+    """Rotate a vector from the body frame into the world frame, (3,)."""
+    return np.array(_turned(_quaternion(orientation), spatial(vector)))
+
+
+def _turned(turn: Turn, vector: Vector) -> Vector:
+    x, y, z, w = turn
+    a, b, c = vector
+    p, q, r = 2.0 * (y * c - z * b), 2.0 * (z * a - x * c), 2.0 * (x * b - y * a)
+    return a + w * p + y * r - z * q, b + w * q + z * p - x * r, c + w * r + x * q - y * p
+
+
+def _quaternion(orientation: Array) -> Turn:
+    numbers: list[float] = orientation.tolist()
+    return numbers[0], numbers[1], numbers[2], numbers[3]
+
+
+def admit(gap: Array, velocity: Array, period: float, tracking: float) -> float:
+    """Return the share of a setpoint's step that keeps it within the tracking error bound of the vehicle.
+
+    This is the largest s in [0, 1] with ``|g + s v T| <= max(tracking, |g|)``, so a vehicle that falls behind (wheel
+    slip, a gust) holds its setpoint back. Every constraint that holds for v also holds for s v, since no bound is
+    negative.
+
+    g is `gap`, from the tracked point to the setpoint, (d,) m; v is `velocity`, (d,) m/s; T is `period`, s.
+    """
+    return _admitted(spatial(gap), spatial(velocity), period, tracking)
+
+
+def _admitted(gap: Vector, velocity: Vector, period: float, tracking: float) -> float:
+    x, y, z = gap
+    u, v, w = velocity[0] * period, velocity[1] * period, velocity[2] * period
+    away, length2 = x * u + y * v + z * w, u * u + v * v + w * w
+    slack = max(tracking * tracking - (x * x + y * y + z * z), 0.0)
+    if length2 + 2.0 * away <= slack or length2 == 0.0:
+        return 1.0
+    share = (-away + math.sqrt(away * away + length2 * slack)) / length2
+    return min(max(share, 0.0), 1.0)  # the squares of tiny steps underflow
+
+
+def follow(
+    model: VehicleModel, heading: float, gap: Array, velocity: Array, speed: float, ahead: float = 0.0
+) -> VelocityCommand:
+    """Return the command u = v + k g, in the heading frame, that keeps the tracked point at the moving setpoint.
+
+    The gain k is at most 1 / (T + q). If the node dies, a vehicle that keeps its last command for that long therefore
+    does not overshoot where the setpoint would have been.
+
+    For a look-ahead point, u becomes v = u.e and w = u.e' / l, with e its heading and e' the normal to the left (Novel,
+    Campion, Bastin, "Control of nonholonomic wheeled mobile robots by state feedback linearization", 1995). Both are
+    scaled down together if one exceeds its limit. A vehicle that is `on_axle` takes w from `DifferentialDrive`.
+
+    Parameters
+    ----------
+    heading
+        Yaw of the vehicle, rad.
+    gap, velocity
+        g, from the tracked point to the setpoint, (3,) m, and v, the setpoint's velocity, (3,) m/s, world frame.
+    speed
+        Speed limit, m/s.
+    ahead
+        T + q, the time for which the vehicle may keep this command, s.
+    """
+    return _command(Traits(model), heading, spatial(gap), spatial(velocity), 1.0, model.tracking, speed, ahead)
+
+
+def _command(
+    traits: Traits,
+    heading: float,
+    gap: Vector,
+    velocity: Vector,
+    share: float,
+    bound: float,
+    speed: float,
+    ahead: float,
+) -> VelocityCommand:
+    """Return `follow` for a setpoint that moves at a `share` of the velocity, under a tracking error `bound`, m."""
+    gain = min(traits.gain, 1.0 / max(ahead, 1e-3))
+    u, v, w = velocity
+    ux, uy, uz = share * u + gain * gap[0], share * v + gain * gap[1], share * w + gain * gap[2]
+    cosine, sine = math.cos(heading), math.sin(heading)
+    forward, left = cosine * ux + sine * uy, -sine * ux + cosine * uy
+    most = _RESERVE * speed
+    if traits.flies:
+        scale = min(1.0, most / max(math.sqrt(ux * ux + uy * uy + uz * uz), 1e-9))
+        return VelocityCommand(np.array((forward * scale, left * scale, uz * scale)), 0.0)
+    if traits.drive is not None:
+        error = cosine * gap[0] + sine * gap[1], cosine * gap[1] - sine * gap[0]
+        turn = traits.drive.turn(error, (cosine * u + sine * v, cosine * v - sine * u), bound, gain, ahead)
+        return VelocityCommand(np.array((min(max(forward, -most), most), 0.0, 0.0)), turn)
+    turn = left / traits.lookahead
+    scale = min(1.0, most / max(abs(forward), 1e-9), traits.yaw_rate / max(abs(turn), 1e-9))
+    return VelocityCommand(np.array((forward * scale, 0.0, 0.0)), turn * scale)
+
+
+def lead(
+    traits: Traits,
+    reference: Vector,
+    rests: Vector,
+    velocity: Vector,
+    heading: float,
+    speed: float,
+    period: float,
+    margin: WallMargin | None = None,
+) -> tuple[float, VelocityCommand]:
+    """Return the share of the setpoint's `velocity` that the vehicle can follow in this tick, and the command.
+
+    `reference` is the setpoint and `rests` the stopping point of the tracked point, m. `speed` is the speed limit, m/s.
+    A `margin` lowers that limit and the tracking error bound.
+    """
+    x, y, z = reference[0] - rests[0], reference[1] - rests[1], reference[2] - rests[2]
+    u, v, w = velocity
+    bound = traits.tracking if margin is None else margin.bound
+    share = _admitted((x, y, z if traits.flies else 0.0), velocity, period, _LEASH * bound)
+    if traits.drive is not None:
+        cosine, sine = math.cos(heading), math.sin(heading)
+        share = min(share, traits.drive.admitted(cosine * y - sine * x, cosine * v - sine * u, bound, period))
+    if margin is not None:
+        share = min(share, margin.speed / max(math.sqrt(u * u + v * v + w * w), 1e-9))
+    return share, _command(traits, heading, (x, y, z), velocity, share, bound, speed, period + traits.silence)

@@ -1,0 +1,94 @@
+"""The part of a robot's configuration that the guarantees rest on."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.vehicle import VehicleModel
+
+
+@dataclass(frozen=True, slots=True)
+class Peer:
+    """One entry of the roster."""
+
+    name: str
+    radius: float  # m, of a sphere that contains the body
+    reach: float  # m, tracking error bound: from the setpoint to the body's centre
+    speed: float  # m/s, speed limit of the setpoint
+    trails: bool = False  # the body has inertia, and trails its setpoint
+    silence: float = 0.0  # s, command timeout: the vehicle keeps its last command this long
+    home: tuple[float, float, float] | None = None  # m, start position of the body's centre; None: anywhere
+    flies: bool = False  # while it is switched off, it may be on the ground below that position
+    height: float = 0.0  # m, of its centre when it rests on the ground
+    localisation: tuple[float, float] = (0.0, 0.0)  # m, bound on its position error: horizontal, vertical
+    sees: bool = False  # it has a scanner
+    creep_reach: float = 0.0  # m, tracking error bound at creeping speed, or less
+
+
+def start_tolerance(reach: float, error: float) -> float:
+    """Return the tolerance of the start position, m, from the tracking and horizontal localisation error bounds.
+
+    The localisation error counts twice, because the position was surveyed with a similar receiver.
+    """
+    return reach + 2.0 * error
+
+
+def sight_room(roster: tuple[Peer, ...], peer: Peer) -> float:
+    """Return the true distance that a rover's setpoint keeps from walls if it `senses_walls`, m.
+
+    It exceeds the margin of every line of sight, so that a wall touches no link at an end.
+    """
+    widest = max([each.reach + each.localisation[0] for each in roster])
+    return max(peer.radius + peer.creep_reach + 0.02, widest + 0.04)
+
+
+@dataclass(frozen=True, slots=True)
+class PeopleModel:
+    """The assumption and the promise of passive safety."""
+
+    walking_speed: float  # m/s, that no person exceeds
+    contact_speed: float  # m/s, that the robot does not exceed when a person reaches it
+
+
+class SafetyConfig:
+    """What the core reads of an `AgentConfig`, which documents the fields. Durations are in ticks."""
+
+    __slots__ = ()
+
+    index: int
+    roster: tuple[Peer, ...]
+    vehicle: VehicleModel
+    rate: int
+    radio_range: float
+    margin: float
+    gain: float
+    max_age: int
+    lost_after: int
+    redundancy: int
+    start_links: frozenset[int]
+    obstacles: tuple[Prism, ...]
+    fence: Array
+    altitude: tuple[float, float]
+    blocking: tuple[Prism, ...]
+    walls_block: bool
+    walls: tuple[Prism, ...]
+    people: PeopleModel | None
+    anywhere: bool
+    parking: tuple[Prism, ...]
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        return tuple([peer.name for peer in self.roster])
+
+    @property
+    def senses_walls(self) -> bool:
+        """Whether links keep line of sight past unmapped walls, for which all robots must be rovers with scanners."""
+        has_links = len(self.roster) > 1 and self.redundancy > 0
+        return self.walls_block and has_links and all(peer.sees and not peer.flies for peer in self.roster)
+
+    @property
+    def period(self) -> float:
+        """Duration of a tick, s."""
+        return 1.0 / self.rate

@@ -1,0 +1,275 @@
+"""Collects one tick's constraints for the safety filter: separation, links, walls, scans, fence and altitude."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+from mypy_extensions import mypyc_attr
+
+from swarm_consensus.arrays import Array, Vector, spatial
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.safety.config import SafetyConfig, sight_room
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.cylinder import keep_outside
+from swarm_consensus.safety.known_places import FOR_EVER
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.links import keep_linked
+from swarm_consensus.safety.obstacles import FreeSpace
+from swarm_consensus.safety.sensing.outline import UNSEEN, FreeOutline
+from swarm_consensus.safety.separation import keep_apart
+from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.safety.trail import off_by
+from swarm_consensus.safety.wall_margin import WallMargin
+from swarm_consensus.safety.walls import WallPiece
+
+if TYPE_CHECKING:  # most walls let the radio pass
+    from swarm_consensus.safety.sight import Sight
+
+CLEARANCE: Final = 0.02  # m, between a wall and a body at its tracking error bound
+_LOWEST, _HIGHEST = Limit("floor"), Limit("ceiling")
+
+
+@dataclass(frozen=True, slots=True)
+class Closed:
+    """A disc in the plane that the setpoint must not enter."""
+
+    limit: Limit
+    middle: Array  # (2,) m
+    radius: float  # m
+
+
+def keep_others(
+    into: Constraints,
+    neighbours: Neighbours,
+    horizon: float,
+    step: float,
+    gain: float,
+    near: list[Limit],
+    link: list[Limit],
+) -> None:
+    """Add the separation constraint for every other robot, and the link constraint for every maintained link.
+
+    Parameters
+    ----------
+    horizon
+        Slack beyond which a constraint cannot be active, m.
+    step
+        Farthest distance that the robot travels on one command, m.
+    gain
+        Share of the slack that may be used per second, 1/s.
+    near, link
+        Labels of the constraints, by robot index.
+    """
+    places, apart, reach, holds = neighbours.places, neighbours.apart, neighbours.reach, neighbours.links.holds
+    gap, far, rho = places.gap, places.far, places.rho
+    for robot in range(len(near)):
+        if neighbours.is_uncertain[robot]:
+            is_lost, adrift = places.walks[robot] != FOR_EVER, robot in neighbours.adrift
+            least = neighbours.contact[robot]
+            keep_outside(into, neighbours.gap(robot), least, rho[robot], gain, is_lost, adrift, near[robot])
+        elif gap[robot] - rho[robot] - apart[robot] < horizon:
+            is_lost = places.walks[robot] != FOR_EVER
+            keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, is_lost, near[robot])
+        if holds[robot] and reach[robot] - far[robot] - rho[robot] < horizon + step:
+            keep_linked(into, places.span(robot), reach[robot], rho[robot], step, gain, link[robot])
+
+
+def wall_clearance(config: SafetyConfig) -> float:
+    """Return the least distance from the setpoint to walls and the fence, m: that of a creeping robot."""
+    me, vehicle = config.roster[config.index], config.vehicle
+    full: float = me.radius + me.reach + vehicle.uncertainty + CLEARANCE
+    if not vehicle.on_axle:
+        return full
+    creeping: float = me.radius + vehicle.creep_reach + vehicle.uncertainty + CLEARANCE
+    if config.senses_walls:
+        return max(creeping, sight_room(config.roster, me) + vehicle.uncertainty)
+    if not config.blocking:
+        return creeping
+    # the ends of a link must stay farther from walls than its line of sight
+    sight: float = max([peer.reach + math.hypot(*peer.localisation) for peer in config.roster]) + 2.0 * CLEARANCE
+    return min(max(creeping, sight), full)
+
+
+def parking_clearance(config: SafetyConfig) -> float:
+    """Return the distance from the setpoint to a closed parking area, which contains only the centres of robots, m."""
+    me, largest = config.roster[config.index], max([peer.radius for peer in config.roster])
+    clearance: float = me.radius + me.reach + config.vehicle.uncertainty + largest + CLEARANCE
+    return clearance
+
+
+@mypyc_attr(allow_interpreted_subclasses=True)
+class Safety:
+    def __init__(self, config: SafetyConfig) -> None:
+        me, vehicle = config.roster[config.index], config.vehicle
+        self._config = config
+        self._speed: float = me.speed
+        self._dims: int = vehicle.dims
+        self.clearance: float = wall_clearance(config)
+        self.margin = WallMargin(vehicle, config.period) if vehicle.on_axle else None
+        self._walls: list[WallPiece] = []  # those near a robot that has a `margin`
+        self._space = FreeSpace(config.obstacles, config.fence)
+        self._ordered: FreeSpace | None = None
+        self._parking = FreeSpace(config.parking, np.zeros((0, 2)), "parking area") if config.parking else None
+        self._parking_clearance = parking_clearance(config)
+        self._altitude: tuple[float, float] = config.altitude
+        self._headroom: float = vehicle.headroom
+        silence = vehicle.silence  # s, for which the vehicle keeps its last command if the node dies
+        self._ahead = config.period + silence  # s, for which each velocity must be safe
+        self._gain = min(config.gain, 1.0 / self._ahead) if silence else config.gain
+        self._horizon = self._speed / self._gain  # m, slack beyond which a constraint cannot be active
+        self.outline: FreeOutline | None = None  # the space that scanners have shown to be free
+        margin = self.margin
+        # m beyond the clearance, within which a wall constrains or slows the robot
+        self.lookout = self._horizon if margin is None else max(margin.span, margin.widest + self._horizon)
+        self._room = 0.0  # m, extra tracking error
+        self._error = 0.0  # m, of position error beyond the world file's bound
+        robots = range(len(config.roster))
+        self._near = [Limit("near", robot) for robot in robots]
+        self._link = [Limit("link", robot) for robot in robots]
+        self._seen = [Limit("sight", robot) for robot in robots]
+
+    def grow(self) -> None:
+        """Append the last robot of the roster."""
+        robot = len(self._near)
+        self._near.append(Limit("near", robot))
+        self._link.append(Limit("link", robot))
+        self._seen.append(Limit("sight", robot))
+        self._parking_clearance = parking_clearance(self._config)
+
+    def keep(self, wall: FreeSpace | None, altitude: tuple[float, float]) -> None:
+        """Set an additional fence, or none, and the altitude band, m. The world's fence always applies."""
+        self._ordered, self._altitude = wall, altitude
+
+    def widen(self, room: float, error: float = 0.0) -> None:
+        """Allow for more tracking error from now on, and beside walls for more position error, m."""
+        if room != self._room or error != self._error:
+            self.clearance += room - self._room + (error - self._error)
+            self._room, self._error = room, error
+
+    def observe(self, position: Vector | None, reference: Vector, tail: Array | None) -> None:
+        """Measure the tracking error, which the margin to walls must cover. Call it in every tick, before `limits`."""
+        if self.margin is None:
+            return
+        if position is None or self._room:  # a vehicle that has exceeded its largest bound keeps no smaller one
+            self.margin.observe(math.inf)
+            return
+        (x, y, _), (u, v, _) = position, reference if tail is None else spatial(tail)
+        self.margin.observe(off_by((x, y, 0.0), (u, v, 0.0), (reference[0], reference[1], 0.0)))
+
+    def off_walls(self, velocity: Vector) -> Vector:
+        """Turn a preferred velocity, m/s, away from walls that would slow the robot down. Call it after `limits`."""
+        if self.margin is None:
+            return velocity
+        offsets = [wall.offset for wall in self._walls]
+        if self.outline is not None:
+            offsets.extend(self.outline.offsets())
+        return self.margin.steered(velocity, offsets, self.clearance)
+
+    def scanned(self, outline: FreeOutline, own: RobotPlace) -> Constraints:
+        """Return the constraints of an outline alone, for a vehicle at `own` that is away from its setpoint."""
+        into = Constraints(self._dims, self._speed)
+        self._keep_inside(into, outline, own)
+        return into
+
+    def _keep_inside(self, into: Constraints, outline: FreeOutline, own: RobotPlace) -> None:
+        outline.measure(own, self.clearance + self._horizon)
+        outline.keep_clear(into, self.clearance, self._gain)
+
+    def limits(self, neighbours: Neighbours, closed: Sequence[Closed] = ()) -> Constraints:
+        """Return the constraints that can be active in this tick. `neighbours` must be up to date."""
+        into, own = Constraints(self._dims, self._speed), neighbours.here
+        if self.margin is not None:
+            self._keep_margin(into, own, self.margin)
+        else:
+            self._space.keep_clear(into, own, self.clearance, self._horizon, self._gain)
+            if self._ordered is not None:
+                self._ordered.keep_clear(into, own, self.clearance, self._horizon, self._gain)
+            if self.outline is not None:
+                self._keep_inside(into, self.outline, own)
+        step = self._speed * self._ahead
+        keep_others(into, neighbours, self._horizon, step, self._gain, self._near, self._link)
+        if neighbours.walls is not None and neighbours.links.held:
+            self._keep_in_sight(into, neighbours, neighbours.walls)
+        if neighbours.sensed is not None:
+            for robot in neighbours.links.held:
+                neighbours.sensed.keep(into, robot, float(neighbours.sight[robot]), self._seen[robot])
+            if neighbours.sensed.glance is not None:
+                into.add_stop(UNSEEN)
+        if self._dims == 3:
+            self._keep_band(into, own.z)
+        for disc in closed:
+            self._keep_out(into, own, disc)
+        self._avoid_unlocated(into, neighbours)
+        return into
+
+    def _avoid_unlocated(self, into: Constraints, neighbours: Neighbours) -> None:
+        """Keep out of the places where robots may be whose positions are unknown or implausible."""
+        own = neighbours.here
+        if self._parking is not None and neighbours.parking_closed:
+            clearance = self._parking_clearance + self._room + self._error
+            self._parking.keep_clear(into, own, clearance, self._horizon, self._gain)
+        for robot in neighbours.misplaced:  # it is at its start if its odometry is what is wrong
+            home = self._config.roster[robot].home
+            if home is not None:
+                self._keep_out(into, own, Closed(self._near[robot], np.array(home[:2]), neighbours.least(robot)))
+
+    def _keep_margin(self, into: Constraints, own: RobotPlace, margin: WallMargin) -> None:
+        """Keep clear of walls, fences and unseen space by the margin that the distance to the nearest one affords."""
+        reach, outline = self.clearance + self.lookout, self.outline
+        walls = self._walls = self._space.within(own, reach)
+        if self._ordered is not None:
+            walls.extend(self._ordered.within(own, reach))
+        nearest = reach if outline is None else outline.measure(own, reach)
+        margin.update(min([nearest, *[wall.distance for wall in walls]]) - self.clearance)
+        for wall in walls:
+            wall.keep_clear(into, own, self.clearance + margin.extra, self._gain)
+        if outline is not None:
+            outline.keep_clear(into, self.clearance + margin.extra, self._gain)
+
+    def _keep_in_sight(self, into: Constraints, neighbours: Neighbours, walls: Sight) -> None:
+        """Keep the line of sight of maintained links near walls that block the radio."""
+        held = list(neighbours.links.held)
+        reference, tail = neighbours.here.points
+        seen = walls.limits(
+            reference,
+            neighbours.positions(held),
+            neighbours.view.rho[held],
+            neighbours.sight[held],
+            self._speed,
+            self._ahead,
+            self._gain,
+            self._dims,
+            (tail, neighbours.places.tails()[held]) if neighbours.places.trailing else None,
+        )
+        if seen is None:
+            return
+        limits, links = seen
+        limits.add_to(into, [self._seen[held[link]] for link in links.tolist()])
+
+    def _keep_out(self, into: Constraints, own: RobotPlace, disc: Closed) -> None:
+        """Keep out of a disc; from inside, do not go further in."""
+        x, y = disc.middle.tolist()
+        x, y = x - own.x, y - own.y
+        if own.trails:  # from the nearest point of its segment
+            u, v = own.x - own.u, own.y - own.v
+            size2 = u * u + v * v
+            share = 1.0 + (x * u + y * v) / size2 if size2 > 0.0 else 1.0
+            share = min(max(share, 0.0), 1.0)
+            x, y = x + (1.0 - share) * u, y + (1.0 - share) * v
+        distance = math.sqrt(x * x + y * y)
+        if 0.0 < distance < disc.radius + self._horizon:
+            bound = self._gain * max(distance - disc.radius, 0.0)
+            into.add(x / distance, y / distance, 0.0, 0.0, bound, disc.limit)
+
+    def _keep_band(self, into: Constraints, z: float) -> None:
+        """Keep a multirotor within its altitude band."""
+        reach = self._headroom + self._room
+        low, high = z - self._altitude[0] - reach, self._altitude[1] - reach - z
+        if low < self._horizon:
+            into.add(0.0, 0.0, -1.0, 0.0, self._gain * max(low, 0.0), _LOWEST)
+        if high < self._horizon:
+            into.add(0.0, 0.0, 1.0, 0.0, self._gain * max(high, 0.0), _HIGHEST)

@@ -1,0 +1,153 @@
+r"""The last known positions of the other robots, and how far each may have moved since.
+
+The setpoint of robot j moves at most at its speed limit V_j. Let T be the tick period and s the tick of j's newest
+state. Throughout tick k, j is then within the uncertainty radius
+
+.. math:: \rho = V_j \, T \, \max(1, k + 1 - s)
+
+of that position. This robot's command timeout is added to the time, and a stop that j has announced makes rho 0. A
+clock error of e seconds adds V_j e, which `control.margin_m` must cover.
+
+Each attribute is an array by robot index, because a tick reads all robots and contiguous memory is faster. The robot's
+own entry holds a distant position, so that it produces no constraint.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import Final
+
+import numpy as np
+from librt.vecs import append, vec
+from mypy_extensions import i64
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.safety.config import Peer, SafetyConfig
+from swarm_consensus.safety.span import RobotPlace, Span
+
+NEVER: Final = -1  # tick of the newest state, if there is none
+FOR_EVER: Final = 2**60  # ticks
+_FAR: Final = 1e6  # m, position of a robot without a state, so that it constrains nothing
+
+
+class KnownPlaces:
+    def __init__(self, config: SafetyConfig) -> None:
+        peers, own = config.roster, config.index
+        count = len(peers)
+        self._count: i64 = count
+        self._silent: i64 = math.ceil(peers[own].silence * config.rate)  # ticks of this robot's command timeout
+        self.trails: vec[bool] = vec[bool]([peer.trails for peer in peers])  # whether each body has inertia
+        self.trailing = any(peer.trails for peer in peers)
+        self.here = RobotPlace(0.0, 0.0, 0.0)
+        self.here.trails = peers[own].trails
+        self.ticks: vec[i64] = vec[i64]([NEVER] * count)  # tick of each state
+        self.ticks[own] = FOR_EVER  # no relayed state of this robot is newer
+        self.stays: vec[i64] = vec[i64]([0] * count)  # tick until which each has announced a stop
+        # upper bound on the ticks for which each moved after its state; finite if it is lost
+        self.walks: vec[i64] = vec[i64]([FOR_EVER] * count)
+        self._steps: vec[float] = vec[float]([peer.speed * config.period for peer in peers])  # m, longest step per tick
+        self._steps[own] = 0.0
+        self.x: vec[float] = vec[float]([_FAR] * count)  # m, setpoints
+        self.y: vec[float] = vec[float]([_FAR] * count)
+        self.z: vec[float] = vec[float]([_FAR] * count)
+        self.u, self.v, self.w = self.x, self.y, self.z  # m, tails; equal to the setpoints without inertia
+        self.rho: vec[float] = vec[float]([0.0] * count)  # m, position uncertainty during this tick
+        self.distance: vec[float] = vec[float]([0.0] * count)  # m, between the setpoints
+        self.gap = self.far = self.distance  # m, smallest and largest distance between the two segments
+        self._share_or_trail([_FAR] * count, [_FAR] * count, [_FAR] * count)
+        self._span = Span(self.here, RobotPlace(_FAR, _FAR, _FAR))
+
+    def grow(self, peer: Peer, period: float) -> None:
+        """Append a robot without a state."""
+        self._count += 1
+        self.trails, self._steps = append(self.trails, peer.trails), append(self._steps, peer.speed * period)
+        self.ticks, self.stays, self.walks = append(self.ticks, NEVER), append(self.stays, 0), append(self.walks, 0)
+        u, v, w = [*self.u, _FAR], [*self.v, _FAR], [*self.w, _FAR]
+        self.x, self.y, self.z = append(self.x, _FAR), append(self.y, _FAR), append(self.z, _FAR)
+        self.rho, self.distance = append(self.rho, 0.0), append(self.distance, _FAR)
+        self.trailing = self.trailing or peer.trails
+        self._share_or_trail(u, v, w)
+
+    def _share_or_trail(self, u: list[float], v: list[float], w: list[float]) -> None:
+        """Set the tails. Without inertia in the swarm, tails and gaps are the arrays of setpoints and distances."""
+        if self.trailing:
+            self.u, self.v, self.w = vec[float](u), vec[float](v), vec[float](w)
+            self.gap, self.far = vec[float]([_FAR] * len(u)), vec[float]([_FAR] * len(u))
+        else:
+            self.u, self.v, self.w, self.gap, self.far = self.x, self.y, self.z, self.distance, self.distance
+
+    def forget(self, robot: i64) -> None:
+        """Remove a robot's state."""
+        self.ticks[robot], self.stays[robot] = NEVER, 0
+        self.put(robot, _FAR, _FAR, _FAR)
+        self.trail(robot, _FAR, _FAR, _FAR)
+
+    def put(self, robot: i64, x: float, y: float, z: float) -> None:
+        """Set a robot's setpoint, and its tail too if it has no inertia."""
+        self.x[robot], self.y[robot], self.z[robot] = x, y, z
+        if self.trailing and not self.trails[robot]:
+            self.u[robot], self.v[robot], self.w[robot] = x, y, z
+
+    def trail(self, robot: i64, u: float, v: float, w: float) -> None:
+        """Set the tail of a robot with inertia."""
+        self.u[robot], self.v[robot], self.w[robot] = u, v, w
+
+    def measure(self, tick: i64) -> None:
+        """Compute the distance to each robot, and its position uncertainty during this tick."""
+        here, silent = self.here, self._silent
+        ticks, stays, walks, steps = self.ticks, self.stays, self.walks, self._steps
+        x, y, z, rho, distance = self.x, self.y, self.z, self.rho, self.distance
+        robot: i64 = 0
+        while robot < self._count:
+            # if this node dies now, its vehicle continues for the command timeout while the others move too
+            age: i64 = silent + 1
+            if ticks[robot] < tick:
+                age += tick - ticks[robot]
+            if stays[robot] > tick + silent:  # an announced stop is binding
+                age = 0
+            age = min(age, walks[robot])
+            rho[robot] = steps[robot] * float(age)
+            dx, dy, dz = here.x - x[robot], here.y - y[robot], here.z - z[robot]
+            distance[robot] = math.sqrt(dx * dx + dy * dy + dz * dz)
+            robot += 1
+        if self.trailing:
+            robot = 0
+            while robot < self._count:
+                span = self.span(robot)
+                self.gap[robot], self.far[robot] = span.gap, span.far
+                robot += 1
+
+    def span(self, robot: i64) -> Span:
+        """Return the geometry between this robot and another one. It is valid until the next call."""
+        span = self._span
+        other = span.other
+        other.x, other.y, other.z = self.x[robot], self.y[robot], self.z[robot]
+        other.u, other.v, other.w = self.u[robot], self.v[robot], self.w[robot]
+        other.trails = self.trails[robot]
+        span.measure()
+        return span
+
+    def points(self, robots: Sequence[int]) -> Array:
+        """Return the last known setpoints, (k, 3) m."""
+        return _rows([(self.x[robot], self.y[robot], self.z[robot]) for robot in robots])
+
+    def tails(self) -> Array:
+        """Return the tails of all robots, (n, 3) m."""
+        return _rows([(self.u[robot], self.v[robot], self.w[robot]) for robot in range(self._count)])
+
+
+class View:
+    """The position uncertainty of the other robots during one tick, by robot index."""
+
+    def __init__(self, places: KnownPlaces) -> None:
+        self._places = places
+
+    @property
+    def rho(self) -> Array:
+        """How far each robot may be from its last known setpoint, (n,) m."""
+        return np.array(self._places.rho)
+
+
+def _rows(points: list[tuple[float, float, float]]) -> Array:
+    return np.array([number for point in points for number in point]).reshape(-1, 3)

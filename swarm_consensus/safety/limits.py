@@ -1,0 +1,60 @@
+"""Labels that identify constraints, and constraints in array form."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Literal, TypeAlias
+
+import msgspec
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.safety.constraints import Constraints
+
+Kind: TypeAlias = Literal[
+    "near",  # separation from another robot
+    "link",  # maximum length of a maintained link
+    "sight",  # line of sight of a maintained link
+    "obstacle",
+    "scan",  # something that a scanner sees, or the shadow behind it
+    "unseen",  # space outside the scanners' field of view
+    "people",  # a person could reach the robot before it has slowed down
+    "fence",
+    "floor",
+    "ceiling",
+    "dock",  # a dock that the robot may not enter at present
+    "system",  # a constraint of a user's system
+    "strayed",  # the tracking error exceeds the vehicle's stated bound
+    "speed",  # a user's command exceeds the speed limit or the yaw rate
+    "tracking",  # the vehicle does not follow a user's command closely enough
+]
+
+
+class Limit(msgspec.Struct, frozen=True):
+    """The label of a constraint: what it protects."""
+
+    kind: Kind
+    robot: int | None = None  # index of the other robot
+    name: str = ""  # display name of a wall or dock: "obstacle 1", "dock west"
+
+    def words(self, names: Sequence[str]) -> str:
+        """Format the label, given the robots' names: "link rover_2", "obstacle 1", "fence"."""
+        return self.name or self.kind if self.robot is None else f"{self.kind} {names[self.robot]}"
+
+
+def kind_of_label(words: str) -> str:
+    """Return the kind of a label formatted by `Limit.words`."""
+    return words.partition(" ")[0]
+
+
+class Limits(msgspec.Struct, frozen=True):
+    """k constraints on one robot's velocity, in the form defined in `constraints`."""
+
+    axis: Array  # (k, d) unit vectors
+    slope: Array  # (k,) kappa: 0 is a half-space, (0, 1) a cone, >= 1 a stop
+    bound: Array  # (k,) m/s, not negative; 0 where slope > 0
+
+    def add_to(self, into: Constraints, known: Sequence[Limit]) -> None:
+        """Add the constraints to `into`, with the labels `known`."""
+        rows = zip(self.axis.tolist(), self.slope.tolist(), self.bound.tolist(), known, strict=True)
+        for (x, y, *z), slope, bound, limit in rows:
+            into.add(x, y, z[0] if z else 0.0, slope, bound, limit)

@@ -1,0 +1,101 @@
+"""The links that one robot maintains, in the forms that the filter, the frame and the status need."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+import numpy as np
+from librt.vecs import append, vec
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.network.frame import pack_ids
+from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.known_places import FOR_EVER, KnownPlaces
+from swarm_consensus.safety.link_obstruction import Anchor, LinkObstruction
+from swarm_consensus.safety.topology_control import TopologyControl
+
+
+class LinkMaintenance:
+    """`longest` is the maximum length of a link to each robot, (n,) m; `wall_margin` its clearance from walls, m."""
+
+    def __init__(self, config: SafetyConfig, longest: Array, wall_margin: float) -> None:
+        self._names = config.names
+        self._max_age: int = config.max_age
+        self.enabled: bool = config.redundancy > 0  # False: the world file allows the swarm to disconnect
+        reach = longest if self.enabled else np.zeros(len(self._names))  # 0: no link is ever formed
+        start = config.start_links if self.enabled else ()
+        walls = LinkObstruction(config.blocking, wall_margin)
+        self.topology = TopologyControl(config.index, reach, config.max_age, config.redundancy, start, walls)
+        self.suspended = False
+        self._parting: dict[int, int] = {}  # tick at which a link was dropped, until its other end has a newer state
+        self.held: tuple[int, ...] = ()  # robot indices
+        self.holds: vec[bool] = vec[bool]([False] * len(self._names))  # the same, by robot index
+        self.names: tuple[str, ...] = ()
+        self.bitmap = b""
+        self._refresh()
+
+    @property
+    def anchor(self) -> Anchor:
+        """The setpoint at the start of the epoch, mm."""
+        return self.topology.anchor
+
+    def grow(self, name: str, longest: float) -> None:
+        """Append a robot, with the maximum length of a link to it, m."""
+        self._names, self.holds = (*self._names, name), append(self.holds, False)
+        self.topology.grow(longest if self.enabled else 0.0)
+
+    def drop(self, robots: Iterable[int]) -> None:
+        self.topology.drop(robots)
+        self._refresh()
+
+    def drop_all(self) -> None:
+        self.drop(range(len(self._names)))
+
+    def suspend(self, suspended: bool) -> None:
+        """Drop all links and form none while this robot's vehicle is not under control."""
+        self.suspended = suspended
+        if suspended:
+            self.drop_all()
+
+    def end_epoch(self, tick: int, setpoint: Array, distances: Array, excluded: set[int], tight: set[int]) -> None:
+        """Drop and form links. `distances` are upper bounds, (n,) m; no link forms to an `excluded` robot.
+
+        Links to the `tight` robots are advertised as obstructed.
+        """
+        if self.suspended:
+            excluded = {*excluded, *range(len(self._names))}
+        if self.topology.turn(tick, setpoint, distances, excluded, tight):
+            before = self.held
+            self._refresh()
+            self._parting.update({robot: tick for robot in before if robot not in self.held})
+
+    def stale(self, places: KnownPlaces, tick: int) -> int | None:
+        """Return a linked robot whose state is too old to move on, or None.
+
+        A link that was just dropped counts until a newer state of its other end arrives. If the radio failed at that
+        moment, the robots beyond it believe that it is still maintained, and assume that this robot stops once it is
+        stale.
+        """
+        oldest = tick - self._max_age
+        if self._parting:
+            self._parting = {
+                robot: since
+                for robot, since in self._parting.items()
+                if places.ticks[robot] <= since and places.walks[robot] == FOR_EVER
+            }
+        for robot in self.held:
+            if places.ticks[robot] < oldest:
+                return robot
+        for robot in self._parting:
+            if places.ticks[robot] < oldest:
+                return robot
+        return None
+
+    def _refresh(self) -> None:
+        self.held = tuple(sorted(self.topology.held))
+        for robot in range(len(self._names)):
+            self.holds[robot] = False
+        for robot in self.held:
+            self.holds[robot] = True
+        self.names = tuple([self._names[robot] for robot in self.held])
+        self.bitmap = pack_ids((*self.held, *self.topology.marks))

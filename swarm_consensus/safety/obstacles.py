@@ -1,0 +1,142 @@
+"""Obstacle avoidance and the geofence.
+
+Obstacles and the outside of the geofence are decomposed once into convex prisms. One half-space constraint (`walls`)
+guarantees the clearance from one prism, so one constraint per nearby prism is safe for non-convex polygons too.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import lru_cache
+from typing import Final
+
+import numpy as np
+import shapely
+from shapely import Polygon, STRtree
+
+from swarm_consensus.arrays import Array, norm
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.safety.walls import WallPiece, keep_clear
+
+_NEIGHBOURHOOD: Final = 1.0  # m, extra radius of a spatial query, so that its result can be reused
+_RIM: Final = 1.0  # m, thickness of the wall that represents the geofence; more than a robot moves in a tick
+
+
+@dataclass(frozen=True, slots=True)
+class Prism:
+    """An obstacle: a polygon extruded upwards from the ground."""
+
+    polygon: Array  # (m, 2) m, corners in either direction; need not be convex
+    height: float  # m
+
+
+def blocking_walls(walls: Sequence[Prism], altitude: float, clearance: float) -> list[Prism]:
+    """Return the walls that a setpoint at `altitude`, m, cannot pass over with the given `clearance`, m."""
+    return [wall for wall in walls if wall.height + clearance > altitude]
+
+
+class Decomposition:
+    """The convex `pieces` of polygons and of a wall around a geofence, with a spatial index.
+
+    `sources` gives the index of each piece's polygon, or the number of polygons for the geofence.
+    """
+
+    def __init__(self, polygons: Sequence[Array], fence: Array) -> None:
+        shapes: list[shapely.Geometry] = [Polygon(polygon) for polygon in polygons]
+        if len(fence):
+            inside = Polygon(fence)
+            shapes.append(inside.buffer(_RIM, join_style="mitre").difference(inside))
+        parts = [(piece, source) for source, shape in enumerate(shapes) for piece in convex_pieces(shape)]
+        self.pieces: list[Polygon] = [piece for piece, _ in parts]
+        self.sources: list[int] = [source for _, source in parts]
+        self.tree = STRtree(self.pieces)
+
+
+def decomposed(walls: Sequence[Prism], fence: Array) -> Decomposition:
+    """Return the decomposition of a map, shared by all robots of a process. `fence` is (m, 2) m, and may be empty."""
+    outlines = [fence, *[wall.polygon for wall in walls]]
+    return _decomposed(tuple([np.asarray(corners, dtype=float).tobytes() for corners in outlines]))
+
+
+@lru_cache(maxsize=8)
+def _decomposed(outlines: tuple[bytes, ...]) -> Decomposition:
+    polygons = [np.frombuffer(corners).reshape(-1, 2) for corners in outlines]
+    return Decomposition(polygons[1:], polygons[0])
+
+
+class FreeSpace:
+    """The space inside the geofence and outside the obstacles. `fence` has shape (m, 2), m, and may be empty."""
+
+    def __init__(self, obstacles: Sequence[Prism], fence: Array, name: str = "obstacle") -> None:
+        self._name = name  # of the obstacles in the labels of constraints
+        self._map = decomposed(obstacles, fence)
+        self._heights: list[float] = [float(prism.height) for prism in obstacles]
+        self._pieces: dict[int, WallPiece] = {}  # created on first use; each robot has its own, since they hold state
+        self._query = (0.0, 0.0, -1.0)  # x, y and radius of the last tree query, m
+        self._near: list[WallPiece] = []
+        self._free = (0.0, 0.0, 0.0, 0.0)  # centre and radius of a ball in which no constraint can be active, m
+
+    def keep_clear(self, into: Constraints, own: RobotPlace, clearance: float, horizon: float, gain: float) -> None:
+        """Add a constraint for each nearby piece. An aerial robot may pass above obstacles.
+
+        `clearance` is the minimum distance from the robot's segment to a piece, m. Pieces more than `horizon`, m,
+        beyond the clearance are omitted. `gain` is the CBF gain, 1/s.
+        """
+        x, y, z = own.x, own.y, own.z
+        at_x, at_y, at_z, around = self._free
+        if not own.trails and norm(x - at_x, y - at_y, z - at_z) < around:
+            return
+        reach = clearance + horizon
+        self._update_nearby(x, y, reach + (norm(x - own.u, y - own.v) if own.trails else 0.0))
+        nearest = keep_clear(self._near, into, own, clearance, reach, gain)
+        if nearest > reach and self._near and not own.trails:
+            queried_x, queried_y, queried = self._query
+            unlisted = queried - norm(x - queried_x, y - queried_y) - reach
+            self._free = (x, y, z, min(nearest - reach, unlisted))
+
+    def within(self, own: RobotPlace, reach: float) -> list[WallPiece]:
+        """Return the pieces within `reach`, m, of a ground robot's segment, each measured from it."""
+        self._update_nearby(own.x, own.y, reach + norm(own.x - own.u, own.y - own.v))
+        return [piece for piece in self._near if piece.measure(own, False) <= reach]
+
+    def _update_nearby(self, x: float, y: float, reach: float) -> None:
+        """Cache the pieces that may be within `reach`, in file order, unless the last query still covers them."""
+        at_x, at_y, queried = self._query
+        if norm(x - at_x, y - at_y) + reach > queried:
+            self._query = (x, y, reach + _NEIGHBOURHOOD)
+            found = self._map.tree.query(shapely.Point(x, y), predicate="dwithin", distance=self._query[2])
+            self._near = [self._piece(index) for index in sorted(found.tolist())]
+
+    def _piece(self, index: int) -> WallPiece:
+        piece = self._pieces.get(index)
+        if piece is None:
+            source, corners = self._map.sources[index], _corners(self._map.pieces[index])
+            if source < len(self._heights):
+                piece = WallPiece(corners, self._heights[source], Limit("obstacle", name=f"{self._name} {source + 1}"))
+            else:
+                piece = WallPiece(corners, np.inf, Limit("fence"))
+            self._pieces[index] = piece
+        return piece
+
+
+def _corners(piece: Polygon) -> list[tuple[float, float]]:
+    return [(x, y) for x, y in shapely.get_coordinates(piece.exterior)[:-1].tolist()]
+
+
+def convex_pieces(shape: shapely.Geometry) -> list[Polygon]:
+    """Decompose a shape into convex polygons, by constrained Delaunay triangulation unless it is convex."""
+    if isinstance(shape, Polygon) and not shape.interiors and shape.convex_hull.equals(shape):
+        return [shape]
+    return list(shapely.get_parts(shapely.constrained_delaunay_triangles(shape)))
+
+
+def fence_corners(bounds: Sequence[Sequence[float]]) -> Array:
+    """Return the geofence as a polygon, shape (m, 2). Two points are opposite corners of a rectangle."""
+    corners = np.array([corner[:2] for corner in bounds], dtype=float)
+    if len(corners) != 2:
+        return corners
+    (west, south), (east, north) = corners.min(axis=0), corners.max(axis=0)
+    return np.array([[west, south], [east, south], [east, north], [west, north]])

@@ -1,0 +1,114 @@
+"""Passive safety: a speed limit under which the vehicle has slowed to the contact speed before a person reaches it.
+
+A person may be beyond any edge of the newest scans, seen or hidden, except behind a wall of the map. With D the
+distance from the robot's segment to the nearest such edge, V the walking speed and T + q the time for which the vehicle
+may keep a command, the limit is the greatest u with
+
+    V (age + T + q + t(u)) + u (T + q) <= D - clearance,
+
+where t(u) is the time to slow from u to the contact speed. docs/guarantees.md has the proof.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import Any, Final
+
+import numpy as np
+import shapely
+from mypy_extensions import i64
+
+from swarm_consensus.arrays import Vector, dot
+from swarm_consensus.safety.config import PeopleModel, SafetyConfig
+from swarm_consensus.safety.sensing.outline import offset_from_edge
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.sensing.view import FAR, SEEN, ScanView
+from swarm_consensus.safety.span import RobotPlace
+
+_CREEP: Final = 0.95  # share of the contact speed that is always allowed; the rest covers the drive's speed error
+_AIM: Final = 0.01  # rad, heading error that a return on a wall may have
+_STEPS: Final = 64
+
+
+class PeopleLimit:
+    """One robot's speed limit among people.
+
+    Attributes
+    ----------
+    speed
+        The limit of the vehicle's command in this tick, m/s.
+    pace
+        The limit of the setpoint, m/s. It is zero until the tail has slowed to `speed`.
+    """
+
+    def __init__(self, config: SafetyConfig, people: PeopleModel) -> None:
+        vehicle, fastest = config.vehicle, config.roster[config.index].speed
+        self._period: float = config.period
+        self._walk: float = people.walking_speed
+        self._lag: float = vehicle.lag
+        self._braking: float = vehicle.braking
+        # A model without inertia has its stopping distance within its tracking error bound.
+        lag = config.period + (vehicle.lag if vehicle.trails else vehicle.tracking / vehicle.speed)
+        creep, ahead = min(_CREEP * people.contact_speed, fastest), config.period + vehicle.silence
+        speeds = np.linspace(creep, fastest, _STEPS)
+        slowing = lag * np.log(speeds / creep) + (speeds - creep) / vehicle.braking
+        self._speeds: list[float] = speeds.tolist()
+        self._needs: list[float] = (self._walk * (ahead + slowing) + speeds * ahead).tolist()  # m, with a new scan
+        self._tolerances = [model.error + vehicle.uncertainty for model in vehicle.scanners]  # m
+        rings = [shapely.LinearRing(wall.polygon) for wall in config.walls]
+        self._walls = shapely.multilinestrings(rings) if rings else None
+        shapely.prepare(self._walls)
+        # s; younger scans count as this old, so that the limit does not pulse with each scan
+        self._least_age: float = 1.0 / min([model.rate for model in vehicle.scanners]) + config.period
+        self._tail: Vector = (0.0, 0.0, 0.0)  # m/s
+        self.speed = self.pace = 0.0
+        self.slows = True  # `speed` is below the robot's own limit
+
+    def distance(self, age: float) -> float:
+        """Return the distance beyond the clearance at which nobody slows the robot, m, for a scan of an `age`, s."""
+        return self._needs[-1] + self._walk * age
+
+    def explained(self, scan: Scan, radius: float) -> list[bool]:
+        """Return for each beam whether it ends on a wall of the map within `radius`, m; empty without walls."""
+        if self._walls is None:
+            return []
+        near = scan.ranges < 1.5 * radius
+        found: Any = np.zeros(len(near), dtype=bool)
+        points = shapely.points(scan.points()[near])
+        found[near] = shapely.dwithin(self._walls, points, self._tolerances[scan.scanner] + _AIM * scan.ranges[near])
+        beams: list[bool] = found.tolist()
+        return beams
+
+    def update(self, views: Sequence[ScanView], own: RobotPlace, now: float, clearance: float) -> None:
+        """Set the limits from each scanner's newest view. `now` is in s, and the `clearance` of the body in m."""
+        spare = math.inf if views else 0.0
+        for view in views:
+            spare = min(
+                spare, _nearest_entry(view, own) - clearance - self._walk * max(now - view.time, self._least_age)
+            )
+        step = 0
+        while step + 1 < _STEPS and self._needs[step + 1] <= spare:
+            step += 1
+        speed = self.speed = self._speeds[step]
+        self.slows = step + 1 < _STEPS
+        x, y, z = own.x - own.u, own.y - own.v, own.z - own.w
+        length, lag = math.sqrt(x * x + y * y + z * z), max(self._lag, self._period)
+        rate = 2.0 / (lag + math.sqrt(lag * lag + 2.0 * length / self._braking))  # 1/s
+        self._tail = (rate * x, rate * y, rate * z)
+        excess = length - (self._lag + 0.5 * speed / self._braking) * speed
+        self.pace = max(speed - max(excess, 0.0) / self._period, 0.0)
+
+    def resumed(self, before: Vector, wanted: Vector) -> Vector:
+        """Return the velocity from which the setpoint accelerates, m/s: the tail's, if it has waited for that."""
+        return self._tail if dot(before, before) < dot(self._tail, self._tail) < dot(wanted, wanted) else before
+
+
+def _nearest_entry(view: ScanView, own: RobotPlace) -> float:
+    """Return the distance from a robot's segment to the nearest edge across which a person may come, m."""
+    xs, ys, kinds, nearest2 = view.xs, view.ys, view.kinds, math.inf
+    for edge in range(i64(len(xs))):
+        if FAR <= kinds[edge] <= SEEN:
+            x, y, _, _ = offset_from_edge(own, xs[edge - 1], ys[edge - 1], xs[edge], ys[edge])
+            nearest2 = min(nearest2, x * x + y * y)
+    return math.sqrt(nearest2)

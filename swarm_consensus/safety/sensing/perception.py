@@ -1,0 +1,154 @@
+"""One robot's scanners: checks their scans, and keeps the outline of the space that they have shown to be free."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import Final
+
+from swarm_consensus.arrays import Vector, norm
+from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.sensing.memory import ScanMemory
+from swarm_consensus.safety.sensing.outline import FreeOutline
+from swarm_consensus.safety.sensing.people import PeopleLimit
+from swarm_consensus.safety.sensing.scan import Scan, ScanError, cleaned
+from swarm_consensus.safety.sensing.sectors import Sectors
+from swarm_consensus.safety.sensing.view import ScanView
+from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.safety.vehicle import RESERVE
+
+_PEOPLE: Final = Limit("people")
+_LATENCY: Final = 0.1  # s, of a scan, that the horizon allows for; a later scan slows the robot
+
+
+class Perception:
+    """Call `receive` and then `update` in each tick.
+
+    `lookout` is the distance beyond the clearance within which an obstacle constrains or slows the robot, m.
+
+    Attributes
+    ----------
+    outline
+        The space that is known to be free.
+    fault
+        Why the robot must stop; None while every scanner's last scan is usable and fresh.
+    people
+        The speed limit among people; None if the world has none.
+    """
+
+    def __init__(self, config: SafetyConfig, lookout: float) -> None:
+        vehicle = config.vehicle
+        self._models, count = vehicle.scanners, len(vehicle.scanners)
+        self._period: float = config.period
+        self._timeouts: list[float] = [model.timeout for model in self._models]
+        speed: float = config.roster[config.index].speed
+        self._age: float = 1.0 / min([model.rate for model in self._models]) + _LATENCY  # s, of a scan in use
+        self._travel = speed * self._age + vehicle.radius  # m, from the scanner at that time to the tail
+        self._stopping: float = vehicle.stopping(speed)
+        self._lookout = lookout + self._stopping + speed * self._age
+        self._memory = ScanMemory(self._models, vehicle.radius + vehicle.reach if vehicle.dims == 3 else math.inf)
+        self._sectors = Sectors()
+        self._views: dict[int, ScanView] = {}  # the newest of each scanner
+        self._times = [-math.inf] * count  # s, of each scanner's newest usable scan
+        self._errors = [""] * count  # why its last scan was unusable
+        self._now = 0.0  # s
+        self._is_traced = False
+        self.outline = FreeOutline()
+        self.fault: Hold | None = None
+        self.people = None if config.people is None else PeopleLimit(config, config.people)
+
+    def receive(self, tick: int, scans: Sequence[Scan]) -> tuple[Scan, ...]:
+        """Check the scans that have arrived, set `fault`, and return each scanner's newest usable one, `cleaned`."""
+        now = self._now = tick * self._period
+        usable: dict[int, Scan] = {}
+        for scan in scans:
+            scanner = int(scan.scanner)
+            if not 0 <= scanner < len(self._models):
+                continue
+            try:
+                clean = self._checked(scan, scanner)
+            except ScanError as error:
+                self._errors[scanner] = str(error)
+                continue
+            if clean.time > self._times[scanner]:
+                usable[scanner], self._times[scanner], self._errors[scanner] = clean, clean.time, ""
+        self.fault = None
+        for scanner in range(len(self._models)):
+            if self._errors[scanner] or not -1.0 < now - self._times[scanner] <= self._timeouts[scanner]:
+                self.fault = self._describe(scanner)
+                break
+        return tuple(usable.values())
+
+    def _checked(self, scan: Scan, scanner: int) -> Scan:
+        clean = cleaned(scan, self._models[scanner])
+        age: float = self._now - clean.time
+        if age > self._timeouts[scanner]:
+            raise ScanError(f"it is {age:.2f} s old, must be at most timeout_s, {self._timeouts[scanner]:g} s")
+        if age < -2.0 * self._period:
+            raise ScanError(f"its stamp is {-age:.2f} s in the future; synchronise the scanner's clock")
+        if self._times[scanner] > self._now + 2.0 * self._period:  # the clock was set back
+            self._times[scanner] = -math.inf
+        return clean
+
+    def _describe(self, scanner: int) -> Hold:
+        name = f"scanner {scanner + 1}" if len(self._models) > 1 else "the scanner"
+        if self._errors[scanner]:
+            return Hold(Reason.NO_SCAN, f"stopped: unusable scan from {name}: {self._errors[scanner]}")
+        if self._times[scanner] == -math.inf:
+            return Hold(Reason.NO_SCAN, f"stopped: no scan from {name} so far")
+        return Hold(Reason.NO_SCAN, f"stopped: no scan from {name} for more than {self._timeouts[scanner]:g} s")
+
+    def forget(self) -> None:
+        """Discard all scans, because the odometry that placed them has jumped or the vehicle was out of control."""
+        self._views, self._is_traced = {}, False
+        self._memory.clear()
+
+    def update(self, scans: Sequence[Scan], own: RobotPlace, clearance: float, margin: float) -> None:
+        """Add the result of `receive`.
+
+        All space within the `clearance` of the robot's segment is free, and its body is within a further `margin`; m.
+        """
+        horizon, people = clearance + self._lookout, self.people
+        radius = horizon
+        if people is not None:
+            radius = max(radius, clearance + margin + self._stopping + people.distance(self._age))
+        for scan in scans:
+            explained = [] if people is None else people.explained(scan, radius + self._travel)
+            view = ScanView(scan, self._models[scan.scanner], radius + self._travel, explained)
+            self._views[view.scanner] = view
+            self._memory.add(view, horizon)
+        if scans or not self._is_traced:
+            self._trace(own, clearance, horizon)
+        if people is not None:
+            views = list(self._views.values()) if len(self._views) == len(self._models) else []
+            people.update(views, own, self._now, clearance + margin)
+
+    def setpoint_limit(self, speed: float) -> float:
+        """Lower the setpoint's speed limit, m/s, as people require."""
+        return speed if self.people is None else min(speed, self.people.pace)
+
+    def tracking_limit(self, speed: float) -> float:
+        """Lower the speed limit of the tracking controller, m/s, so that the vehicle does not catch up among people."""
+        people = self.people
+        return speed if people is None or not people.slows else min(speed, people.speed / RESERVE)
+
+    def noted(self, active: tuple[Limit, ...], wanted: Vector) -> tuple[Limit, ...]:
+        """Add the label for people to the active constraints, if their limit is below the `wanted` velocity, m/s."""
+        people = self.people
+        slows = people is not None and people.slows and people.speed < norm(wanted[0], wanted[1], wanted[2])
+        return (*active, _PEOPLE) if slows else active
+
+    def _trace(self, own: RobotPlace, clearance: float, horizon: float) -> None:
+        sectors = self._sectors
+        sectors.begin((own.u, own.v), (own.x, own.y), clearance, horizon)
+        for view in self._views.values():
+            sectors.extend(view)
+        for view in self._views.values():
+            for first, last in view.gaps:
+                sectors.close(first, last)
+        sectors.mark_unseen()
+        self._memory.apply(sectors)
+        self.outline.trace(sectors)
+        self._is_traced = True

@@ -1,0 +1,108 @@
+"""The vehicle model: rovers and multirotors."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from swarm_consensus.safety.sensing.scan import ScannerModel
+
+FOLLOW_GAIN = 2.5  # 1/s, gain of the tracking controller
+LEASH = 0.6  # share of the tracking bound by which the setpoint may lead; the rest covers noise and overshoot
+CALM = 0.5  # gain times lag; above it a vehicle oscillates about its setpoint, as ArduCopter did at 1.3
+LIFT = 0.5  # m, least height of a take-off: autopilots do not detect a lower one reliably
+CREEP = 0.25  # creeping speed as a share of the top speed
+LEAST_CREEP = 0.05  # m, least default bound at creeping speed: odometry noise does not shrink with speed
+RESERVE = 1.3  # factor by which a command may exceed the speed limit, so that a vehicle can catch up
+
+
+@dataclass(frozen=True, slots=True)
+class VehicleModel:
+    """The properties of a vehicle that the guarantees rest on."""
+
+    kind: str  # "multirotor" or "rover"
+    radius: float  # m, of a sphere about the body's centre that contains the body
+    speed: float  # m/s, highest speed limit that a world file may set, and the default
+    tracking: float  # m, bound on the distance between the tracked point and the setpoint
+    lookahead: float  # m, from the body's centre forward to the tracked point, unless that is `on_axle`
+    yaw_rate: float  # rad/s, maximum
+    height: float  # m, of the body's centre above ground when it rests there
+    lag: float = 0.0  # s
+    braking: float = math.inf  # m/s^2; the stopping distance from speed v is lag v + v^2 / (2 braking)
+    silence: float = 0.0  # s, command timeout: the vehicle keeps its last command this long
+    localisation: tuple[float, float] = (0.0, 0.0)  # m, bound on the position error: horizontal, vertical
+    creep_tracking: float | None = None  # m, a rover's tracking error bound at creeping speed; None: the default
+    scanners: tuple[ScannerModel, ...] = ()  # none: it senses no obstacles
+
+    @property
+    def on_axle(self) -> bool:
+        """Whether it is a differential drive whose tracked point is the middle of its axle."""
+        turns_on_the_spot = self.trails or not self.lookahead or self.creep_tracking is not None or bool(self.scanners)
+        return self.kind == "rover" and turns_on_the_spot
+
+    @property
+    def offset(self) -> float:
+        """Distance from the body's centre forward to the tracked point, m."""
+        return 0.0 if self.on_axle else self.lookahead
+
+    @property
+    def trails(self) -> bool:
+        """Whether it has inertia. Its body then trails the setpoint, which is its stopping point."""
+        return self.lag > 0.0 or self.braking < math.inf
+
+    @property
+    def gain(self) -> float:
+        """Highest usable gain of the tracking controller, 1/s."""
+        return FOLLOW_GAIN if self.lag <= 0.0 else min(FOLLOW_GAIN, CALM / self.lag)
+
+    def stopping(self, speed: float) -> float:
+        """Return the stopping distance from a speed in m/s, m."""
+        return (self.lag + 0.5 * speed / self.braking) * speed
+
+    @property
+    def reach(self) -> float:
+        """Tracking error bound: the greatest distance from the setpoint to the body's centre, m.
+
+        It includes the look-ahead even `on_axle`, since other robots may run a version that steers by that point.
+        """
+        return self.tracking + self.lookahead
+
+    @property
+    def creep_speed(self) -> float:
+        """The speed up to which `creep_reach` holds, m/s."""
+        return CREEP * self.speed
+
+    @property
+    def creep_reach(self) -> float:
+        """Tracking error bound at creeping speed, m, which decides how close to a wall the vehicle may go.
+
+        The default is a third of `tracking` for a quarter of the speed. Without a `localisation` bound it is all of
+        `tracking`, which then also covers position errors, and those do not shrink with speed.
+        """
+        if not self.on_axle:
+            return self.reach
+        if self.creep_tracking is not None:
+            return min(self.creep_tracking, self.tracking)
+        return min(max(self.tracking / 3.0, LEAST_CREEP), self.tracking) if self.localisation[0] else self.tracking
+
+    @property
+    def settling(self) -> float:
+        """Time constant with which a tracking error decays after the vehicle has slowed down, s."""
+        return max(1.0 / self.gain, self.silence) + self.stopping(self.speed) / self.speed
+
+    @property
+    def uncertainty(self) -> float:
+        """Greatest distance from the estimated position to the true one, m."""
+        return math.hypot(*self.localisation) if self.dims == 3 else self.localisation[0]
+
+    @property
+    def headroom(self) -> float:
+        """Distance that the setpoint keeps from either end of the altitude band, m."""
+        return self.reach + self.localisation[1]
+
+    @property
+    def dims(self) -> int:
+        """Dimensions it moves in: 2 on the ground, 3 in the air."""
+        return 3 if self.kind == "multirotor" else 2
