@@ -17,8 +17,8 @@ grows with each iteration, so no active set repeats and the method terminates, u
 problem is LP-type: M. Sharir, E. Welzl, "A combinatorial bound for linear programming and related problems", STACS
 1992.) Rows are orthogonalised before they are intersected, so even nearly parallel ones hold to rounding error.
 
-The speed limit needs no row: the feasible set is convex and contains zero, so the projection of v* onto it is never
-longer than v*. For a ground robot all z components are 0.
+The speed limit needs no row: v* is first shortened to it, and its projection onto a convex set that contains zero is
+never longer. For a ground robot all z components are 0.
 """
 
 from __future__ import annotations
@@ -159,11 +159,14 @@ class Constraints:
         return FilterResult(share * x, share * y, share * z, rows, True)
 
     def nearest(self, x: float, y: float, z: float) -> FilterResult:
-        """Solve the QP: return the velocity nearest to (x, y, z), m/s, that satisfies every row to `TOLERANCE`."""
+        """Solve the QP: return the velocity nearest to (x, y, z), m/s, within the speed limit and every row."""
         rows = self.rows
         total = x + y + z
         if total - total != 0.0:  # infinite or NaN
             return FilterResult(0.0, 0.0, 0.0, [], False)
+        size = math.sqrt(x * x + y * y + z * z)
+        if size > self._speed + _VIOLATED:
+            x, y, z = x * self._speed / size, y * self._speed / size, z * self._speed / size
         result = FilterResult(x, y, z, [], True)
         for _ in range(_ROUNDS):
             u, v, w = result.x, result.y, result.z

@@ -196,3 +196,14 @@ def test_rows_at_a_small_angle_are_met(dims: int, angle: float) -> None:
     # angle away from the vertex, breaks the other by no more than its rounding when the angle is small
     np.testing.assert_allclose(out[:2], [0.2 / np.cos(angle), 0.0], atol=1e-9 if angle == 1e-3 else 1e-6)
     assert abs(out[0] - 0.2 / np.cos(angle)) <= 1e-9
+
+
+@given(problems, st.floats(0.0, 1e150))
+def test_the_result_is_within_the_speed_limit_however_fast_the_request(drawn, factor) -> None:
+    desired, rows, bounds = problem(*drawn, lowest=0.0)
+    limits = Constraints(len(desired), 0.4)
+    for row, bound in zip(rows, bounds.tolist(), strict=True):
+        limits.add(*spatial(row), 0.0, bound, "wall")
+    passed = velocity(limits.nearest(*spatial(factor * desired)), len(desired))
+    assert np.linalg.norm(passed) <= 0.4 + TOLERANCE
+    assert (rows @ passed <= bounds + TOLERANCE).all()  # also the rows that were omitted for their large bound
