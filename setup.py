@@ -175,6 +175,7 @@ def extensions() -> list[Extension]:
     for extension in found:
         extension.optional = True
         options = ["-g0", "-ffp-contract=off"]  # no fused multiply-add: identical results on all processors
+        options += ["-Wno-misleading-indentation"]  # on generated code, this warning alone doubles GCC's time
         if os.name == "posix" and extension.name.endswith("__mypyc"):  # the shared library with all the code
             header = cold_header(Path(build.__file__).parent / "lib-rt" / "CPy.h")
             options += ["-fvisibility=hidden", "-include", str(header)]  # functions call each other directly

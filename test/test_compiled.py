@@ -76,3 +76,11 @@ def test_a_random_sortie_is_the_same_in_both_forms(seed):
     assert compiled.returncode == 0, compiled.stderr
     assert "taking_off" in compiled.stdout
     assert compiled.stdout == source.stdout
+
+
+def test_the_changelog_and_the_ros_manifest_name_the_version_of_the_package() -> None:
+    root, version = Path(__file__).parents[1], swarm_consensus.__version__
+    assert f"<version>{version}</version>" in (root / "package.xml").read_text()
+    releases = [line.split()[1] for line in (root / "CHANGELOG.md").read_text().splitlines() if line.startswith("## ")]
+    assert releases[0] == version
+    assert len(set(releases)) == len(releases)
