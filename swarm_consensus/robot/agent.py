@@ -345,8 +345,6 @@ class Agent:
             decision = self._regain(held, neighbours)
         else:
             decision = held
-        if self._membership is None and not self._roll_call.out:
-            decision = self._start.stay_near(decision, self._reference, self._geofence.band[0], tick)
         command = self._move(pose, decision)
         if self._perception is not None:
             if pose is not None and (held is None or held.cause is ALONE):  # a stop also forbids turning
@@ -444,8 +442,12 @@ class Agent:
         off = None if descends and not sortie.has_goal else self._body.off
         if off is not None and ordered is None:  # a robot that may be marked as lost must not move its setpoint
             cause = _STALLED if self._stall.blocked else Hold(Reason.TRACKING_ERROR, off.words)
-            return TickDecision(cause.text, regains=off.regains and self._cut_off is None, cause=cause)
+            return TickDecision(
+                cause.text, regains=off.regains and self._cut_off is None and self._start.out, cause=cause
+            )
         waits = ordered or (None if sortie.insists else self._cut_off)
+        if waits is None and not self._start.out:
+            waits = self._cut_off or self._start.unacknowledged(tick)
         if waits is None and not (urgent or sortie.has_goal):
             waits = self._no_scan
         if waits is None and not urgent:
@@ -620,6 +622,8 @@ class Agent:
             or self._active_orders.uncertain
             or self._sortie.unpowered
             or not self._start.started
+            or not self._start.out
+            or self.unready
             or self._start.leaves is not None
         ):
             return STOP

@@ -6,15 +6,14 @@ import math
 from collections.abc import Sequence
 from typing import Final
 
-from swarm_consensus.arrays import Point, Vector, norm
+from swarm_consensus.arrays import Point, Vector
 from swarm_consensus.robot.admission.membership import LEAVING, RETIRED, Membership
 from swarm_consensus.robot.admission.roll_call import RollCall
 from swarm_consensus.robot.admission.start_check import StartCheck
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.peers.neighbours import FIRST_STEPS, Neighbours
+from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.sortie.control import SortieControl
-from swarm_consensus.robot.tick_decision import TickDecision
 from swarm_consensus.robot.tracking.body import Body
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import astray
@@ -50,12 +49,16 @@ class StartUp:
         self._config, self._roll_call, self._membership = config, roll_call, membership
         self._body, self._sortie, self._components = body, sortie, components
         self._check = StartCheck(config) if config.anywhere else None
-        self._began: Point | None = None  # its first setpoint, where the others assume it until they receive it
         self._announced: Vector | None = None  # m, its position when it last announced its start
         self._handed_over = False  # the components are ready for a shutdown
         self.started = False
         self.misplaced: Hold | None = None
         self.leaves: Hold | None = None
+
+    @property
+    def out(self) -> bool:
+        """Whether the other robots have admitted this one."""
+        return self._roll_call.out if self._membership is None else self._membership.out
 
     def begin(self, pose: VehiclePose, neighbours: Neighbours, tick: int) -> Point:
         """Compare the pose with the start in the world file, and return the first setpoint."""
@@ -63,7 +66,6 @@ class StartUp:
         if not fault and self.misplaced is not None:
             neighbours.liveness.wait_to_be_heard(tick)
         self.started, self.misplaced = not fault, Hold(Reason.MISPLACED, fault) if fault else None
-        self._began = None if self._config.start is None else setpoint
         return setpoint
 
     def place(
@@ -100,23 +102,6 @@ class StartUp:
         membership.observe(neighbours, tick, self.started)
         if membership.is_leaving:
             self._handed_over, self.leaves = self._components.leave(), RETIRED if membership.is_retired else LEAVING
-
-    def stay_near(self, decision: TickDecision, setpoint: Point | None, floor: float, tick: int) -> TickDecision:
-        """Until all robots know of this one, keep it within a few steps of its start and do not let it take off.
-
-        `floor` is the lowest altitude of flight, m.
-        """
-        config, (u, v, w) = self._config, decision.velocity
-        if self._began is None or setpoint is None or (u == 0.0 and v == 0.0 and w == 0.0):
-            return decision
-        ahead = config.period + config.vehicle.silence  # s for which the vehicle may continue on one command
-        (x, y, z), began = setpoint.numbers, self._began.numbers
-        aloft = config.vehicle.dims == 2 or z >= floor
-        x, y, z = x + ahead * u - began[0], y + ahead * v - began[1], z + ahead * w - began[2]
-        if aloft and norm(x, y, z) <= FIRST_STEPS * config.roster[config.index].speed:
-            return decision
-        cause = self.unacknowledged(tick)
-        return TickDecision(cause.text, desired=decision.desired, cause=cause)
 
     def unacknowledged(self, tick: int) -> Hold:
         """Return the stop of a robot that the roll call has not let out."""
