@@ -96,9 +96,10 @@ def driven(world: World, physics: Physics, braking: float) -> Result:
             time += simulation.period if time or math.dist(here, START) >= 0.1 else 0.0
             gap = min(gap, np.linalg.norm(world.cylinders - here, axis=1).min() - CYLINDER - VEHICLE["radius_m"])
             if time:  # the bound B of assumption A1' in docs/guarantees.md
-                chosen = agent._safety.margin.bound
+                chosen = agent.parts.shield.filter.margin.bound
                 bound = max(chosen, chosen + (bound - chosen) * decay)
-                error = max(error, distance_to_segment(here, agent._body.tail[:2], agent._reference.array[:2]) / bound)
+                ends = np.array([agent.parts.shield.tail, agent.parts.shield.setpoint])[:, :2]
+                error = max(error, distance_to_segment(here, *ends) / bound)
             if gap <= 0.0:
                 return Result("collided", time, 0.0, gap, error)
             if math.dist(here, GOAL) <= 1.0:

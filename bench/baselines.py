@@ -15,90 +15,70 @@ import math
 from collections.abc import Sequence
 
 import numpy as np
-from msgspec.structs import replace
 
-from swarm_consensus.motion.behaviour import PreferredVelocity
-from swarm_consensus.motion.potential import saturate
-from swarm_consensus.robot.agent import Agent, TickDecision
+from swarm_consensus.arrays import spatial
+from swarm_consensus.rl.unshielded import NoShield
+from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.guidance.arbiter import TickContext
-from swarm_consensus.robot.messages import Odometry
-from swarm_consensus.robot.peers.neighbours import Neighbours
-from swarm_consensus.safety import filter as safety
 from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.filter import Closed
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.reasons import Stop
+from swarm_consensus.safety.shield import Follower, Request, Step
 from swarm_consensus.safety.span import RobotPlace
 
 
-class PlainSafety(safety.Safety):
+class PlainShield(NoShield):
     """Barrier constraints n.v <= gain (R - D) and -n.v <= gain (D - S), with rho = 0."""
 
     links = True
 
-    def limits(self, neighbours: Neighbours, closed: Sequence[safety.Closed] = ()) -> Constraints:
+    def constraints(self, closed: Sequence[Closed] = ()) -> Constraints:
         """Build constraints as if the last received states were current."""
-        into, own, gain = Constraints(self._dims, self._speed), neighbours.here, self._config.gain
-        places = neighbours.places
+        into, peers, gain = super().constraints(), self.peers, self.config.gain
+        own, places = peers.here, peers.places
         for robot, distance in enumerate(places.distance):
             x, y, z = own.x - places.x[robot], own.y - places.y[robot], own.z - places.z[robot]
-            z = z if self._dims == 3 else 0.0
+            z = z if into.flies else 0.0
             across = max(math.hypot(x, y, z), 1e-9)
             # a ground robot controls only the horizontal component
             x, y, z, slower = x / across, y / across, z / across, gain * distance / across
-            into.add(-x, -y, -z, 0.0, slower * max(distance - neighbours.apart[robot], 0.0), self._near[robot])
-            if self.links and neighbours.links.holds[robot]:
-                into.add(x, y, z, 0.0, slower * max(neighbours.reach[robot] - distance, 0.0), self._link[robot])
-        self._space.keep_clear(into, RobotPlace(own.x, own.y, own.z), self.clearance, self._horizon, gain)
-        if self._dims == 3:
-            self._keep_band(into, own.z)
+            into.add(-x, -y, -z, 0.0, slower * max(distance - peers.apart[robot], 0.0), Limit("near", robot))
+            if self.links and peers.links.holds[robot]:
+                into.add(x, y, z, 0.0, slower * max(peers.reach[robot] - distance, 0.0), Limit("link", robot))
+        self.filter.keep_on_site(into, RobotPlace(own.x, own.y, own.z))
+        self.filter.keep_in_band(into, own.z)
         return into
 
 
-class BodiesOnly(PlainSafety):
-    """Collision avoidance without link constraints."""
+class TenseShield(PlainShield):
+    """An attractive potential on each link, which grows without bound towards the maximum length."""
 
     links = False
 
-
-class NoSafety(safety.Safety):
-    """No constraints: the preferred velocity passes unfiltered."""
-
-    def limits(self, neighbours: Neighbours, closed: Sequence[safety.Closed] = ()) -> Constraints:
-        return Constraints(self._dims, self._speed)
-
-
-class Trusting(Agent):
-    """A robot that treats stale neighbour states as current, and stops only without odometry."""
-
-    def _hold(self, odometry: Odometry | None, neighbours: Neighbours, tick: int) -> TickDecision | None:
-        return TickDecision("odometry stale") if odometry is None else None
-
-
-class Tense(Trusting):
-    """A robot with an attractive potential on each link, which grows without bound towards the maximum length."""
-
-    def _preferred_velocity(self, context: TickContext) -> PreferredVelocity:
-        """Add the tension -sum (2 R - D) / (R - D)^2 w to the preferred velocity."""
-        preferred, pull, neighbours = super()._preferred_velocity(context), np.zeros(3), context.neighbours
-        for robot in neighbours.links.held:
-            distance, reach = neighbours.places.distance[robot], neighbours.reach[robot]
+    def step(self, request: Request | None, stop: Stop | None, follower: Follower) -> Step:
+        """Add the tension -sum (2 R - D) / (R - D)^2 w to the requested velocity."""
+        pull, peers = np.zeros(3), self.peers
+        for robot in peers.links.held:
+            distance, reach = peers.places.distance[robot], peers.reach[robot]
             share = (2.0 * reach - distance) / max(reach - distance, 1e-3) ** 2
-            pull += share * (context.reference - neighbours.positions([robot])[0])
-        return replace(preferred, velocity=saturate(preferred.velocity - pull[: self._dims], self._speed))
+            pull += share * (self.setpoint - peers.positions([robot])[0])
+        return super().step(request and Request(spatial(request.velocity - pull)), stop, follower)
 
 
 def plain(config: AgentConfig) -> Agent:
     """Return a robot with the classic barrier constraints."""
-    return _with(config, PlainSafety)
+    return Agent(config, shield=PlainShield)
 
 
 def tense(config: AgentConfig) -> Agent:
     """Return a robot with an unbounded potential for links."""
-    return _with(config, BodiesOnly, Tense)
+    return Agent(config, shield=TenseShield)
 
 
 def deaf(config: AgentConfig) -> Agent:
     """Return a robot without a safety filter."""
-    return _with(config, NoSafety)
+    return Agent(config, shield=NoShield)
 
 
 def sudden(config: AgentConfig) -> Agent:
@@ -106,9 +86,3 @@ def sudden(config: AgentConfig) -> Agent:
     vehicle = dataclasses.replace(config.vehicle, lag=0.0, braking=math.inf, silence=0.0)
     roster = tuple([dataclasses.replace(peer, trails=False, silence=0.0) for peer in config.roster])
     return Agent(dataclasses.replace(config, vehicle=vehicle, roster=roster))
-
-
-def _with(config: AgentConfig, kind: type[safety.Safety], robot: type[Agent] = Trusting) -> Agent:
-    agent = robot(config)
-    agent._safety = kind(config)
-    return agent

@@ -49,7 +49,7 @@ class Hostile(Agent):
         if tick_input.tick >= self._until:
             self._tactic, self._excess = str(self._rng.choice(TACTICS)), float(self._rng.choice([1.0, 1.0, 3.0]))
             self._until = tick_input.tick + int(self._rng.uniform(0.5, 8.0) * self.config.rate)
-        if tick_input.odometry is not None and self.neighbours is not None:
+        if tick_input.odometry is not None:
             tick_input.external = ExternalInput(self._command(tick_input.tick, tick_input.odometry))
         return super().tick(tick_input, report=report)
 

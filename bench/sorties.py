@@ -26,12 +26,11 @@ import numpy as np
 import yaml
 from joblib import Parallel, delayed
 
-from swarm_consensus.robot.agent import Agent, TickDecision
+from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.messages import LifeState, TickInput, TickOutput
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.supervisor import is_alone
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.placement import place
@@ -238,7 +237,7 @@ class ArmsAtBoot(Agent):
 
     def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
         output = super().tick(tick_input, report=report)
-        if not self._start.started:
+        if not self.parts.admission.started:
             output.status.armed = "armed"
         return output
 
@@ -258,15 +257,15 @@ class StaysAlone(Agent):
         return output
 
     def _is_alone(self) -> bool:
-        return self._cut_off is not None or is_alone(self.neighbours, len(self.names))
+        return self.parts.shield.cut_off is not None or self.parts.shield.is_unlinked
 
 
 class IgnoresColumns(Agent):
     """Lands in place and never leaves another drone's landing column, as in version 0.2.0."""
 
-    def _hold(self, odometry: Any, neighbours: Any, tick: int) -> TickDecision | None:
-        self._way_out = None
-        return super()._hold(odometry, neighbours, tick)
+    def __init__(self, config: AgentConfig, **parts: Any) -> None:
+        super().__init__(config, **parts)
+        self.parts.guidance._airspace.give_way = lambda *_: None  # needs the source
 
 
 class Released(ArmsAtBoot, StaysAlone, IgnoresColumns):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import math
 from collections.abc import Sequence
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -16,7 +17,7 @@ from swarm_consensus.rl.incidents import Incidents
 from swarm_consensus.rl.observation import velocity_of
 from swarm_consensus.rl.policy import Observation, PolicyBehaviour, observation_size
 from swarm_consensus.rl.reward import Transition
-from swarm_consensus.rl.unshielded import UnshieldedAgent
+from swarm_consensus.rl.unshielded import NoShield
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import MemoryDisk
@@ -59,7 +60,10 @@ class Episode:
     def __init__(self, options: Options, scenario: Scenario, shield: bool, neighbours: int, rays: int) -> None:
         self.neighbours, self.rays = neighbours, rays
         self.behaviours: dict[int, Commanded] = {}
-        self._size, self._kind = observation_size(neighbours, rays), Agent if shield else UnshieldedAgent
+        self._size, self._kind = (
+            observation_size(neighbours, rays),
+            Agent if shield else partial(Agent, shield=NoShield),
+        )
         mission = msgspec.structs.replace(scenario.mission, behaviour=f"{__name__}:Commanded")
         self.engine = make_engine(options, msgspec.structs.replace(scenario, mission=mission))
         self._disks = Disks()
@@ -85,8 +89,6 @@ class Episode:
             self.behaviours[robot].velocity = velocities[robot]
             outputs[robot] = agent.act(report=False)
             decision, table = agent.decision, agent.neighbours
-            assert decision is not None
-            assert table is not None
             links[robot] = table.links.held
             if decision.cause is not None:
                 self.held[robot] = decision.cause.reason.value

@@ -1,28 +1,25 @@
-"""A robot without its safety filter, for comparison in simulation. No world file or node parameter selects it."""
+"""A shield that enforces nothing, for comparison in simulation. No world file or node parameter selects it."""
 
 from __future__ import annotations
 
-from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.messages import Odometry
-from swarm_consensus.robot.peers.neighbours import Neighbours
-from swarm_consensus.robot.tick_decision import TickDecision
+from collections.abc import Sequence
+
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.filter import Closed
+from swarm_consensus.safety.reasons import Hold
+from swarm_consensus.safety.shield import Shield
 
-_SILENCE = {Reason.WAITING_FOR_ROBOT, Reason.STALE_NEIGHBOUR, Reason.NO_QUORUM, Reason.ALONE}
 
+class NoShield(Shield):
+    """Keeps only the speed limit, and does not stop when the robot loses contact with the others."""
 
-class UnshieldedAgent(Agent):
-    """Keeps only its speed and acceleration limits, and does not stop when it loses contact with the others."""
+    def supervise(self, admitted: bool, barred: Hold | None) -> None:
+        self.admitted = True
 
-    def _constraints(self, neighbours: Neighbours) -> Constraints:
-        constraints = Constraints(self._dims, self._speed)
-        self._deadlock.excuse_if_apart(self._now, constraints)
-        return constraints
+    @property
+    def is_unlinked(self) -> bool:
+        return False
 
-    def _hold(self, odometry: Odometry | None, neighbours: Neighbours, tick: int) -> TickDecision | None:
-        held = super()._hold(odometry, neighbours, tick)
-        return None if held is not None and held.cause is not None and held.cause.reason in _SILENCE else held
-
-    def _stay_near(self, decision: TickDecision) -> TickDecision:
-        return decision
+    def constraints(self, closed: Sequence[Closed] = ()) -> Constraints:
+        config = self.config
+        return Constraints(config.vehicle.dims, config.roster[config.index].speed)

@@ -14,6 +14,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.scan import Scan
 
+MOVING = "moving"  # the one value of `Status.mode` that is a released code rather than a text
 Motors: TypeAlias = Literal["armed", "disarming", "disarmed"]
 """The order to the driver: it takes off on "armed", and lands where it is and stops the motors on "disarmed"."""
 
@@ -193,7 +194,7 @@ class Status:
     @property
     def text(self) -> str:
         """`mode`, except that a robot that has arrived, waits or is blocked says so instead of "moving"."""
-        if self.mode != "moving":
+        if self.mode != MOVING:
             return self.mode
         if self.reason is Reason.WAITING:
             return f"waiting for {self.detail}"
@@ -206,12 +207,12 @@ class Status:
     @property
     def is_stopped(self) -> bool:
         """Whether the robot cannot follow its mission. Arriving and waiting for right of way are part of it."""
-        return self.mode != "moving" or self.reason is Reason.BLOCKED
+        return self.mode != MOVING or self.reason is Reason.BLOCKED
 
     @property
     def held_up_by(self) -> str:
         """What keeps the robot from its preferred velocity; '' if nothing does."""
-        return ", ".join(self.active) if self.mode == "moving" else self.mode
+        return ", ".join(self.active) if self.mode == MOVING else self.mode
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,68 +7,38 @@ from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array, Point, Vector
-from swarm_consensus.robot.messages import ExternalInput, Odometry
+from swarm_consensus.robot.messages import ExternalInput, Odometry, TickInput
 from swarm_consensus.robot.peers.neighbours import Neighbours
-from swarm_consensus.safety.known_places import View
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.shield import Shield
 
 
 @mypyc_attr(free_list_len=1)
 class TickContext:
-    """The inputs of one tick's decision.
-
-    Parameters
-    ----------
-    here
-        The robot's setpoint.
-    moves, active
-        The setpoint's velocity in the previous tick, m/s, and the constraints that were active.
-    neighbours, view
-        The other robots, and their position uncertainty.
-    odometry
-        None if the robot has no position.
-    notes
-        Messages of the same behaviour on neighbours, each with its sender.
-    charge
-        State of charge, 0 to 1; None without a battery.
-    readings
-        Values of the systems' sensors.
-    external
-        What the user's program has sent since the last tick.
-
-    Attributes
-    ----------
-    scans : tuple of Scan
-        The valid scans that arrived in this tick, `cleaned`.
-    """
+    """The inputs of one tick's decision. It has copies of the shield's state, so no proposer can change that."""
 
     def __init__(
         self,
-        tick: int,
-        here: Point,
-        moves: Vector,
+        given: TickInput,
+        shield: Shield,
         neighbours: Neighbours,
-        view: View,
         odometry: Odometry | None,
         notes: tuple[tuple[int, Raw], ...] = (),
         active: tuple[Limit, ...] = (),
-        charge: float | None = None,
-        readings: tuple[float, ...] = (),
-        external: ExternalInput | None = None,
     ) -> None:
-        self.tick = tick
-        self.here = here
-        self.moves = moves
-        self.neighbours = neighbours
-        self.view = view
-        self.odometry = odometry
-        self.notes = notes
-        self.active = active
-        self.charge = charge
-        self.readings = readings
-        self.external = external
-        self.scans: tuple[Scan, ...] = ()
+        x, y, z = shield.setpoint
+        self.tick: int = given.tick
+        self.here = Point(x, y, z)  # the setpoint
+        self.moves: Vector = shield.velocity  # m/s, of the setpoint in the previous tick
+        self.active = active  # the constraints that were active then
+        self.neighbours, self.view = neighbours, neighbours.view  # the other robots, and their position uncertainty
+        self.odometry = odometry  # None if the robot has no position
+        self.notes = notes  # messages of the same behaviour on neighbours, each with its sender
+        self.charge: float | None = given.charge  # state of charge, 0 to 1; None without a battery
+        self.readings: tuple[float, ...] = given.readings  # values of the systems' sensors
+        self.external: ExternalInput | None = given.external  # what the user's program has sent since the last tick
+        self.scans: tuple[Scan, ...] = shield.filter.perception.newest  # the valid ones of this tick, `cleaned`
 
     @property
     def reference(self) -> Array:

@@ -8,10 +8,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
-from mypy_extensions import mypyc_attr
 
-from swarm_consensus.arrays import Array, Vector, spatial
-from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.safety.config import SafetyConfig, sight_room
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.cylinder import keep_outside
@@ -19,7 +17,10 @@ from swarm_consensus.safety.known_places import FOR_EVER
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.obstacles import FreeSpace
+from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.sensing.outline import UNSEEN, FreeOutline
+from swarm_consensus.safety.sensing.perception import Perception
+from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.separation import keep_apart
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.trail import off_by
@@ -44,7 +45,7 @@ class Closed:
 
 def keep_others(
     into: Constraints,
-    neighbours: Neighbours,
+    peers: PeerTable,
     horizon: float,
     step: float,
     gain: float,
@@ -64,13 +65,13 @@ def keep_others(
     near, link
         Labels of the constraints, by robot index.
     """
-    places, apart, reach, holds = neighbours.places, neighbours.apart, neighbours.reach, neighbours.links.holds
+    places, apart, reach, holds = peers.places, peers.apart, peers.reach, peers.links.holds
     gap, far, rho = places.gap, places.far, places.rho
     for robot in range(len(near)):
-        if neighbours.is_uncertain[robot]:
-            is_lost, adrift = places.walks[robot] != FOR_EVER, robot in neighbours.adrift
-            least = neighbours.contact[robot]
-            keep_outside(into, neighbours.gap(robot), least, rho[robot], gain, is_lost, adrift, near[robot])
+        if peers.is_uncertain[robot]:
+            is_lost, adrift = places.walks[robot] != FOR_EVER, robot in peers.adrift
+            least = peers.contact[robot]
+            keep_outside(into, peers.gap(robot), least, rho[robot], gain, is_lost, adrift, near[robot])
         elif gap[robot] - rho[robot] - apart[robot] < horizon:
             is_lost = places.walks[robot] != FOR_EVER
             keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, is_lost, near[robot])
@@ -101,8 +102,7 @@ def parking_clearance(config: SafetyConfig) -> float:
     return clearance
 
 
-@mypyc_attr(allow_interpreted_subclasses=True)
-class Safety:
+class SafetyFilter:
     def __init__(self, config: SafetyConfig) -> None:
         me, vehicle = config.roster[config.index], config.vehicle
         self._config = config
@@ -125,6 +125,7 @@ class Safety:
         margin = self.margin
         # m beyond the clearance, within which a wall constrains or slows the robot
         self.lookout = self._horizon if margin is None else max(margin.span, margin.widest + self._horizon)
+        self.perception = Perception(config, self.lookout)
         self._room = 0.0  # m, extra tracking error
         self._error = 0.0  # m, of position error beyond the world file's bound
         robots = range(len(config.roster))
@@ -150,15 +151,15 @@ class Safety:
             self.clearance += room - self._room + (error - self._error)
             self._room, self._error = room, error
 
-    def observe(self, position: Vector | None, reference: Vector, tail: Array | None) -> None:
+    def observe(self, position: Vector | None, setpoint: Vector, tail: Vector | None) -> None:
         """Measure the tracking error, which the margin to walls must cover. Call it in every tick, before `limits`."""
         if self.margin is None:
             return
         if position is None or self._room:  # a vehicle that has exceeded its largest bound keeps no smaller one
             self.margin.observe(math.inf)
             return
-        (x, y, _), (u, v, _) = position, reference if tail is None else spatial(tail)
-        self.margin.observe(off_by((x, y, 0.0), (u, v, 0.0), (reference[0], reference[1], 0.0)))
+        (x, y, _), (u, v, _) = position, setpoint if tail is None else tail
+        self.margin.observe(off_by((x, y, 0.0), (u, v, 0.0), (setpoint[0], setpoint[1], 0.0)))
 
     def off_walls(self, velocity: Vector) -> Vector:
         """Turn a preferred velocity, m/s, away from walls that would slow the robot down. Call it after `limits`."""
@@ -169,19 +170,51 @@ class Safety:
             offsets.extend(self.outline.offsets())
         return self.margin.steered(velocity, offsets, self.clearance)
 
-    def scanned(self, outline: FreeOutline, own: RobotPlace) -> Constraints:
-        """Return the constraints of an outline alone, for a vehicle at `own` that is away from its setpoint."""
+    def see(self, tick: int, scans: Sequence[Scan], own: RobotPlace, off: RobotPlace | None, is_void: bool) -> None:
+        """Update the free space about the segment `own`, or about a vehicle that has left it and is at `off`.
+
+        `is_void` discards all earlier scans, because the vehicle is not under control.
+        """
+        perception, is_off = self.perception, off is not None
+        usable = perception.receive(tick, scans)
+        if is_void or is_off != (self.outline is None) or (is_off and usable):
+            perception.forget()
+        perception.update(usable, off or own, self.clearance, 0.0 if self.margin is None else self.margin.widest)
+        self.outline = None if is_off else perception.outline
+
+    def scanned(self, own: RobotPlace) -> Constraints:
+        """Return the constraints of the scans alone, for a vehicle at `own` that is away from its setpoint."""
         into = Constraints(self._dims, self._speed)
-        self._keep_inside(into, outline, own)
+        self._keep_inside(into, self.perception.outline, own)
         return into
 
     def _keep_inside(self, into: Constraints, outline: FreeOutline, own: RobotPlace) -> None:
         outline.measure(own, self.clearance + self._horizon)
         outline.keep_clear(into, self.clearance, self._gain)
 
-    def limits(self, neighbours: Neighbours, closed: Sequence[Closed] = ()) -> Constraints:
-        """Return the constraints that can be active in this tick. `neighbours` must be up to date."""
-        into, own = Constraints(self._dims, self._speed), neighbours.here
+    def limits(self, peers: PeerTable, closed: Sequence[Closed] = ()) -> Constraints:
+        """Return the constraints that can be active in this tick. `peers` must be up to date."""
+        into, own = Constraints(self._dims, self._speed), peers.here
+        self.keep_on_site(into, own)
+        step = self._speed * self._ahead
+        keep_others(into, peers, self._horizon, step, self._gain, self._near, self._link)
+        if peers.walls is not None and peers.links.held:
+            self._keep_in_sight(into, peers, peers.walls)
+        if peers.sensed is not None:
+            for robot in peers.links.held:
+                peers.sensed.keep(into, robot, float(peers.sight[robot]), self._seen[robot])
+            if peers.sensed.glance is not None:
+                into.add_stop(UNSEEN)
+        self.keep_in_band(into, own.z)
+        for disc in closed:
+            self._keep_out(into, own, disc)
+        self._avoid_unlocated(into, peers)
+        if self.perception.fault is not None and self.outline is not None:  # a drone may still climb and land
+            into.add_stop(UNSEEN)
+        return into
+
+    def keep_on_site(self, into: Constraints, own: RobotPlace) -> None:
+        """Keep the segment `own` clear of walls, fences and unseen space."""
         if self.margin is not None:
             self._keep_margin(into, own, self.margin)
         else:
@@ -190,32 +223,17 @@ class Safety:
                 self._ordered.keep_clear(into, own, self.clearance, self._horizon, self._gain)
             if self.outline is not None:
                 self._keep_inside(into, self.outline, own)
-        step = self._speed * self._ahead
-        keep_others(into, neighbours, self._horizon, step, self._gain, self._near, self._link)
-        if neighbours.walls is not None and neighbours.links.held:
-            self._keep_in_sight(into, neighbours, neighbours.walls)
-        if neighbours.sensed is not None:
-            for robot in neighbours.links.held:
-                neighbours.sensed.keep(into, robot, float(neighbours.sight[robot]), self._seen[robot])
-            if neighbours.sensed.glance is not None:
-                into.add_stop(UNSEEN)
-        if self._dims == 3:
-            self._keep_band(into, own.z)
-        for disc in closed:
-            self._keep_out(into, own, disc)
-        self._avoid_unlocated(into, neighbours)
-        return into
 
-    def _avoid_unlocated(self, into: Constraints, neighbours: Neighbours) -> None:
+    def _avoid_unlocated(self, into: Constraints, peers: PeerTable) -> None:
         """Keep out of the places where robots may be whose positions are unknown or implausible."""
-        own = neighbours.here
-        if self._parking is not None and neighbours.parking_closed:
+        own = peers.here
+        if self._parking is not None and peers.parking_closed:
             clearance = self._parking_clearance + self._room + self._error
             self._parking.keep_clear(into, own, clearance, self._horizon, self._gain)
-        for robot in neighbours.misplaced:  # it is at its start if its odometry is what is wrong
+        for robot in peers.misplaced:  # it is at its start if its odometry is what is wrong
             home = self._config.roster[robot].home
             if home is not None:
-                self._keep_out(into, own, Closed(self._near[robot], np.array(home[:2]), neighbours.least(robot)))
+                self._keep_out(into, own, Closed(self._near[robot], np.array(home[:2]), peers.least(robot)))
 
     def _keep_margin(self, into: Constraints, own: RobotPlace, margin: WallMargin) -> None:
         """Keep clear of walls, fences and unseen space by the margin that the distance to the nearest one affords."""
@@ -230,20 +248,20 @@ class Safety:
         if outline is not None:
             outline.keep_clear(into, self.clearance + margin.extra, self._gain)
 
-    def _keep_in_sight(self, into: Constraints, neighbours: Neighbours, walls: Sight) -> None:
+    def _keep_in_sight(self, into: Constraints, peers: PeerTable, walls: Sight) -> None:
         """Keep the line of sight of maintained links near walls that block the radio."""
-        held = list(neighbours.links.held)
-        reference, tail = neighbours.here.points
+        held = list(peers.links.held)
+        setpoint, tail = peers.here.points
         seen = walls.limits(
-            reference,
-            neighbours.positions(held),
-            neighbours.view.rho[held],
-            neighbours.sight[held],
+            setpoint,
+            peers.positions(held),
+            np.array(peers.places.rho)[held],
+            peers.sight[held],
             self._speed,
             self._ahead,
             self._gain,
             self._dims,
-            (tail, neighbours.places.tails()[held]) if neighbours.places.trailing else None,
+            (tail, peers.places.tails()[held]) if peers.places.trailing else None,
         )
         if seen is None:
             return
@@ -265,11 +283,11 @@ class Safety:
             bound = self._gain * max(distance - disc.radius, 0.0)
             into.add(x / distance, y / distance, 0.0, 0.0, bound, disc.limit)
 
-    def _keep_band(self, into: Constraints, z: float) -> None:
+    def keep_in_band(self, into: Constraints, z: float) -> None:
         """Keep a multirotor within its altitude band."""
         reach = self._headroom + self._room
         low, high = z - self._altitude[0] - reach, self._altitude[1] - reach - z
-        if low < self._horizon:
+        if into.flies and low < self._horizon:
             into.add(0.0, 0.0, -1.0, 0.0, self._gain * max(low, 0.0), _LOWEST)
-        if high < self._horizon:
+        if into.flies and high < self._horizon:
             into.add(0.0, 0.0, 1.0, 0.0, self._gain * max(high, 0.0), _HIGHEST)

@@ -137,17 +137,5 @@ class KnownPlaces:
         return _rows([(self.u[robot], self.v[robot], self.w[robot]) for robot in range(self._count)])
 
 
-class View:
-    """The position uncertainty of the other robots during one tick, by robot index."""
-
-    def __init__(self, places: KnownPlaces) -> None:
-        self._places = places
-
-    @property
-    def rho(self) -> Array:
-        """How far each robot may be from its last known setpoint, (n,) m."""
-        return np.array(self._places.rho)
-
-
 def _rows(points: list[tuple[float, float, float]]) -> Array:
     return np.array([number for point in points for number in point]).reshape(-1, 3)

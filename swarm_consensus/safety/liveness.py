@@ -18,16 +18,21 @@ class Liveness:
 
     def __init__(self, config: SafetyConfig, boot: int, ledger: Ledger | None = None) -> None:
         self._ledger = ledger
-        self.boot: i64 = boot
+        self._own, self._starts_linked = config.index, bool(config.start_links)
         self._max_age: i64 = config.max_age
         self._lost_after: i64 = config.lost_after
         self.alive_at: vec[i64] = vec[i64]([boot] * len(config.roster))  # tick, by robot index
-        self.alive_at[config.index] = FOR_EVER
         self.count = 0  # robots with a recent state, including this one
         self.present = 0  # the same as a bitmap, if there is a ledger
         self.has_quorum = False  # they are a quorum
+        self.switch_on(boot)
+
+    def switch_on(self, tick: i64) -> None:
+        self.boot: i64 = tick
+        for robot in range(len(self.alive_at)):
+            self.alive_at[robot] = FOR_EVER if robot == self._own else tick
         # after a restart, wait until the others know this robot
-        self._still_until: i64 = 0 if config.start_links else boot + config.lost_after
+        self._still_until: i64 = 0 if self._starts_linked else tick + self._lost_after
 
     def grow(self) -> None:
         self.alive_at = append(self.alive_at, self.boot)

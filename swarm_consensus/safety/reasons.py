@@ -46,3 +46,14 @@ class Hold(msgspec.Struct, frozen=True, gc=False):
     reason: Reason
     text: str  # human-readable
     detail: str = ""  # name of the robot or the operator concerned
+
+
+ALONE = Hold(Reason.ALONE, "alone")
+
+
+class Stop(msgspec.Struct, frozen=True, gc=False):
+    """Why a robot stands in this tick, and how. By default its vehicle goes on tracking the setpoint."""
+
+    hold: Hold
+    idle: bool = False  # the command is exactly zero
+    regains: bool = False  # the setpoint may move back to the vehicle

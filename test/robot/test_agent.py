@@ -164,9 +164,9 @@ def test_halt_is_released_by_resume_or_by_a_later_operator_order(orders: Orders,
     agent.resume()
     assert agent.tick(at(2)).status.mode == "moving"
     agent.halt()
-    agent._active_orders.released = 2  # this order predates the halt
+    agent.parts.orders.released = 2  # this order predates the halt
     assert agent.tick(at(3)).status.mode == "halted"
-    agent._active_orders.released = 3
+    agent.parts.orders.released = 3
     assert agent.tick(at(4)).status.mode == "moving"
 
 

@@ -48,7 +48,7 @@ def test_a_wall_that_neither_end_sees_cuts_only_the_link_of_a_mutant(
         monkeypatch.setattr(link_sight, "rows_of", lambda *given: [row for row in rows_of(*given) if row[1] > 0.0])
     judge = corner(2, 3.5, {"range_m": 1.2})  # the wall is 1.4 m from either robot
     if mutant == "unknown is free":
-        site = judge.agents[0]._planner.map
+        site = judge.agents[0].parts.planner.map
         monkeypatch.setattr(
             link_sight, "assemble", lambda _, *box: (site.own.window(*box) != OCCUPIED).astype(np.uint8)
         )

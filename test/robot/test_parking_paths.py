@@ -56,7 +56,7 @@ def test_a_goal_in_a_closed_area_is_reported_and_reached_once_it_opens(mission):
     site.run(8)
     assert (rover.status.reason, rover.status.detail) == (Reason.BLOCKED, "parking area 1")
     assert rover.status.errand.startswith("its goal is in parking area 1, which is closed")
-    assert rover.agent._active_orders.task.goal[1] == 1.2
+    assert rover.agent.parts.orders.task.goal[1] == 1.2
     site.extra = (pack_notice(Word(site.step // RATE, "r2", "away")),)
     site.run(7)
     assert abs(rover.at - (3.2 + 1.25j)) < 0.3
@@ -68,10 +68,10 @@ def test_a_lost_robot_that_is_away_is_no_wall_any_more():
     site.run(2)
     del site.rovers["r2"]
     site.run(3)
-    assert len(rover.agent._planner.dead) == 1
+    assert len(rover.agent.parts.planner.dead) == 1
     site.extra = (pack_notice(Word(EPOCH + 5, "r2", "away")),)
     site.run(2)
-    assert rover.agent._planner.dead == ()
+    assert rover.agent.parts.planner.dead == ()
 
 
 def test_a_drone_neither_crosses_nor_lands_in_a_closed_area(orders):

@@ -144,7 +144,7 @@ def goes_to_a_goal(story: Story) -> bool:
 
 
 def shares_its_map(story: Story) -> bool:
-    part = story.loop.agents[0]._components.find(SharedMapComponent)
+    part = story.loop.agents[0].parts.systems.find(SharedMapComponent)
     return has_set_off(story) and bool(part._replica.of(3))
 
 

@@ -136,7 +136,7 @@ class Hasty(WallMargin):
 
 def hasty(config: AgentConfig, **parts: Any) -> Agent:
     agent = Veering(config, **parts)
-    agent._safety.margin = Hasty(config.vehicle, config.period)
+    agent.parts.shield.filter.margin = Hasty(config.vehicle, config.period)
     return agent
 
 

@@ -138,7 +138,7 @@ class Hasty(Arming):
 
 def hasty(config: AgentConfig, **parts: object) -> Agent:
     agent = Agent(config, **parts)  # type: ignore[arg-type]
-    agent._sortie._arming = Hasty(config)
+    agent.parts.sortie._arming = Hasty(config)
     return agent
 
 
@@ -161,7 +161,7 @@ SHORT = (("duration_s: 90", "duration_s: 45"), *((f"at_s: {each}", "at_s: 44") f
 def unwalled(config: AgentConfig, **parts: object) -> Agent:
     """Make a mutant that enters the geofence but has no constraint to keep it inside."""
     agent = Agent(config, **parts)  # type: ignore[arg-type]
-    agent._safety.keep = lambda *_: None  # type: ignore[method-assign]
+    agent.parts.shield.filter.keep = lambda *_: None  # type: ignore[method-assign]
     return agent
 
 

@@ -8,7 +8,6 @@ import pytest
 from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.safety.known_places import View
 from swarm_consensus.scenario import Mission, Partition, Radio, Robot, Scenario
 from swarm_consensus.scenario.checks import check
 
@@ -48,13 +47,12 @@ def farthest_out(scenario: Scenario, monkeypatch: pytest.MonkeyPatch) -> float:
     """Return how far, in m, a lost robot ever left the region that moving robots assume; negative if it never did."""
     look, where, out = Neighbours.view_from, dict[int, Array](), [-np.inf]
 
-    def watched(self: Neighbours, reference: Vector, tick: int, tail: Array | None = None) -> View:
-        view = look(self, reference, tick, tail)
+    def watched(self: Neighbours, reference: Vector, tick: int, tail: Vector | None = None) -> None:
+        look(self, reference, tick, tail)
         where[self._config.index] = np.array(reference)
         for robot in self.lost if self.liveness.quorate(tick) else ():
             known = self.positions([robot])[0]
-            out.append(float(np.linalg.norm(where[robot] - known) - view.rho[robot]))
-        return view
+            out.append(float(np.linalg.norm(where[robot] - known) - self.places.rho[robot]))
 
     monkeypatch.setattr(Neighbours, "view_from", watched)
     judged_run(scenario, 0)
@@ -62,7 +60,7 @@ def farthest_out(scenario: Scenario, monkeypatch: pytest.MonkeyPatch) -> float:
 
 
 @pytest.mark.slow
-# regression: 2 of the first 100 seeds failed when the region was based on links that had since been dropped
+# in these seeds, a region that is based on links which have since been dropped is too small
 @pytest.mark.parametrize("seed", [3, 10, 64])
 def test_partitioned_robot_stays_within_the_region_that_others_avoid(
     seed: int, monkeypatch: pytest.MonkeyPatch

@@ -35,20 +35,13 @@ class TimeSlicing:
         self._rate = rate
         self.reschedule(index, count, silence)
         self._free = 0  # tick of the last progress
-        self.until = 0  # tick until which the robot has announced a stop
+        self.until = 0  # tick until which the robot should announce a stop; the shield enforces it
 
     def reschedule(self, index: int, count: int, silence: float) -> None:
         """Follow a change of the fleet. A stop that has been announced stands."""
         self._index, self._count, self._digits = index, count, max(1, (count - 1).bit_length())
         self._turn = max(1, round((TURN + silence) * self._rate))
         self._silent = silence > 0.0
-
-    def promised(self, tick: int, velocity: Vector) -> int:
-        """Return for how many ticks after this one the robot is certain to stay, even if its node crashes.
-
-        `velocity` is the current setpoint velocity, m/s, which the vehicle would keep until its command timeout.
-        """
-        return 0 if self._silent and velocity != (0.0, 0.0, 0.0) else max(0, self.until - tick - 1)
 
     def stay(self, tick: int) -> None:
         """Announce a stop for another slot. A landed drone does this so that others can come close."""

@@ -20,13 +20,12 @@ from swarm_consensus.robot.admission.notices import REPLIES, VALID_S, NoticeOutc
 from swarm_consensus.robot.admission.unheard import UnheardRobots, is_scanned, too_close, waiting_for
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
-from swarm_consensus.robot.peers.neighbours import Neighbours, bits_of
+from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.ledger import NEWCOMER, Place, Seat, Stage
+from swarm_consensus.safety.peer_table import bits_of
 from swarm_consensus.safety.reasons import Hold, Reason
 
 LEAVE_S: Final = 4.0  # for which a node goes on after a request to shut down; `ros2 launch` waits for 5 s
-RETIRED: Final = Hold(Reason.LEFT, "retired: it does not move again")
-LEAVING: Final = Hold(Reason.LEFT, "shutting down")
 _LINGER_S: Final = 0.5  # in which its last position spreads
 _REPLIES: Final = 4  # notices answered at a time
 

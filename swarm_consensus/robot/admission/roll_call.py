@@ -30,7 +30,8 @@ from msgspec import Raw
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.decoded_frame import DecodedFrame, DecodedMessage
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.peers.neighbours import Neighbours, bits_of
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.safety.peer_table import bits_of
 
 TOPIC: Final = "here"
 _AGAIN: Final = 20  # ticks between repetitions of an incomplete view, for robots that boot late

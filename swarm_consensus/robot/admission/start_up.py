@@ -1,121 +1,163 @@
-"""How a robot enters and leaves the swarm: the check of its start pose, and what the others must know of it first."""
+"""The two start-up protocols: from the starts in the world file, and from anywhere."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Final
 
-from swarm_consensus.arrays import Point, Vector
-from swarm_consensus.robot.admission.membership import LEAVING, RETIRED, Membership
-from swarm_consensus.robot.admission.roll_call import RollCall
+from msgspec import Raw
+
+from swarm_consensus.arrays import Vector
+from swarm_consensus.network.decoded_frame import DecodedFrame, note
+from swarm_consensus.network.kinds import NOTICE
+from swarm_consensus.robot.admission.interface import LEAVING, Admission
+from swarm_consensus.robot.admission.membership import Membership
+from swarm_consensus.robot.admission.roll_call import TOPIC, RollCall
 from swarm_consensus.robot.admission.start_check import StartCheck
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.sortie.control import SortieControl
-from swarm_consensus.robot.tracking.body import Body
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import astray
 from swarm_consensus.safety.config import start_tolerance
+from swarm_consensus.safety.ledger import Ledger, Seat
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.sensing.perception import Perception
 
 _IGNORED: Final = ": no robot accepts its frames; the world files or the keys may differ (swarm preflight)"
+_RETIRED: Final = Hold(Reason.LEFT, "retired: it does not move again")
 
 
-class StartUp:
-    """Of the two start-up protocols, `membership` applies if it is given, and otherwise `roll_call`.
+def admission_for(config: AgentConfig, disk: Disk, on_growth: Callable[[], None]) -> Admission:
+    """Return the protocol of the world file. `on_growth` is called after a robot was appended to the roster."""
+    return OpenStart(config, Membership(config, disk, on_growth)) if config.anywhere else FixedStart(config)
 
-    Attributes
-    ----------
-    started
-        The start pose has passed its check.
-    misplaced
-        Set while the odometry contradicts the start pose.
-    leaves
-        Set once the robot shuts down.
-    """
 
-    def __init__(
-        self,
-        config: AgentConfig,
-        roll_call: RollCall,
-        membership: Membership | None,
-        body: Body,
-        sortie: SortieControl,
-        components: Components,
-    ) -> None:
-        self._config, self._roll_call, self._membership = config, roll_call, membership
-        self._body, self._sortie, self._components = body, sortie, components
-        self._check = StartCheck(config) if config.anywhere else None
-        self._announced: Vector | None = None  # m, its position when it last announced its start
-        self._handed_over = False  # the components are ready for a shutdown
-        self.started = False
-        self.misplaced: Hold | None = None
-        self.leaves: Hold | None = None
+class FixedStart(Admission):
+    """Every robot is a member, and starts where the world file says (`RollCall`)."""
 
-    @property
-    def out(self) -> bool:
-        """Whether the other robots have admitted this one."""
-        return self._roll_call.out if self._membership is None else self._membership.out
+    def __init__(self, config: AgentConfig) -> None:
+        super().__init__(Ledger([Seat()] * len(config.roster)))
+        self._config, self._roll_call = config, RollCall(config)
+        self._is_ignored = False
 
-    def begin(self, pose: VehiclePose, neighbours: Neighbours, tick: int) -> Point:
-        """Compare the pose with the start in the world file, and return the first setpoint."""
-        fault, setpoint = astray(pose.odometry, self._config), self._body.begin(pose)
+    def accepts(self, frame: DecodedFrame, neighbours: Neighbours, tick: int) -> bool:
+        if not self.out:
+            self._roll_call.meet(frame, tick)
+        for remark in frame.remarks:
+            if remark.topic == TOPIC:
+                self._roll_call.hear(remark, tick)
+        return True
+
+    def place(
+        self, pose: VehiclePose, neighbours: Neighbours, scans: Perception, sortie: SortieControl, tick: int
+    ) -> bool:
+        if self.started:
+            return False
+        fault = astray(pose.odometry, self._config)
         if not fault and self.misplaced is not None:
             neighbours.liveness.wait_to_be_heard(tick)
         self.started, self.misplaced = not fault, Hold(Reason.MISPLACED, fault) if fault else None
-        return setpoint
+        return True
+
+    def observe(self, neighbours: Neighbours, sortie: SortieControl, systems: Components, tick: int) -> None:
+        self._roll_call.observe(neighbours, tick)
+        self.out, self.hold = self._roll_call.out, None
+        self._is_ignored = not self.out and self._roll_call.is_ignored(tick)
+        if neighbours.unknown:
+            name = self._config.roster[neighbours.unknown[0]].name
+            self.hold = Hold(Reason.WAITING_FOR_ROBOT, f"waiting for {name}", name)
+
+    def unacknowledged(self) -> Hold | None:
+        if self.out:
+            return None
+        name = self._config.roster[self._roll_call.unaware].name
+        return Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}{_IGNORED if self._is_ignored else ''}", name)
+
+    def notes(self, tick: int) -> tuple[Raw, ...]:
+        return note(TOPIC, self._roll_call.words(tick))
+
+
+class OpenStart(Admission):
+    """Robots start where they stand, and the fleet may change (`Membership`)."""
+
+    def __init__(self, config: AgentConfig, membership: Membership) -> None:
+        super().__init__(membership.ledger)
+        self._config, self._membership, self._check = config, membership, StartCheck(config)
+        self._announced: Vector | None = None  # m, its position when it last announced its start
+        self._handed_over = False  # the components are ready for a shutdown
+
+    @property
+    def unfit(self) -> Hold | None:
+        return _RETIRED if self._membership.is_retired else self.failed_check
+
+    def screen(self, packets: Sequence[bytes], neighbours: Neighbours, tick: int) -> Sequence[bytes]:
+        membership, rest = self._membership, []
+        membership.begin(tick)
+        membership.apply(neighbours, tick)
+        for packet in packets:
+            if bytes(packet[:2]) == NOTICE:
+                membership.take_notice(bytes(packet), neighbours, tick)
+                membership.apply(neighbours, tick)
+            else:
+                rest.append(packet)
+        return rest
+
+    def accepts(self, frame: DecodedFrame, neighbours: Neighbours, tick: int) -> bool:
+        is_usable = self._membership.accepts(frame, tick)
+        self._membership.apply(neighbours, tick)
+        return is_usable
 
     def place(
-        self, pose: VehiclePose, neighbours: Neighbours, scans: Sequence[Scan], no_scan: Hold | None, tick: int
-    ) -> Point | None:
-        """Take the start from the odometry, which may still be corrected, until the others have acknowledged it.
-
-        Return the new setpoint, or None if it stays. `no_scan` is the scanner's fault, if it has one.
-        """
-        check, membership, known, vehicle = self._check, self._membership, self._announced, self._config.vehicle
-        if check is None or membership is None or membership.out or self.leaves is not None:
-            return None
-        fault = check.fault(pose, neighbours, scans)
+        self, pose: VehiclePose, neighbours: Neighbours, scans: Perception, sortie: SortieControl, tick: int
+    ) -> bool:
+        """Take the start from the odometry, which may still be corrected, until the others have acknowledged it."""
+        check, known, vehicle = self._check, self._announced, self._config.vehicle
+        if self.out or self.leaves is not None:
+            return False
+        fault = check.fault(pose, neighbours, scans.newest)
         tolerance = start_tolerance(vehicle.reach, vehicle.localisation[0])
         if known is not None and self.started and not fault and math.dist(known, pose.position) <= tolerance:
-            return None
-        setpoint, self._announced = self._body.begin(pose), pose.position
+            return False
+        self._announced = pose.position
         if known is not None and (self.started or not fault):
-            membership.announce(tick)
-            self._sortie.forget_start()
+            self._membership.announce(tick)
+            sortie.forget_start()
         self.started, self.misplaced = not fault, Hold(check.reason, fault) if fault else None
-        if check.reason is Reason.NO_SCAN and no_scan is not None:
-            self.misplaced = no_scan
-        return setpoint
+        if check.reason is Reason.NO_SCAN and scans.fault is not None:
+            self.misplaced = scans.fault
+        return True
 
-    def observe(self, neighbours: Neighbours, tick: int) -> None:
+    def observe(self, neighbours: Neighbours, sortie: SortieControl, systems: Components, tick: int) -> None:
         """Advance the protocol. A retired drone leaves once it has landed."""
         membership = self._membership
-        if membership is None:
-            self._roll_call.observe(neighbours, tick)
-            return
-        if membership.is_retired and (self._sortie.vehicle.state is None or not self._sortie.life.active):
+        if membership.is_retired and (sortie.vehicle.state is None or not sortie.life.active):
             membership.leave()
         membership.observe(neighbours, tick, self.started)
+        self.out, self.hold = membership.out, membership.hold
         if membership.is_leaving:
-            self._handed_over, self.leaves = self._components.leave(), RETIRED if membership.is_retired else LEAVING
+            self._handed_over, self.leaves = systems.leave(), _RETIRED if membership.is_retired else LEAVING
 
-    def unacknowledged(self, tick: int) -> Hold:
-        """Return the stop of a robot that the roll call has not let out."""
-        name = self._config.roster[self._roll_call.unaware].name
-        why = _IGNORED if self._roll_call.is_ignored(tick) else ""
-        return Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}{why}", name)
+    def substitute(self, tick: int) -> bytes | None:
+        return self._membership.substitute(tick)
+
+    def notes(self, tick: int) -> tuple[Raw, ...]:
+        return self._membership.notes(tick)
+
+    def status(self) -> tuple[tuple[str, str], ...]:
+        return self._membership.status()
+
+    def refused(self) -> int:
+        return self._membership.refused
 
     def leave(self) -> None:
-        self.leaves = self.leaves or LEAVING
-        if self._membership is not None:
-            self._membership.leave()
+        super().leave()
+        self._membership.leave()
 
-    def has_left(self, was_located: bool, tick: int) -> bool:
-        """Return whether the others can do without this robot. One that never had a position can go at once."""
-        if self._membership is None or not was_located:
+    def has_left(self, tick: int) -> bool:
+        if self._announced is None:  # it never had a position, and can go at once
             return self.leaves is not None
         return self._membership.has_left(tick, self._handed_over)

@@ -33,7 +33,7 @@ _DEFLECTED: Final = 0.95
 
 
 class DeadlockResolver:
-    """The tick calls `before_filter` and `after_filter` around the safety filter."""
+    """`Guidance` calls `before_filter` and `after_filter` around the safety filter."""
 
     def __init__(self, config: AgentConfig, path: Way) -> None:
         self.requests = YieldRequests(config, path)
@@ -51,22 +51,20 @@ class DeadlockResolver:
         longest = max([config.roster[robot].silence for robot in robots])
         self._time_slicing.reschedule(robots.index(config.index), len(robots), longest)
 
-    def must_stay(self, tick: int) -> bool:
-        """Return whether the robot has announced that its setpoint does not move in this tick."""
-        return self._time_slicing.until > tick
+    @property
+    def stays_until(self) -> int:
+        """The tick until which the robot should announce a stop."""
+        return self._time_slicing.until
 
-    def stay(self, tick: int) -> None:
-        """Start announcing a stop, for a reason other than a deadlock."""
+    def stay(self, tick: int) -> int:
+        """Stop for another time slice, for a reason other than a deadlock; return the tick at which it ends."""
         self._time_slicing.stay(tick)
+        return self.stays_until
 
     def excuse_if_apart(self, tick: int, constraints: Constraints) -> None:
         """Keep an idle robot from announcing a stop, unless another robot is near enough to constrain it."""
         if constraints.blocked is None and all(row.limit.robot is None for row in constraints.rows):
             self._time_slicing.excuse(tick)
-
-    def announcement(self, tick: int, velocity: Vector) -> int:
-        """Return the beacon's field ``stays``, given the setpoint's velocity in m/s."""
-        return self._time_slicing.promised(tick, velocity)
 
     def before_filter(self, velocity: Vector, keeps_course: bool) -> Vector:
         """Return the velocity to filter instead of the preferred one, m/s."""

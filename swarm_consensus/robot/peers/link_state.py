@@ -142,11 +142,6 @@ class LinkState:
         if epoch > self.epochs[frame.sender] and len(frame.held) <= self._width:
             self._learn(LinkAdvertisement(frame.sender, epoch, frame.held, frame.anchor if self._anchored else None))
 
-    def held_by(self, robot: int, tick: int) -> frozenset[int]:
-        """Return a robot's maintained links at a tick; empty if only an older advertisement is known."""
-        claim = self._claims[robot]
-        return claim.links if claim.epoch >= tick // self._length else frozenset()
-
     def take_in(self, tick: i64, claims: list[LinkAdvertisement]) -> list[LinkAdvertisement]:
         """Record the advertisements that a frame relays, and return the new ones."""
         epoch: i64 = (tick - 1) // self._length

@@ -1,268 +1,142 @@
-"""One robot's table of the other robots: their states, the distances to keep, and which are lost.
-
-A robot's state is the position of its setpoint and the tick at which it is valid. It comes from the robot itself or is
-relayed by a third robot; the newest state counts (`KnownPlaces`).
-"""
+"""The other robots as behaviours and systems see them: the shield's table, and what only serves to propose motion."""
 
 from __future__ import annotations
 
-import math
-from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import numpy as np
 from librt.vecs import append, vec
-from msgspec import Raw
 from mypy_extensions import i64
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, Numbers, Truths, Vector, length, spatial
+from swarm_consensus.arrays import Array, Numbers, Truths, Vector, length
 from swarm_consensus.motion.potential import Repulsion, repulsion
-from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement, RelayedState
-from swarm_consensus.network.frame import ROBOTS
+from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.link_state import LinkState
-from swarm_consensus.safety.config import start_tolerance
-from swarm_consensus.safety.cylinder import Gap
-from swarm_consensus.safety.error_bounds import ErrorBound, ErrorBounds
-from swarm_consensus.safety.known_places import FOR_EVER, NEVER, KnownPlaces, View
+from swarm_consensus.safety.known_places import KnownPlaces
 from swarm_consensus.safety.ledger import Ledger
-from swarm_consensus.safety.link_maintenance import LinkMaintenance
-from swarm_consensus.safety.link_obstruction import sight_margin
-from swarm_consensus.safety.liveness import Liveness
-from swarm_consensus.safety.tracking_monitor import most_room
-from swarm_consensus.safety.vehicle import LIFT
+from swarm_consensus.safety.peer_table import PeerTable
 
-if TYPE_CHECKING:
-    from swarm_consensus.robot.peers.link_sight import SensedSight
-    from swarm_consensus.safety.obstacles import Prism
-    from swarm_consensus.safety.sight import Sight
-
-FIRST_STEPS: Final = 0.5  # s of travel: a robot stays this near its start until all others know of it (`RollCall`)
 RECEPTION_S: Final = 2  # over which `Neighbours.reception` is measured
 _SPLIT: Final = 3  # epochs; for fewer, late advertisements can make a connected swarm look split
 _NOISE: Final = 0.05  # m
-_PEEK: Final = 0.1  # m of extra wall clearance; a link with less is not formed, and is dropped even if it is short
-_EXTRA_CLEARANCE = 0.3  # m, extra distance from walls at which line of sight is certain with data 1/3 s old
-_MIN_REPULSION = 0.1  # fraction of the speed limit below which the repulsion from walls is ignored
+_EXTRA_CLEARANCE: Final = 0.3  # m, extra distance from walls at which line of sight is certain with data 1/3 s old
+_MIN_REPULSION: Final = 0.1  # fraction of the speed limit below which the repulsion from walls is ignored
 
 
-class Neighbours:
-    """`boot` is the tick at which the robot was switched on, `site` its map and `ledger` its membership, if any."""
+class Neighbours(PeerTable):
+    """`site` is the robot's map."""
 
     def __init__(self, config: AgentConfig, boot: int, site: Any = None, ledger: Ledger | None = None) -> None:
         count = len(config.roster)
-        self._config = config
-        self._own: int = config.index
-        self._max_age: i64 = config.max_age
-        self._lost_after: i64 = config.lost_after
-        self.liveness = Liveness(config, boot, ledger)
-        self.places = KnownPlaces(config)
-        self.here = self.places.here
-        self.view = View(self.places)
-        # One column per attribute, by robot index, because each tick reads all robots.
         self._frames = [DecodedFrame()] * count  # last frame of each
-        self._link_frames = [DecodedFrame()] * count  # last frame in which its links changed
-        self._epochs: vec[i64] = vec[i64]([NEVER] * count)  # epoch of that frame
-        self._floors: vec[i64] = vec[i64]([0] * count)  # older states are obsolete: the robot was taken elsewhere
         self._received: vec[i64] = vec[i64]([0] * count)  # number of its frames since the boot
         self._received_before = [0] * count  # the same when `reception` was last measured
         self._reception_due: i64 = boot + RECEPTION_S * config.rate  # tick
         self.reception: float | None = None  # share of frames received from the worst neighbour; None: it has none
-        self._departed: dict[int, int] = {}  # robots that have left or are away, with a tick by which they had stopped
-        self.parking_closed = False  # a robot whose position is unknown may be in a parking area
-        self.extra_errors = [0.0] * count  # m, extra tracking error that each robot reports
-        self.apart: vec[float] = vec[float]([0.0] * count)  # m, minimum separation at equal altitude: contact + wide
-        self.contact: vec[float] = vec[float]([0.0] * count)  # m, minimum separation without position errors
-        self.wide: vec[float] = vec[float]([0.0] * count)  # m, sum of both robots' horizontal error bounds
-        self.high: vec[float] = vec[float]([0.0] * count)  # m, sum of their vertical error bounds
-        self.bounds = ErrorBounds(config.index, count)
-        self._claim = 0.0  # m, the part of its own reported bound that only asks the others to make room
-        self.misplaced: tuple[int, ...] = ()  # robots whose odometry contradicts their start pose
-        self.uncertain: tuple[int, ...] = ()  # robots that have position errors, or may descend at any time
-        self.is_uncertain: vec[bool] = vec[bool]([False] * count)
-        self.reach: vec[float] = vec[float]([0.0] * count)  # m, maximum length of a maintained link
-        self.adrift: tuple[int, ...] = ()  # robots whose vehicles are not under control
+        self.aside: Array | None = None  # (2,) direction out of a wall's radio shadow, as a share of the speed
+        self._unlinked: list[int] = []  # robots to which no path of links leads, if it `senses_walls`
+        self._split = 0  # epochs for which there have been some
+        self.lost_names: tuple[str, ...] = ()
         self._separations: Array | None = None  # cache for `separations`
         self._widest_kept = -1.0  # m, cache for `widest`; -1: invalid
-        self._measure()
-        self.walls = _sight(config.blocking) if config.blocking else None
-        self.sensed = _sensed(config, self.places, site) if config.senses_walls else None
-        self._marks = self.sensed is not None and 2 * count <= ROBOTS  # a bitmap has room for obstructed links
-        # the largest margin of all pairs, so that all robots use the same one
-        self._widest = float(self.sight.max()) + _PEEK
-        self.links = LinkMaintenance(config, self.range, self._widest)
+        self._living: NDArray[np.intp] | None = None
+        super().__init__(config, boot, ledger)
+        self.view = View(self.places)
+        if config.senses_walls:
+            from swarm_consensus.robot.peers.link_sight import SensedSight  # noqa: PLC0415 - few robots need it
+
+            self.sensed = SensedSight(config, self.places, site.own.ever_free)
         walled = bool(config.obstacles) or any(peer.sees for peer in config.roster)  # links can catch on any wall
         self.link_state = LinkState(
             config.index, count, config.max_age, config.lost_after, config.rate, walled, self._marks
         )
-        # robots that never sent a frame, with their start positions, m
-        self.absent: dict[int, tuple[float, float, float]] = {}
-        self.lost: tuple[int, ...] = ()  # presumed failed, or absent
-        self._dropped: tuple[int, ...] = ()  # lost robots whose links were dropped
-        self.aside: Array | None = None  # (2,) direction out of a wall's radio shadow, as a share of the speed
-        self._unlinked: list[int] = []  # robots to which no path of links leads, if it `senses_walls`
-        self._split = 0  # epochs for which there have been some
-        self.heard_bits = 0  # bitmap of the other robots with a known state
-        self._living: NDArray[np.intp] | None = None
-        self._note_known()
+
+    def boot(self, tick: int) -> None:
+        super().boot(tick)
+        self._reception_due = tick + RECEPTION_S * self._config.rate
 
     def grow(self) -> None:
-        """Append the last robot of the roster."""
-        peer = self._config.roster[-1]
         self._frames.append(DecodedFrame())
-        self._link_frames.append(DecodedFrame())
-        self.extra_errors.append(0.0)
         self._received = append(self._received, 0)
         self._received_before.append(0)
-        self._epochs, self._floors = append(self._epochs, NEVER), append(self._floors, 0)
-        self.apart, self.contact = append(self.apart, 0.0), append(self.contact, 0.0)
-        self.wide, self.high, self.reach = append(self.wide, 0.0), append(self.high, 0.0), append(self.reach, 0.0)
-        self.is_uncertain = append(self.is_uncertain, False)
-        self.places.grow(peer, self._config.period)
-        self.liveness.grow()
-        self.bounds.grow()
         self.link_state.grow()
-        self._measure()
-        self.links.grow(peer.name, self.reach[len(self.reach) - 1] + self.extra_errors[self._own])
-
-    def note_departure(self, robot: int, stopped: int, place: Vector | None) -> None:
-        """Treat a robot that has stood since a tick as lost. `place` is avoided if no state of it is known, m."""
-        self._departed[robot] = stopped
-        if place is not None and self.newest(robot) < 0:
-            self.absent[robot] = place
-            self._put(robot, place)
-        self.links.drop((robot,))
-        self._is_noted = False
-
-    def forget(self, robot: int, tick: int) -> None:
-        """Drop what is known of a robot until this tick, also if others still relay it."""
-        self._floors[robot] = tick + 2  # a frame carries the state of the next tick
-        self.places.forget(robot)
-        self.absent.pop(robot, None)
-        self.heard_bits &= ~(1 << robot)
-        self.adrift, self.extra_errors[robot] = tuple([each for each in self.adrift if each != robot]), 0.0
-        self._measure()
-
-    def note_return(self, robot: int, started: int) -> None:
-        """Note that a robot has been running again since a tick."""
-        self._departed.pop(robot, None)
-        self._floors[robot] = min(self._floors[robot], started)
-        self._is_noted = False
+        super().grow()
 
     def update(self, frame: DecodedFrame) -> None:
-        """Read an accepted frame: the sender's own state, and the states that it relays."""
-        sender, tick = frame.sender, frame.tick
-        epoch, known = (tick - 1) // self._max_age, self._link_frames[sender]
-        if epoch != self._epochs[sender] or frame.held != known.held or not frame.is_at(known):
-            # links change with the epoch, and when a robot is lost
-            self._epochs[sender], self._link_frames[sender] = epoch, frame
-            self.links.topology.note_links(sender, tick - 1, frame.links, frame.anchor)
-            self.link_state.note_frame(frame)
-        self._frames[sender] = frame
-        self._received[sender] += 1
-        places = self.places
-        ticks, stays = places.ticks, tick + frame.stays
-        if places.trails[sender]:  # its position comes in a message, together with its tail
-            places.stays[sender] = max(places.stays[sender], stays)
-        elif tick > ticks[sender] and tick >= self._floors[sender]:
-            x, y, z = frame.position
-            self._learn(sender, tick, x, y, z)
-            places.stays[sender] = stays
-        for seen in frame.sighted:
-            robot = seen.robot
-            if robot < len(ticks) and ticks[robot] < seen.tick <= tick and (places.trails[robot] or not seen.trails):
-                if seen.tick < self._floors[robot]:
-                    continue
-                if seen.trails:
-                    self._follow(seen)
-                self._learn(robot, seen.tick, seen.x, seen.y, seen.z)
+        super().update(frame)
+        self._frames[frame.sender] = frame
+        self._received[frame.sender] += 1
+        self.link_state.note_frame(frame)
+        if frame.claims:
+            for advertisement in self.link_state.take_in(frame.tick, frame.claims):
+                self.note_advertisement(advertisement)
+
+    def view_from(self, setpoint: Vector, tick: int, tail: Vector | None = None) -> None:
+        """Also update the link state, the reception, and the way out of a radio shadow."""
+        super().view_from(setpoint, tick, tail)
+        if tick >= self._reception_due:
+            self._measure_reception(tick)
+        self.link_state.look(tick, self.links.bitmap, self.lost, self.links.anchor)
+        seeks = self._split >= _SPLIT or (not self.links.held and (self.walls is not None or self.sensed is not None))
+        self.aside = self._into_sight(np.array(setpoint), tick) if seeks else None
+
+    def _tight(self, distances: Array) -> set[int]:
+        """Also note whether the links leave the swarm split, and look along those that lack clearance."""
+        tight = super()._tight(distances)
         if self.sensed is not None:
-            self.sensed.hear(frame, self._is_placed(int(sender)))
+            self._unlinked = [robot for robot in self.link_state.unlinked() if robot not in self.lost + self.adrift]
+            self._split = self._split + 1 if self._unlinked else 0
+            wanted = [robot for robot in self.placed if self.links.holds[robot] or robot in self._unlinked]
+            self.sensed.look_along([robot for robot in wanted if robot in tight])
+        return tight
 
-    def _is_placed(self, robot: int) -> bool:
-        """Return whether a robot has reported no doubt about its position."""
-        report = self.bounds.reports.get(robot)
-        is_off = robot in self.adrift or self.extra_errors[robot] > 0.0
-        return not is_off and (report is None or not (report.horizontal > 0.0 or report.misplaced))
+    def _note_known(self) -> None:
+        super()._note_known()
+        self.lost_names = tuple([self._config.roster[robot].name for robot in self.lost if robot not in self._departed])
+        self._separations, self._widest_kept, self._living = None, -1.0, None
 
-    def _follow(self, seen: RelayedState) -> None:
-        """Read the tail of a vehicle with inertia."""
-        robot = int(seen.robot)
-        self.places.trail(robot, seen.u, seen.v, seen.w)
-        # capped, so that a false report cannot stop every robot in range
-        room = min(seen.room, most_room(self._config.roster[robot].reach))
-        if room != self.extra_errors[robot]:
-            self.extra_errors[robot] = room
-            self._measure()
-        if seen.adrift != (robot in self.adrift):
-            self.adrift = tuple(sorted({*self.adrift} ^ {robot}))
-            self.links.drop(self.adrift)
-            self._is_noted = False
+    def _measure_reception(self, tick: int) -> None:
+        """Update `reception` from the maintained links or, without any, from the robots in range.
 
-    def hear_bounds(self, sender: int, tick: int, notes: Sequence[Raw]) -> None:
-        """Read the error bounds in a frame; a frame without any clears them."""
-        if self.bounds.hear(sender, tick, notes):
-            self._measure()
-
-    def report_bounds(self, tick: int, horizontal: float, vertical: float, misplaced: bool, claim: float = 0.0) -> None:
-        """Set this robot's position errors beyond the world file's bounds, m, and report them to the others.
-
-        The others add `claim`, m, to the horizontal error and give way. This robot may move into the space they leave.
+        Each robot sends one frame per tick. One whose first frame came during this period is left out.
         """
-        if self.bounds.put(ErrorBound(self._own, tick, horizontal + claim, vertical, misplaced)):
-            self._claim = claim
-            self._measure()
+        before, period = self._received_before, RECEPTION_S * self._config.rate
+        received = [int(self._received[robot]) for robot in range(len(before))]
+        in_range = [robot for robot in self._known if self.places.distance[robot] <= self.reach[robot]]
+        robots = [robot for robot in list(self.links.held) or in_range if before[robot] or not received[robot]]
+        counts = [received[robot] - before[robot] for robot in robots]
+        self.reception = min(min(counts) / (period + tick - int(self._reception_due)), 1.0) if counts else None
+        self._received_before, self._reception_due = received, tick + period
 
-    def widen(self, room: float) -> None:
-        """Set this robot's extra tracking error, m."""
-        self.extra_errors[self._own] = room
-        self._measure()
+    def _into_sight(self, setpoint: Array, tick: int) -> Array | None:
+        """Return the direction in which a robot can gain a link that it lacks, (2,), or None.
 
-    def _measure(self) -> None:
-        """Compute the minimum separation and the maximum link length for each other robot."""
-        config = self._config
-        me = config.roster[self._own]
-        self._separations, self._widest_kept = None, -1.0
-        mine, longest = me.reach + self.extra_errors[self._own], float(config.radio_range) - float(config.margin)
-        sight, error, (wide, high) = [], math.hypot(*me.localisation), self._errors(self._own)
-        for robot, (peer, room) in enumerate(zip(config.roster, self.extra_errors, strict=True)):
-            theirs, (horizontal, vertical) = peer.reach + room, self._errors(robot)
-            self.contact[robot] = me.radius + mine + peer.radius + theirs
-            self.wide[robot], self.high[robot] = wide + horizontal, high + vertical
-            self.apart[robot] = self.contact[robot] + self.wide[robot]
-            theirs += math.hypot(*peer.localisation)
-            self.reach[robot] = longest - (mine + error) - theirs
-            sight.append(sight_margin(mine + error, theirs))
-        self.sight = np.array(sight)  # m, clearance between each link and the walls
-        reports = self.bounds.reports
-        wrong = [robot for robot in reports if reports[robot].misplaced and reports[robot].tick >= self._floors[robot]]
-        self.misplaced = tuple([robot for robot in wrong if robot != self._own])
-        self._is_noted = False
+        Near a wall every line of sight lacks clearance, so neither end would form a link. A robot without links leaves
+        known walls. Among unmapped ones, a robot approaches the nearest unlinked robot that it receives directly.
 
-    def _errors(self, robot: int) -> tuple[float, float]:
-        """Return a robot's horizontal and vertical error bounds, m; a false report cannot close the whole world."""
-        config, report = self._config, self.bounds.reports.get(robot)
-        horizontal, vertical = config.roster[robot].localisation
-        if report is not None:
-            horizontal += min(report.horizontal - (self._claim if robot == self._own else 0.0), config.radio_range)
-            vertical += min(report.vertical, config.altitude[1])
-        return horizontal, vertical
+        It moves only while it has fresh states of a majority: robots that mark it as lost later assume that it stopped
+        that soon.
+        """
+        heard = 0  # including this robot
+        for last in self.places.ticks:
+            heard += last >= tick - self._max_age
+        if not self.links.enabled or heard < 2 or not self._hears_quorum(heard, tick):
+            return None
+        walls = None if self.links.held else self.walls
+        away = None if walls is None else escape_velocity(walls.wall_offsets(setpoint, self._widest), self._widest)
+        direct = [robot for robot in self._unlinked if self._frames[robot].tick > max(tick - self._max_age, 0)]
+        if away is not None or not direct:
+            return away
+        distance, nearest = min([(self.places.distance[robot], robot) for robot in direct])
+        towards: Array = (self.positions([nearest])[0] - setpoint)[:2] / max(distance, _NOISE)
+        return towards
 
-    def least(self, robot: int) -> float:
-        """Return the horizontal distance to keep from a robot by the error bounds of the world file, m."""
-        roster = self._config.roster
-        return float(self.contact[robot] + roster[robot].localisation[0] + roster[self._own].localisation[0])
-
-    def descends(self, robot: int) -> bool:
-        """Return whether a drone may descend without notice: its autopilot is in control, or it is lost."""
-        peer = self._config.roster[robot]
-        return bool(peer.flies and peer.trails) and (robot in self.adrift or self.places.walks[robot] != FOR_EVER)
-
-    def gap(self, robot: int) -> Gap:
-        """Return the distances to a robot. They are valid until the next call."""
-        other = self.places.span(robot).other
-        return Gap(self.here, other, self.wide[robot], self.high[robot], self.descends(robot))
+    def _hears_quorum(self, heard: int, tick: int) -> bool:
+        if self._config.anywhere:
+            return self.liveness.has_majority(tick - self._max_age - 1)
+        return 2 * heard > len(self._frames)
 
     def can_make_room(self, x: float, y: float) -> bool:
         """Return whether every robot that moves away from this robot's setpoint also leaves the point (x, y), m."""
@@ -281,238 +155,6 @@ class Neighbours:
         """Return whether a robot reports that it is blocked far from its goal."""
         return self._frames[robot].pushing
 
-    def learn(self, tick: int, claims: list[LinkAdvertisement]) -> None:
-        """Read the link advertisements that a frame relays.
-
-        An advertisement also proves that its author was alive, and crosses a large swarm faster than relayed states do.
-        """
-        for claim in self.link_state.take_in(tick, claims):
-            first, robot = claim.epoch * self._max_age, claim.robot
-            self.liveness.note_alive(robot, first)
-            self._follow_up(robot)
-            if claim.has_anchor:
-                self.links.topology.note_links(int(robot), int(first), claim.links, claim.anchor)
-
-    def leave_out(self) -> None:
-        """Assume that robots which never sent a frame are at their start positions, and drop the links to them."""
-        peers = self._config.roster
-        self.absent = {robot: home for robot in self.unknown if (home := peers[robot].home) is not None}
-        for robot, home in self.absent.items():
-            self._put(robot, home)
-        self.links.drop(self.absent)
-        self._note_known()
-
-    def _put(self, robot: int, home: tuple[float, float, float]) -> None:
-        x, y, z = home
-        self.places.put(robot, x, y, z)
-        self.places.trail(robot, x, y, z)
-
-    def _learn(self, robot: i64, tick: i64, x: float, y: float, z: float) -> None:
-        places = self.places
-        first = places.ticks[robot] < 0
-        places.ticks[robot] = tick
-        self.liveness.note_alive(robot, tick)
-        places.put(robot, x, y, z)
-        if first:
-            self.absent.pop(int(robot), None)
-            self.heard_bits |= 1 << int(robot)  # `int`: 64 bits are too few for 100 robots
-            self._is_noted = False
-        self._follow_up(robot)
-
-    def _follow_up(self, robot: i64) -> None:
-        """Update how far a lost robot may have moved, after late information about it."""
-        if self.places.walks[robot] != FOR_EVER:
-            self.places.walks[robot] = self._walk_of(int(robot))
-
-    def view_from(self, reference: Vector, tick: int, tail: Array | None = None) -> View:
-        """Update the links and return where the others may be during this tick.
-
-        A robot that was silent for too long is lost, and its link is dropped. Other links change at the end of an epoch
-        (`TopologyControl`). A link forms only if the other robot is certainly in range. Both ends therefore maintain a
-        link only while it is in range, and from then on both keep it there.
-
-        `reference` is this robot's setpoint, m. `tail` is where its body trails, (3,) m, or None without inertia.
-        """
-        x, y, z = reference
-        self.here.move(x, y, z)
-        if tail is not None:
-            x, y, z = spatial(tail)
-            self.here.trail(x, y, z)
-        self._mark_lost(tick)
-        if not self._is_noted:
-            self._note_known()
-        self.liveness.update(tick)
-        if self.absent:
-            self._place_absent_drones(self.here.z)
-        self.places.measure(tick)
-        if tick >= self._reception_due:
-            self._measure_reception(tick)
-        if self.sensed is not None:
-            self.sensed.update(tick, self._is_placed(self._own) and not self.links.suspended)
-        if self.links.topology.is_due(tick):
-            setpoint, distances = np.array(reference), np.array(self.places.far) + np.array(self.places.rho)
-            if self.sensed is not None:
-                self._unlinked = [robot for robot in self.link_state.unlinked() if robot not in self.lost + self.adrift]
-                self._split = self._split + 1 if self._unlinked else 0
-            tight = self._tight(distances)
-            excluded = {*self.lost, *self._hidden(setpoint), *self.adrift, *tight}
-            self.links.end_epoch(tick, setpoint, distances, excluded, tight if self._marks else set())
-        self.link_state.look(tick, self.links.bitmap, self.lost, self.links.anchor)
-        seeks = self._split >= _SPLIT or (not self.links.held and (self.walls is not None or self.sensed is not None))
-        self.aside = self._into_sight(np.array(reference), tick) if seeks else None
-        return self.view
-
-    def _measure_reception(self, tick: int) -> None:
-        """Update `reception` from the maintained links or, without any, from the robots in range.
-
-        Each robot sends one frame per tick. One whose first frame came during this period is left out.
-        """
-        before, period = self._received_before, RECEPTION_S * self._config.rate
-        received = [int(self._received[robot]) for robot in range(len(before))]
-        in_range = [robot for robot in self._known if self.places.distance[robot] <= self.reach[robot]]
-        robots = [robot for robot in list(self.links.held) or in_range if before[robot] or not received[robot]]
-        counts = [received[robot] - before[robot] for robot in robots]
-        self.reception = min(min(counts) / (period + tick - int(self._reception_due)), 1.0) if counts else None
-        self._received_before, self._reception_due = received, tick + period
-
-    def _place_absent_drones(self, altitude: float) -> None:
-        """Assume the nearest possible altitude for absent drones: they may be in the air or on the ground."""
-        for robot, (x, y, highest) in self.absent.items():
-            if self._config.roster[robot].flies:
-                self._put(robot, (x, y, min(highest, altitude)))
-
-    def _hidden(self, reference: Array) -> tuple[int, ...]:
-        """Return the robots that may be behind a wall that blocks the radio, or nearly so."""
-        if self.walls is None:
-            return ()
-        places = self.positions(range(len(self._frames)))
-        here = self.here
-        tails = (np.array([here.u, here.v, here.w]), self.places.tails()) if self.places.trailing else None
-        seen = self.walls.surely(reference, places, self.view.rho, self.sight + _PEEK, tails)
-        return tuple(np.flatnonzero(~seen).tolist())
-
-    def _tight(self, distances: Array) -> set[int]:
-        """Return the robots in range whose link would not certainly clear all unmapped walls, with some to spare."""
-        sensed = self.sensed
-        if sensed is None:
-            return set()
-        near = [robot for robot in self.placed if self.links.holds[robot] or distances[robot] <= self.reach[robot]]
-        tight = [robot for robot in near if not sensed.is_clear(robot, float(self.sight[robot]))]
-        sensed.look_along([robot for robot in tight if self.links.holds[robot] or robot in self._unlinked])
-        return set(tight)
-
-    def _into_sight(self, reference: Array, tick: int) -> Array | None:
-        """Return the direction in which a robot can gain a link that it lacks, (2,), or None.
-
-        Near a wall every line of sight lacks clearance, so neither end would form a link. A robot without links leaves
-        known walls. Among unmapped ones, a robot approaches the nearest unlinked robot that it receives directly.
-
-        It moves only while it has fresh states of a majority: robots that mark it as lost later assume that it stopped
-        that soon.
-        """
-        heard = 0  # including this robot
-        for last in self.places.ticks:
-            heard += last >= tick - self._max_age
-        if not self.links.enabled or heard < 2 or not self._hears_quorum(heard, tick):
-            return None
-        walls = None if self.links.held else self.walls
-        away = None if walls is None else escape_velocity(walls.wall_offsets(reference, self._widest), self._widest)
-        direct = [robot for robot in self._unlinked if self._frames[robot].tick > max(tick - self._max_age, 0)]
-        if away is not None or not direct:
-            return away
-        distance, nearest = min([(self.places.distance[robot], robot) for robot in direct])
-        towards: Array = (self.positions([nearest])[0] - reference)[:2] / max(distance, _NOISE)
-        return towards
-
-    def _hears_quorum(self, heard: int, tick: int) -> bool:
-        if self._config.anywhere:
-            return self.liveness.has_majority(tick - self._max_age - 1)
-        return 2 * heard > len(self._frames)
-
-    def _mark_lost(self, tick: i64) -> None:
-        """Mark robots that were silent for too long as lost; a new state brings one back.
-
-        The link to a robot that never sent a frame is kept until this robot starts without it.
-        """
-        oldest = tick - self._lost_after
-        silent, absent, departed = [], self.absent, self._departed
-        for robot, last in enumerate(self.liveness.alive_at):
-            if last < oldest or (absent and robot in absent) or (departed and robot in departed):
-                silent.append(robot)
-        if not silent and not self.lost:
-            return
-        dropped = tuple([robot for robot in silent if self.newest(robot) >= 0])
-        if tuple(silent) != self.lost or dropped != self._dropped:
-            self.lost, self._dropped = tuple(silent), dropped
-            self.links.drop(dropped)
-            self._note_known()
-
-    def _note_known(self) -> None:
-        """Update what changes only when a robot first appears, is lost or returns."""
-        self._is_noted = True
-        self.lost_names = self._names_of([robot for robot in self.lost if robot not in self._departed])
-        places = self.places
-        for robot in range(len(self._frames)):
-            places.walks[robot] = FOR_EVER
-        for robot in self.lost:
-            places.walks[robot] = self._walk_of(robot)
-        self.lost_bits = bits_of(self.lost)
-        self._placed: list[int] = []
-        self._known: list[int] = []  # those of them that are not lost
-        unheard: list[int] = []
-        for robot, last in enumerate(places.ticks):
-            if robot == self._own:
-                continue
-            if last >= 0:
-                self._placed.append(robot)
-                if places.walks[robot] == FOR_EVER:
-                    self._known.append(robot)
-            elif robot not in self.absent:
-                unheard.append(robot)
-        self.unknown = tuple(unheard)  # they may be anywhere, failed or not
-        self.placed: tuple[int, ...] = (*self._placed, *self.absent)  # all others whose position is known or assumed
-        for robot in unheard:
-            self.is_uncertain[robot] = False
-        for robot in self.placed:
-            self.is_uncertain[robot] = self.wide[robot] + self.high[robot] > 0.0 or self.descends(robot)
-        self.uncertain = tuple([robot for robot in self.placed if self.is_uncertain[robot]])
-        self._separations, self._widest_kept, self._living = None, -1.0, None
-
-    def _walk_of(self, robot: int) -> int:
-        """Return for how many ticks a lost robot may have moved after its last known state.
-
-        It has stopped even if it is alive. It stops soon if it maintains a link to a robot that we still receive,
-        because that link is stale for it too. At the latest it stops when it finds itself in a minority.
-        """
-        config, peer = self._config, self._config.roster[robot]
-        if robot in self.absent:  # it may have started off its position by its tracking error bound, and turned
-            off = peer.reach + start_tolerance(peer.reach, peer.localisation[0])
-            return math.ceil(FIRST_STEPS * config.rate + off / (peer.speed * config.period))
-        places = self.places
-        if places.ticks[robot] < 0:
-            return 0  # there is no state that it could have moved from
-        if peer.flies and places.z[robot] <= peer.height + _NOISE and places.w[robot] >= peer.height + LIFT - _NOISE:
-            return 0  # on the ground or landing: it leaves its column only with a majority
-        soon, last = 2 * self._max_age + 2, self.liveness.alive_at[robot]  # it was alive until then
-        if last == self.liveness.boot:  # it fell silent before this robot was switched on
-            last = min(last, places.ticks[robot])
-        # Use its last known links: a link that it had dropped before does not stop it.
-        held = [other for other in self.link_state.held_by(robot, last - 1) if other < len(self._frames)]
-        stops = any(
-            self.liveness.alive_at[other] > last + soon for other in held
-        )  # the other end was not cut off with it
-        silent = math.ceil(peer.silence * config.rate)  # ticks of its command timeout
-        stopped = min(last + (soon if stops else self._lost_after + 2) + silent, self._departed.get(robot, FOR_EVER))
-        return max(stopped - places.ticks[robot], 0)
-
-    def _names_of(self, robots: Iterable[int]) -> tuple[str, ...]:
-        return tuple([self._config.roster[robot].name for robot in robots])
-
-    @property
-    def heard(self) -> Sequence[int]:
-        """The other robots with a known state, lost or not."""
-        return self._placed
-
     @property
     def awaits_states(self) -> bool:
         """Whether a robot without a known position may be running, or keeps this one from starting."""
@@ -527,14 +169,6 @@ class Neighbours:
     def range(self) -> Array:
         """Maximum length of a maintained link to each robot, (n,) m."""
         return np.array(self.reach)
-
-    def positions(self, robots: Sequence[int]) -> Array:
-        """Return the last known setpoints of these robots, (k, 3) m."""
-        return self.places.points(robots)
-
-    def newest(self, robot: int) -> int:
-        """Return the tick of a robot's newest state; negative if there is none."""
-        return self.places.ticks[robot]
 
     # Arrays over the `living` robots for behaviours, shape (k,) or (k, dims)
 
@@ -617,6 +251,18 @@ class Neighbours:
         return found.velocity
 
 
+class View:
+    """The position uncertainty of the other robots during one tick, by robot index."""
+
+    def __init__(self, places: KnownPlaces) -> None:
+        self._places = places
+
+    @property
+    def rho(self) -> Array:
+        """How far each robot may be from its last known setpoint, (n,) m."""
+        return np.array(self._places.rho)
+
+
 def escape_velocity(offsets: Array, least: float) -> Array | None:
     """Return a velocity away from nearby walls, (2,), as a fraction of the speed limit; None if none is near.
 
@@ -624,23 +270,3 @@ def escape_velocity(offsets: Array, least: float) -> Array | None:
     """
     push = repulsion(offsets, length(offsets), np.full(len(offsets), least), _EXTRA_CLEARANCE, 1.0)
     return push if length(push) > _MIN_REPULSION else None
-
-
-def bits_of(robots: Iterable[int]) -> int:
-    """Return a bitmap of robot indices."""
-    bits = 0
-    for robot in robots:
-        bits |= 1 << robot
-    return bits
-
-
-def _sight(walls: Sequence[Prism]) -> Sight:
-    from swarm_consensus.safety.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
-
-    return Sight(walls)
-
-
-def _sensed(config: AgentConfig, places: KnownPlaces, site: Any) -> SensedSight:
-    from swarm_consensus.robot.peers.link_sight import SensedSight  # noqa: PLC0415 - most robots have no scanner
-
-    return SensedSight(config, places, site.own.ever_free)

@@ -15,7 +15,7 @@ from typing import Final
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array, Vector, spatial
+from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.robot.active_orders import Area
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.obstacles import FreeSpace
@@ -52,11 +52,11 @@ class Geofence:
         self._free = shapely.Polygon(self.corners).buffer(-self._clearance)
         self.wall, self.outside, self._within, self._aim = None, True, False, None
 
-    def look(self, reference: Vector, tail: Array | None = None) -> None:
+    def look(self, reference: Vector, tail: Vector | None = None) -> None:
         """Activate the constraints once the setpoint and the tail, m, are both inside."""
         if not self.outside and (not self._flies or reference[2] >= self.band[0]):
             return
-        ends = [reference] if tail is None else [reference, spatial(tail)]
+        ends = [reference] if tail is None else [reference, tail]
         if not self._within and all(self._free.distance(shapely.Point(end[:2])) <= _TOUCHING for end in ends):
             self.wall, self._within = FreeSpace((), self.corners), True
         self.outside = not self._within or not all(self._is_level(end[2]) for end in ends)

@@ -23,10 +23,9 @@ from swarm_consensus.motion.planning.guidance import PathGuide, forwarding
 from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
 from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for, planner_with_walls
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.peers.neighbours import Neighbours, View
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import parking_clearance
-from swarm_consensus.safety.known_places import View
 from swarm_consensus.safety.obstacles import Prism, blocking_walls, convex_pieces
 
 if TYPE_CHECKING:

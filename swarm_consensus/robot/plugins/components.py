@@ -27,6 +27,7 @@ class Components:
 
     def __init__(self) -> None:
         self._all: list[SystemComponent] = []
+        self.take_commands = False
         self._kinds: Demultiplexer | None = None  # None: no component handles packets other than frames
 
     def make(self, systems: Iterable[Equipment], robot: object) -> None:
@@ -37,6 +38,7 @@ class Components:
                 self._all.append(part)
         for part in self._all:
             part.complete()
+        self.take_commands = any(part.takes_commands for part in self._all)
         packet_handlers = {kind: taker for part in self._all for kind, taker in part.packet_handlers().items()}
         self._kinds = Demultiplexer(packet_handlers) if packet_handlers else None
 
@@ -96,10 +98,6 @@ class Components:
 
     def route(self) -> Array | None:
         return _first([part.route() for part in self._all])
-
-    @property
-    def take_commands(self) -> bool:
-        return any(part.takes_commands for part in self._all)
 
     def closed(self) -> list[Closed]:
         return [disc for part in self._all for disc in part.closed()]

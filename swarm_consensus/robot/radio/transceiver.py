@@ -7,41 +7,49 @@ from collections.abc import Sequence
 from msgspec import Raw
 
 from swarm_consensus.network.decoded_frame import DecodedFrame, note
+from swarm_consensus.network.frame_writer import FrameWriter
 from swarm_consensus.network.inbox import Inbox
-from swarm_consensus.network.kinds import NOTICE
+from swarm_consensus.robot.admission.interface import Admission
 from swarm_consensus.robot.admission.ledger_gossip import TOPIC as MEMBERS
-from swarm_consensus.robot.admission.membership import Membership
 from swarm_consensus.robot.admission.roll_call import TOPIC as HERE
-from swarm_consensus.robot.admission.roll_call import RollCall
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.yield_requests import TOPIC as COME
 from swarm_consensus.robot.guidance.yield_requests import YieldRequests
+from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.radio.frame_builder import StateRelay, build
 from swarm_consensus.robot.radio.link_security import LinkSecurity, refusals
 from swarm_consensus.robot.radio.world_check import TOPIC as WORLD
 from swarm_consensus.robot.radio.world_check import WorldCheck
+from swarm_consensus.robot.tick_decision import TickDecision
+from swarm_consensus.robot.tracking.body import Body
 from swarm_consensus.safety.error_bounds import TOPIC as BOUNDS
+from swarm_consensus.safety.shield import Shield
 
 
 class Transceiver:
-    """Of the two start-up protocols, `membership` applies if it is given, and otherwise `roll_call`."""
+    """In each tick, call `receive` and then `send`."""
 
     def __init__(
         self,
         config: AgentConfig,
-        security: LinkSecurity,
+        secrets: Secrets | None,
+        neighbours: Neighbours,
         components: Components,
         requests: YieldRequests,
-        roll_call: RollCall,
-        membership: Membership | None,
+        admission: Admission,
     ) -> None:
         self._own: int = config.index
         self._rate: int = config.rate
         self._room: int = config.room
-        self._security, self._components, self._requests = security, components, requests
-        self._roll_call, self._membership = roll_call, membership
+        self._config, self._security = config, LinkSecurity(config.index, config.trust, secrets)
+        self._neighbours, self._components, self._requests, self._admission = (
+            neighbours,
+            components,
+            requests,
+            admission,
+        )
         self.inbox = Inbox(
             own=config.index,
             roster_size=len(config.roster),
@@ -54,14 +62,16 @@ class Transceiver:
         self._refused = 0
         self._refusals: tuple[tuple[str, int], ...] = ()  # that total by cause
 
-    def receive(
-        self, neighbours: Neighbours, packets: Sequence[bytes], tick: int, topic: str
-    ) -> tuple[tuple[int, Raw], ...]:
+    def grow(self) -> None:
+        """Accept the last robot of the roster."""
+        self._security.grow(self._config.trust)
+        self.inbox.grow()
+
+    def receive(self, packets: Sequence[bytes], tick: int, topic: str) -> tuple[tuple[int, Raw], ...]:
         """Read this tick's packets; return the notes on `topic`, that of the behaviour, each with its sender."""
         notes: list[tuple[int, Raw]] = []
-        packets, membership = self._components.begin(tick, packets), self._membership
-        if membership is not None:
-            packets = _without_notices(membership, neighbours, packets, tick)
+        neighbours = self._neighbours
+        packets = self._admission.screen(self._components.begin(tick, packets), neighbours, tick)
         opened, senders = self._security.open(packets, tick // self._rate)
         if len(opened) < len(packets):
             self.world.overhear(packets, tick)
@@ -70,21 +80,10 @@ class Transceiver:
             decoded = self.inbox.take(data, tick, sender)
             if decoded is None:
                 self.world.refused(data, sender, tick)
-            elif self.world.accepts(decoded, tick) and self._is_usable(decoded, neighbours, tick):
+            elif self.world.accepts(decoded, tick) and self._admission.accepts(decoded, neighbours, tick):
                 self._read(decoded, neighbours, tick, topic, notes)
         self.world.update(tick)
         return tuple(notes)
-
-    def _is_usable(self, frame: DecodedFrame, neighbours: Neighbours, tick: int) -> bool:
-        """Show a frame to the start-up protocol, which may reject it."""
-        membership = self._membership
-        if membership is not None:
-            is_usable = membership.accepts(frame, tick)
-            membership.apply(neighbours, tick)
-            return is_usable
-        if not self._roll_call.out:
-            self._roll_call.meet(frame, tick)
-        return True
 
     def _read(
         self, frame: DecodedFrame, neighbours: Neighbours, tick: int, topic: str, notes: list[tuple[int, Raw]]
@@ -92,8 +91,6 @@ class Transceiver:
         sender, parts = frame.sender, self._components
         neighbours.update(frame)
         parts.meet(sender)
-        if frame.claims:
-            neighbours.learn(frame.tick, frame.claims)
         bounds: tuple[Raw, ...] = ()
         for received in frame.remarks:
             words = received.words
@@ -101,35 +98,36 @@ class Transceiver:
                 parts.hear(sender, frame.tick, received.message())
             elif received.topic == topic:
                 notes.append((sender, words))
-            elif received.topic == HERE:
-                self._roll_call.hear(received, tick)
             elif received.topic == COME:
                 self._requests.note_request(sender, words, tick)
             elif received.topic == BOUNDS:
                 bounds = (*bounds, words)
-            elif received.topic not in (MEMBERS, WORLD):
+            elif received.topic not in (HERE, MEMBERS, WORLD):
                 parts.hear(sender, frame.tick, received.message())
         if bounds or neighbours.bounds.reports:
             neighbours.hear_bounds(sender, frame.tick, bounds)
 
-    def send(
-        self, beacon: DecodedFrame, tail: tuple[Raw, ...], behaviour: tuple[Raw, ...], neighbours: Neighbours, tick: int
-    ) -> bytes:
-        """Return this tick's packet. `beacon` has the robot's motion, and `tail` the message for a body's inertia."""
-        membership = self._membership
-        substitute = None if membership is None else membership.substitute(tick)
+    def send(self, shield: Shield, body: Body, decision: TickDecision, topic: str, tick: int) -> bytes:
+        """Return this tick's packet, after the shield's step. `topic` is that of the behaviour."""
+        admission, neighbours = self._admission, self._neighbours
+        substitute = admission.substitute(tick)
         if substitute is not None:
             return substitute
         # Steps of one, because messages alternate by sequence number; but the clock may have been set since the start.
         self.sequence = (tick if tick - self.sequence > self._rate else self.sequence) + 1
-        beacon.sequence = self.sequence
-        beacon.held, beacon.anchor = neighbours.links.bitmap, neighbours.links.anchor
-        here = note(HERE, self._roll_call.words(tick)) if membership is None else membership.notes(tick)
-        is_out = self._roll_call.out if membership is None else membership.out
-        own = (*tail, *here, *note(COME, self._requests.words), *self.world.urgent(is_out))
+        beacon, tail = DecodedFrame(), shield.tail
+        beacon.sender, beacon.sequence, beacon.tick = self._own, self.sequence, tick + 1
+        beacon.position, beacon.velocity, beacon.stays = shield.setpoint, shield.velocity, shield.announcement
+        beacon.held, beacon.anchor, beacon.pushing = neighbours.links.bitmap, neighbours.links.anchor, decision.pushing
+        own = (*admission.notes(tick), *note(COME, self._requests.words), *self.world.urgent(admission.out))
+        if tail is not None:
+            message = FrameWriter()
+            message.begin(b"trails", 1)
+            message.trail(beacon.sender, beacon.tick, beacon.position, tail, body.room, body.adrift)
+            own = (Raw(message.written()), *own)
         if neighbours.bounds.reports:
             own = (*own, *neighbours.bounds.note((self._own,)))
-        spare = self.world.spare(tick)
+        behaviour, spare = note(topic, decision.note), self.world.spare(tick)
         return self._security.seal(
             build(beacon, own, behaviour, neighbours, self._relay, self._components, self._room, spare)
         )
@@ -137,25 +135,9 @@ class Transceiver:
     def refused(self) -> tuple[tuple[str, int], ...]:
         """Return the number of packets refused since the start, by cause."""
         others = self._components.refused()
-        if self._membership is not None and self._membership.refused:
-            others["notice"] = self._membership.refused
+        if notices := self._admission.refused():
+            others["notice"] = notices
         total = self.inbox.dropped + self._security.refused + sum(others.values())
         if total != self._refused:
             self._refused, self._refusals = total, refusals(self.inbox.counts, self._security.counts, others)
         return self._refusals
-
-
-def _without_notices(
-    membership: Membership, neighbours: Neighbours, packets: Sequence[bytes], tick: int
-) -> Sequence[bytes]:
-    """Hand the notices to the membership protocol, and return the other packets."""
-    membership.begin(tick)
-    membership.apply(neighbours, tick)
-    rest = []
-    for packet in packets:
-        if bytes(packet[:2]) == NOTICE:
-            membership.take_notice(bytes(packet), neighbours, tick)
-            membership.apply(neighbours, tick)
-        else:
-            rest.append(packet)
-    return rest

@@ -3,7 +3,7 @@
 A *sortie* is one flight from take-off to landing. A drone's *column* is the vertical line between the ground and the
 altitude band, in which its autopilot takes off or lands. The drone broadcasts the column as its segment
 (`safety.trail`), so the separation constraint keeps other robots out of it. A robot is *cut off* while it lacks
-the state updates that it needs to move (`supervisor`).
+the state updates that it needs to move (`Shield.cut_off`).
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
-from swarm_consensus.robot.messages import Descent, LifeState
+from swarm_consensus.robot.messages import NOT_ARMED, Descent, LifeState
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
@@ -29,12 +29,15 @@ from swarm_consensus.robot.sortie.life_cycle import ON_GROUND, Facts, LifeCycle
 from swarm_consensus.robot.sortie.local_orders import LocalOrders
 from swarm_consensus.robot.sortie.vehicle_monitor import VehicleMonitor
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.tracking.body import Control
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.shield import Shield
 
 _CLIMB_S: Final = 10.0  # maximum duration of the climb to the start altitude, which other robots may block
 _NOT_LANDING: Final = ON_GROUND | {LifeState.PILOT, LifeState.LANDED}
 _HALTED: Final = Hold(Reason.HALTED, "halted")
+_ORDERS_UNKNOWN: Final = Hold(Reason.ORDERS_UNKNOWN, "the orders in force are not known")
 _AT_HOME: Final = Hold(Reason.ORDERED_DOWN, "at home: waits for an order to resume")
 _RELEASED: Final = Hold(Reason.ORDERED_DOWN, "lands")
 _UNCONFIRMED: Final = Hold(Reason.NO_QUORUM, "waits above its take-off point until it is in contact with a majority")
@@ -47,8 +50,15 @@ class SortieControl:
     """
 
     def __init__(
-        self, config: AgentConfig, active_orders: ActiveOrders, geofence: Geofence, planner: PathPlanner, disk: Disk
+        self,
+        config: AgentConfig,
+        shield: Shield,
+        active_orders: ActiveOrders,
+        geofence: Geofence,
+        planner: PathPlanner,
+        disk: Disk,
     ) -> None:
+        self._shield, self._control = shield, Control()
         self._config, self._active_orders, self._geofence = config, active_orders, geofence
         me, model = config.roster[config.index], config.vehicle
         self._flies: bool = model.dims == 3
@@ -73,15 +83,24 @@ class SortieControl:
         self.uncontrolled = False  # the vehicle has moved without the safety filter, and has not rejoined since
         self.cause: Hold | None = None  # reason for the current return or landing
 
-    @property
-    def reserves(self) -> bool:
-        """Whether the vehicle hovers while the setpoint descends to reserve the column below it."""
-        return self.vehicle.state is LifeState.IN_SWARM and self.passes_floor
+    def control(self) -> Control:
+        """Return who controls the vehicle. The result is valid until the next call."""
+        control, vehicle = self._control, self.vehicle
+        control.away, control.uncontrolled = "" if vehicle.hold is None else vehicle.hold.text, self.uncontrolled
+        control.carried, control.column, control.floor = self.unpowered, self.column, self._geofence.band[0]
+        control.top = 0.0 if vehicle.is_lost else self.top  # without a position it does not take off
+        control.horizontal, control.vertical = vehicle.horizontal, vehicle.vertical
+        return control
 
     @property
-    def passes_floor(self) -> bool:
-        """Whether the setpoint may descend below the altitude band."""
-        return self._landing is not None and self._landing.passes_floor(self.vehicle.state is not None)
+    def idle(self) -> Hold | None:
+        """Why the vehicle must not even track its setpoint, or None."""
+        return _ORDERS_UNKNOWN if self._active_orders.uncertain else NOT_ARMED if self.unpowered else None
+
+    @property
+    def sinks(self) -> bool:
+        """Whether the robot descends vertically from wherever it is."""
+        return self._active_orders.descends and not self.has_goal
 
     @property
     def _is_down(self) -> bool:
@@ -119,11 +138,11 @@ class SortieControl:
         self._step(tick)
 
     def observe(self, context: TickContext, unfit: Hold | None, cut_off: Hold | None, unheard: Hold | None) -> None:
-        """Advance the life cycle by one tick.
+        """Advance the life cycle by one tick, and request its landing and its geofence of the shield.
 
         Each of the last three arguments is a reason to stop, or None. `unfit`: a start check fails. `cut_off`: the
         robot lacks recent states of a majority or of a linked neighbour. `unheard`: another robot has not acknowledged
-        this one yet, or its scanner does not deliver.
+        this one yet.
         """
         facts, active_orders, tick, vehicle = self._facts, self._active_orders, context.tick, self.vehicle.state
         self.stops = self.orders.halts(tick)
@@ -136,7 +155,7 @@ class SortieControl:
         if vehicle is None:
             self._watch_direct(context, unfit is None)
         elif vehicle in ON_GROUND:
-            self._watch_ground(context, cut_off or unheard)
+            self._watch_ground(context, cut_off or unheard or self._shield.filter.perception.fault)
         else:
             self._watch_flight(context)
         climbs = self.life.state is LifeState.TAKING_OFF and (vehicle is None or vehicle is LifeState.IN_SWARM)
@@ -149,6 +168,10 @@ class SortieControl:
         active_orders.stop = self.halted or active_orders.disarmed or lands
         if lands is not None or self._landing is not None or self.insists:
             self._land(context, cut_off is not None)
+        band, landing = self._geofence.band, self._landing
+        passes_floor = landing is not None and landing.passes_floor(vehicle is not None)
+        self._shield.land(passes_floor and vehicle is LifeState.IN_SWARM, self.ground, self.insists)
+        self._shield.filter.keep(self._geofence.wall, (-math.inf, band[1]) if passes_floor else band)
 
     def _step(self, tick: int) -> None:
         life, active_orders, vehicle = self.life, self._active_orders, self.vehicle.state

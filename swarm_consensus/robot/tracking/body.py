@@ -1,4 +1,4 @@
-"""One robot's vehicle as seen through its odometry: its tail, its stopping point, and whether it is under control."""
+"""A vehicle as its odometry shows it: its stopping point, its tracking error, and whether it is under control."""
 
 from __future__ import annotations
 
@@ -6,35 +6,46 @@ import math
 from typing import Final
 
 import numpy as np
-from msgspec import Raw
 
-from swarm_consensus.arrays import Array, Point, Vector, spatial
+from swarm_consensus.arrays import Vector, spatial
 from swarm_consensus.motion.potential import shortened
-from swarm_consensus.network.decoded_frame import DecodedFrame
-from swarm_consensus.network.frame_writer import FrameWriter
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.robot.tracking.following import (
     Traits,
     VehiclePose,
-    eased,
     followed_point,
     followed_velocity,
     rests_at,
 )
 from swarm_consensus.robot.tracking.jump_recovery import JumpRecovery
 from swarm_consensus.robot.tracking.odometry_checks import ASTRAY, Off, carried_off, first_reference
+from swarm_consensus.safety.shield import STILL, Shield
 from swarm_consensus.safety.tracking_monitor import TrackingMonitor, farthest
-from swarm_consensus.safety.trail import off_by, pursue
+from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.vehicle import LIFT
 
-_STILL: Final = np.zeros(3)
 _KEPT: Final = 0.5  # fraction of the tracking error bound; a body farther from its column moves the column
 
 
+class Control:
+    """Who controls the vehicle in this tick, by the life cycle."""
+
+    def __init__(self) -> None:
+        self.away = ""  # why the vehicle does not follow commands
+        self.uncontrolled = False  # it has moved without the safety filter
+        self.carried = False  # it is disarmed, so a person may carry it
+        self.column: LifeState | None = None  # READY, TAKING_OFF or LANDING while it is in its column
+        self.top = 0.0  # m, lowest altitude of that column's upper end
+        self.floor = 0.0  # m, altitude below which a multirotor counts as landed
+        self.horizontal = self.vertical = 0.0  # m, position error beyond the world file's bounds
+
+
 class Body:
-    def __init__(self, config: AgentConfig) -> None:
-        self._config, self.traits = config, Traits(config.vehicle)
+    """Monitors the vehicle, and makes the named requests that keep the shield's segment true to it."""
+
+    def __init__(self, config: AgentConfig, shield: Shield) -> None:
+        self._config, self._shield, self.traits = config, shield, Traits(config.vehicle)
         self._stray = TrackingMonitor(config)
         self.recovery = JumpRecovery(config)
         self._rate: int = config.rate
@@ -42,12 +53,11 @@ class Body:
         self._farthest = farthest(config.vehicle.reach)  # m, largest tracking error that the vehicle corrects by itself
         self._obeyed = 0  # ticks for which the vehicle has been under control
         self.away = ""  # why it is not
-        self._drift = _STILL  # (3,) m, its drift per tick meanwhile
         self.uncontrolled = False  # it has moved without the safety filter, or is misplaced
         self._column: tuple[float, float] | None = None  # m, the vertical line in which it takes off or lands
+        self.is_parked = False  # it is on the ground or lands, so it can announce a stop
         self.off: Off | None = None  # set while it is far from its setpoint
         self.rests: Vector = (math.nan, math.nan, math.nan)  # m, where its tracked point would come to rest
-        self.tail: Array | None = None  # (3,) m, where it trails its setpoint; None without inertia or position
 
     @property
     def adrift(self) -> bool:
@@ -64,118 +74,88 @@ class Body:
         """Extra tracking error that the other robots must allow for, m."""
         return self._stray.advertised
 
-    @property
-    def berth(self) -> float:
-        """Extra clearance from static obstacles, m. Odometry jumps do not count here."""
-        return self._stray.room
+    def begin(self, pose: VehiclePose, drift: Vector | None = None) -> None:
+        """Put the tail at the body, and the setpoint at its stopping point. `drift` is as in `Shield.reset`."""
+        config, vehicle, position = self._config, self._config.vehicle, pose.odometry.position
+        if vehicle.trails or config.anywhere:
+            position = followed_point(vehicle, position, pose.heading)
+        body = spatial(first_reference(position, config))
+        if vehicle.trails:
+            self._shield.reset(spatial(first_reference(np.array(rests_at(self.traits, pose)), config)), body, drift)
+        else:
+            self._shield.reset(body, None, drift)
 
-    def begin(self, pose: VehiclePose) -> Point:
-        """Put the tail at the body, and return the body's stopping point as the first setpoint."""
-        config, vehicle = self._config, self._config.vehicle
-        if not vehicle.trails:
-            position = pose.odometry.position
-            if config.anywhere:  # a rover would otherwise reverse by its look-ahead before the others know of it
-                position = followed_point(vehicle, position, pose.heading)
-            return _point(first_reference(position, config))
-        self.tail = first_reference(followed_point(vehicle, pose.odometry.position, pose.heading), config)
-        return _point(first_reference(np.array(rests_at(self.traits, pose)), config))
+    def check(self, tick: int, pose: VehiclePose | None, control: Control, started: bool) -> None:
+        """Check that the vehicle is under control and within its tracking error bound, and tell the other robots."""
+        adrift, peers, column = self.adrift, self._shield.peers, control.column
+        self.away, self.uncontrolled = control.away, control.uncontrolled or not started
+        self.is_parked = column is not None and column is not LifeState.TAKING_OFF
+        if pose is not None:
+            self.rests = rests_at(self.traits, pose)
+        if column is not None:
+            self._occupy(pose, control.top, column)
+        else:
+            self._obeyed += not self.away
+            if pose is not None:
+                self._follow(pose, control)
+            elif self.away:  # nothing is known of its motion
+                self._shield.reset(self._shield.setpoint, self._shield.tail, STILL)
+        claim, berth = self.recovery.claim, self._stray.room  # odometry jumps do not widen the berth from walls
+        if control.horizontal or control.vertical or claim or not started or peers.bounds.reports:
+            peers.report_bounds(tick + 1, control.horizontal, control.vertical, not started, claim)
+        if self.adrift != adrift:
+            peers.links.suspend(self.adrift)
+        peers.widen(berth if self.recovery.active else self.room)  # the setpoint may enter the margin for the jump
+        self._shield.filter.widen(berth, control.horizontal)
 
-    def occupy(self, away: str, pose: VehiclePose | None, reference: Point, top: float, state: LifeState) -> Point:
-        """Make the segment the column in which the autopilot takes off or lands, and return the setpoint.
-
-        `top` is the lowest altitude of the column's upper end, m. `state` is READY, TAKING_OFF or LANDING; the setpoint
-        is the end at which the vehicle will stop. The other arguments are those of `look`.
-        """
-        model = self._config.vehicle
-        self.away, self.off, self._drift = away, None, _STILL
-        column = self._column or (reference.numbers[0], reference.numbers[1])
+    def _occupy(self, pose: VehiclePose | None, top: float, state: LifeState) -> None:
+        """Request the column of a take-off or landing, whose upper end is at least at `top`, m."""
+        model, setpoint, self.off = self._config.vehicle, self._shield.setpoint, None
+        column = self._column or (setpoint[0], setpoint[1])
         z: float = model.height
         if pose is not None:
             x, y, z = pose.position
-            self.rests = rests_at(self.traits, pose)
             if math.hypot(x - column[0], y - column[1]) > _KEPT * model.tracking:
                 column = (x, y)
-        self._column = column
-        (x, y), ground = column, z if state is LifeState.READY else min(z, model.height)
-        ground, top = model.height if abs(ground - model.height) < LIFT else ground, max(top, z)
-        rises = state is LifeState.TAKING_OFF
-        self.tail = np.array((x, y, ground if rises else top))
-        return Point(x, y, top if rises else ground)
+        self._column, ground = column, z if state is LifeState.READY else min(z, model.height)
+        ground = model.height if abs(ground - model.height) < LIFT else ground
+        self._shield.occupy(column[0], column[1], ground, max(top, z), state is LifeState.TAKING_OFF)
 
-    def retract(self, reference: Point) -> Point:
-        """Give up a column that was reserved for a landing, and return the setpoint."""
-        return reference if self.tail is None else _point(self.tail)
-
-    def update(self, away: str, pose: VehiclePose | None, reference: Point, floor: float, carried: bool) -> Point:
-        """Check the tracking error, and return the setpoint. It moves with a vehicle that is not under control.
-
-        Parameters
-        ----------
-        away
-            Why the vehicle does not follow commands, or ''.
-        floor
-            Lowest altitude of a multirotor, m; below it the vehicle counts as landed.
-        carried
-            The vehicle is disarmed, so a person may carry it.
-        """
-        self.away, self._obeyed, self._drift = away, self._obeyed + (not away), _STILL
-        if pose is None:
-            return reference
-        self.rests = rests_at(self.traits, pose)
-        column, self._column = self._column, None
-        if column is not None and not away:  # it has taken off: the segment shrinks within the column
-            top = max(reference.numbers[2], pose.position[2])
-            self.tail = np.array((column[0], column[1], pose.position[2]))
-            reference = Point(column[0], column[1], top)
-        if away:
+    def _follow(self, pose: VehiclePose, control: Control) -> None:
+        """Measure the tracking error, or move the segment with a vehicle that is not under control."""
+        column, self._column, z = self._column, None, pose.position[2]
+        if self.away:
             self.recovery.update(False, 0.0)
-            self.off, self._drift = None, followed_velocity(self.traits, pose) * self._period
-            return self.begin(pose)
-        # a multirotor on the ground takes off as at its start
-        z, head = pose.position[2], reference.numbers
-        low = z < floor
+            self.off = None
+            self.begin(pose, spatial(followed_velocity(self.traits, pose) * self._period))
+            return
+        if column is not None:
+            self._shield.leave_column(z)
+        head, low = self._shield.setpoint, z < control.floor  # a multirotor on the ground takes off as at its start
         off = self._off_segment(pose.position, head, low)
-        away_by = off
-        if low and z < -ASTRAY:
-            away_by = self._off_segment(pose.position, head, False)
+        away_by = self._off_segment(pose.position, head, False) if low and z < -ASTRAY else off
         before = self.off
         self.off = carried_off(away_by, self._config) if away_by > self._farthest else None
-        if not carried:
-            self._stray.update(off, self.recovery.active)
-            if self._stray.jumped and not self.off:
-                words = (
-                    f"odometry jumped by {self._stray.jumped:.2f} m: stopped until the setpoint is back at the vehicle"
-                )
-                self.off = Off(words, regains=True)
-            if not self.traits.flies:
-                gap = math.hypot(self.rests[0] - head[0], self.rests[1] - head[1])
-                self.recovery.update(self.off is not None, gap)
-                if self.recovery.active and self.off is None:
-                    self.off = before
-        return reference
+        if control.carried:
+            return
+        self._stray.update(off, self.recovery.active)
+        if self._stray.jumped and not self.off:
+            words = f"odometry jumped by {self._stray.jumped:.2f} m: stopped until the setpoint is back at the vehicle"
+            self.off = Off(words, regains=True)
+        if not self.traits.flies:
+            self.recovery.update(self.off is not None, math.hypot(self.rests[0] - head[0], self.rests[1] - head[1]))
+            if self.recovery.active and self.off is None:
+                self.off = before
 
     def _off_segment(self, body: Vector, head: Vector, low: bool) -> float:
         """Return the distance from the body to the segment between tail and setpoint, m.
 
         The altitude is ignored for a rover, and for a multirotor that is `low`.
         """
-        tail = head if self.tail is None else spatial(self.tail)
+        tail = self._shield.tail or head
         if low or not self.traits.flies:
             return off_by((body[0], body[1], 0.0), (tail[0], tail[1], 0.0), (head[0], head[1], 0.0))
         return off_by(body, tail, head)
-
-    def follow(self, reference: Point) -> Point:
-        """Advance the tail by one tick, and return the setpoint. It drifts with a vehicle that is not under control."""
-        if self._column is not None:
-            return reference
-        if self.away:
-            self.tail = None if self.tail is None else self.tail + self._drift
-            return _point(reference.array + self._drift)
-        if self.tail is None:
-            return reference
-        vehicle = self._config.vehicle
-        self.tail = pursue(self.tail, reference.array, vehicle.lag, vehicle.braking, self._period)
-        return reference
 
     def towards(self, head: Vector) -> Vector:
         """Return the velocity that brings the setpoint `head` to the body, m/s."""
@@ -183,21 +163,3 @@ class Body:
         period = self._period
         up = (z - head[2]) / period if self.traits.flies else 0.0
         return shortened((x - head[0]) / period, (y - head[1]) / period, up, config.roster[config.index].speed)
-
-    def eased(self, asked: Vector, before: Vector) -> Vector:
-        """Limit the change from the velocity `before` to `asked`, m/s, to what the body can follow."""
-        return eased(self.traits, asked, before, self._period)
-
-    def annotate(self, beacon: DecodedFrame) -> tuple[Raw, ...]:
-        """Return the frame message with the tail; none for a vehicle without inertia."""
-        if self.tail is None:
-            return ()
-        message = FrameWriter()
-        message.begin(b"trails", 1)
-        message.trail(beacon.sender, beacon.tick, beacon.position, spatial(self.tail), self.room, self.adrift)
-        return (Raw(message.written()),)
-
-
-def _point(place: Array) -> Point:
-    x, y, z = spatial(place)
-    return Point(x, y, z)

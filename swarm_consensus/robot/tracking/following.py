@@ -189,10 +189,10 @@ def follow(
     ahead
         T + q, the time for which the vehicle may keep this command, s.
     """
-    return _command(Traits(model), heading, spatial(gap), spatial(velocity), 1.0, model.tracking, speed, ahead)
+    return tracking_command(Traits(model), heading, spatial(gap), spatial(velocity), 1.0, model.tracking, speed, ahead)
 
 
-def _command(
+def tracking_command(
     traits: Traits,
     heading: float,
     gap: Vector,
@@ -221,22 +221,20 @@ def _command(
     return VelocityCommand(np.array((forward * scale, 0.0, 0.0)), turn * scale)
 
 
-def lead(
+def admitted_share(
     traits: Traits,
-    reference: Vector,
+    setpoint: Vector,
     rests: Vector,
     velocity: Vector,
     heading: float,
-    speed: float,
     period: float,
-    margin: WallMargin | None = None,
-) -> tuple[float, VelocityCommand]:
-    """Return the share of the setpoint's `velocity` that the vehicle can follow in this tick, and the command.
+    margin: WallMargin | None,
+) -> float:
+    """Return the share of the setpoint's `velocity`, m/s, that the vehicle can follow in this tick.
 
-    `reference` is the setpoint and `rests` the stopping point of the tracked point, m. `speed` is the speed limit, m/s.
-    A `margin` lowers that limit and the tracking error bound.
+    `rests` is the stopping point of the tracked point, m. A `margin` lowers the limits of speed and tracking error.
     """
-    x, y, z = reference[0] - rests[0], reference[1] - rests[1], reference[2] - rests[2]
+    x, y, z = setpoint[0] - rests[0], setpoint[1] - rests[1], setpoint[2] - rests[2]
     u, v, w = velocity
     bound = traits.tracking if margin is None else margin.bound
     share = _admitted((x, y, z if traits.flies else 0.0), velocity, period, _LEASH * bound)
@@ -245,4 +243,13 @@ def lead(
         share = min(share, traits.drive.admitted(cosine * y - sine * x, cosine * v - sine * u, bound, period))
     if margin is not None:
         share = min(share, margin.speed / max(math.sqrt(u * u + v * v + w * w), 1e-9))
-    return share, _command(traits, heading, (x, y, z), velocity, share, bound, speed, period + traits.silence)
+    return share
+
+
+def lead(
+    traits: Traits, setpoint: Vector, rests: Vector, velocity: Vector, heading: float, speed: float, period: float
+) -> tuple[float, VelocityCommand]:
+    """Return `admitted_share` and the `tracking_command` for it, away from walls. `speed` is the speed limit, m/s."""
+    share = admitted_share(traits, setpoint, rests, velocity, heading, period, None)
+    gap, ahead = (setpoint[0] - rests[0], setpoint[1] - rests[1], setpoint[2] - rests[2]), period + traits.silence
+    return share, tracking_command(traits, heading, gap, velocity, share, traits.tracking, speed, ahead)

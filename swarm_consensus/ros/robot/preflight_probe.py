@@ -141,7 +141,7 @@ class PreflightProbe:
         ]
         mine = [each.topic_type for each in publishers if (each.node_name, each.node_namespace) == own]
         others = [each for each in publishers if (each.node_name, each.node_namespace) != own]
-        sensed, heard = agent.sensed, () if agent.neighbours is None else agent.neighbours.heard
+        sensed, heard = agent.sensed, agent.neighbours.heard
         fingerprint = agent.config.fingerprint
         return Readiness(
             robot=self._name,

@@ -44,7 +44,7 @@ class Perception:
         self._period: float = config.period
         self._timeouts: list[float] = [model.timeout for model in self._models]
         speed: float = config.roster[config.index].speed
-        self._age: float = 1.0 / min([model.rate for model in self._models]) + _LATENCY  # s, of a scan in use
+        self._age: float = max([0.0, *[1.0 / each.rate for each in self._models]]) + _LATENCY  # s, of a scan in use
         self._travel = speed * self._age + vehicle.radius  # m, from the scanner at that time to the tail
         self._stopping: float = vehicle.stopping(speed)
         self._lookout = lookout + self._stopping + speed * self._age
@@ -57,7 +57,14 @@ class Perception:
         self._is_traced = False
         self.outline = FreeOutline()
         self.fault: Hold | None = None
-        self.people = None if config.people is None else PeopleLimit(config, config.people)
+        self.has_scanners = count > 0
+        self.newest: tuple[Scan, ...] = ()  # the result of the last `receive`
+        self.people = None if config.people is None or not count else PeopleLimit(config, config.people)
+
+    @property
+    def is_working(self) -> bool:
+        """Whether the robot has scanners, and all of them deliver."""
+        return self.has_scanners and self.fault is None
 
     def receive(self, tick: int, scans: Sequence[Scan]) -> tuple[Scan, ...]:
         """Check the scans that have arrived, set `fault`, and return each scanner's newest usable one, `cleaned`."""
@@ -79,7 +86,8 @@ class Perception:
             if self._errors[scanner] or not -1.0 < now - self._times[scanner] <= self._timeouts[scanner]:
                 self.fault = self._describe(scanner)
                 break
-        return tuple(usable.values())
+        self.newest = tuple(usable.values())
+        return self.newest
 
     def _checked(self, scan: Scan, scanner: int) -> Scan:
         clean = cleaned(scan, self._models[scanner])

@@ -25,10 +25,9 @@ from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.potential import attraction, repulsion, saturate
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.yield_requests import FIRST, LEAVES, turn
-from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.peers.neighbours import Neighbours, View
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.filter import Closed
-from swarm_consensus.safety.known_places import View
 from swarm_consensus.safety.ledger import Ledger, Stage
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.obstacles import blocking_walls

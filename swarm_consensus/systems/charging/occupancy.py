@@ -15,8 +15,7 @@ import shapely
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.peers.neighbours import Neighbours
-from swarm_consensus.safety.known_places import View
+from swarm_consensus.robot.peers.neighbours import Neighbours, View
 from swarm_consensus.safety.ledger import Ledger, Stage
 from swarm_consensus.systems.charging.docks import DockModel, Rights
 

@@ -71,7 +71,7 @@ def zigzag(pilot: CalibrationPilot, data: Data, period: float, depth: float = DE
         velocity = share * np.array(asked)
         yield from pilot.send(command)
         rest = rest + velocity * period
-        tail = pursue(tail, rest, data.lag, data.braking, period)
+        tail = np.array(pursue(spatial(tail), spatial(rest), data.lag, data.braking, period))
         if pilot.time - begin > longest:
             raise CalibrationError(
                 f"the vehicle does not follow the zigzag: it passed {turns} of {CORNERS} corners in {longest:.0f} s"

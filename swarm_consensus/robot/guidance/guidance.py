@@ -1,0 +1,249 @@
+"""Turns the proposals of behaviours, systems and the life cycle into one request to the shield."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import numpy as np
+
+from swarm_consensus.arrays import Vector, norm, spatial
+from swarm_consensus.motion.behaviour import PreferredVelocity
+from swarm_consensus.motion.potential import shortened
+from swarm_consensus.plugins import PluginError
+from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.guidance.airspace import Airspace
+from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter
+from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
+from swarm_consensus.robot.messages import VelocityCommand
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.geofence import Geofence
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor, blocker
+from swarm_consensus.robot.plugins.components import Components
+from swarm_consensus.robot.sortie.control import SortieControl
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.tick_decision import TickDecision
+from swarm_consensus.robot.tracking.following import VehiclePose, eased
+from swarm_consensus.robot.tracking.pass_through import PassThrough
+from swarm_consensus.robot.tracking.tracking import STALLED, Tracking
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.ledger import Ledger
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.reasons import Hold, Reason, Stop
+from swarm_consensus.safety.shield import STILL, Request, Shield, Step
+
+_STRAYED: Final = Limit("strayed")
+_STAYS: Final = Limit("near")  # the robot has announced a stop to the robots near it
+_REGAINS: Final = PreferredVelocity(np.zeros(3), arrived=False, pushing=True)
+
+
+class Guidance:
+    """In each tick, call `request`, pass the result to the shield, and call `learn` with its answer."""
+
+    def __init__(
+        self,
+        config: AgentConfig,
+        shield: Shield,
+        neighbours: Neighbours,
+        tracking: Tracking,
+        sortie: SortieControl,
+        systems: Components,
+        orders: ActiveOrders,
+        geofence: Geofence,
+        planner: PathPlanner,
+    ) -> None:
+        self._config, self._shield, self._neighbours, self._tracking = config, shield, neighbours, tracking
+        self._sortie, self._systems, self._orders = sortie, systems, orders
+        self._geofence, self._planner, self._perception = geofence, planner, shield.filter.perception
+        self._dims: int = config.vehicle.dims
+        self._period: float = config.period
+        self._speed: float = config.roster[config.index].speed
+        self.deadlock = DeadlockResolver(config, planner.ahead)
+        self.arbiter = BehaviourArbiter(config, orders, geofence, planner, systems, self.deadlock.requests)
+        self.progress = ProgressMonitor(config)
+        self._airspace, self._pass_through = Airspace(config), PassThrough(config, tracking.body.traits)
+        self._way_out: tuple[int, Vector] | None = None  # the drone that it gives way to, and the velocity to do so
+        self._preferred: PreferredVelocity | None = None  # of this tick; None if the robot stops
+        self._original: Vector | None = None  # m/s, before deadlock resolution; None if that did not apply
+        self.decision = TickDecision()
+
+    def follow_orders(self, fleet: Ledger) -> None:
+        """Switch to a new task, geofence or fleet."""
+        self.deadlock.follow(self._config, fleet)
+        if self._orders.take_change():
+            self._geofence.order(self._orders.area)
+            self.arbiter.reconfigure()
+
+    def observe(self, now: TickContext, started: bool) -> None:
+        """Update the geofence and, once the start pose has passed its check, the path planner and the systems."""
+        self._geofence.look(self._shield.setpoint, self._shield.tail)
+        if started:
+            self.arbiter.observe(now)
+            self._systems.observe(now)
+
+    def look_out(self) -> None:
+        """Check whether a drone needs the space that this robot is in."""
+        gives_way = bool(self._neighbours.uncertain) and not self._shield.reserves
+        self._way_out = self._airspace.give_way(self._neighbours, self._geofence.band) if gives_way else None
+
+    @property
+    def is_urgent(self) -> bool:
+        """Whether the robot descends or gives way, which overrides the mission's reasons to wait."""
+        return self._orders.descends or self._way_out is not None
+
+    def request(self, now: TickContext, stop: Stop | None) -> Request | None:
+        """Return this tick's request, or None to stand. A user's behaviour or system that fails stops the robot."""
+        self._preferred = self._original = None
+        self.decision, pose = TickDecision(None if stop is None else stop.hold), self._tracking.pose
+        if self._tracking.body.is_parked:
+            self._shield.announce_stop(self.deadlock.stay(now.tick))
+        if stop is not None or pose is None:
+            return self._regain(now) if stop is not None and stop.regains and not self._shield.stays else None
+        try:
+            preferred = self._preferred = self._prefer(now)
+        except PluginError as fault:
+            self.decision = TickDecision(Hold(Reason.FAULT, str(fault)))
+            return None
+        override, decision = self.arbiter.override, self.decision
+        decision.desired, decision.note = spatial(preferred.velocity), preferred.note
+        if override is not None and override.command is not None and self._passes(override.command, now, pose):
+            return Request(decision.velocity)
+        return self._steer(preferred, now)
+
+    def _prefer(self, now: TickContext) -> PreferredVelocity:
+        if self._way_out is not None:
+            return PreferredVelocity(np.array(self._way_out[1][: self._dims]), arrived=False, pushing=True)
+        sortie = self._sortie
+        if sortie.has_goal:
+            return self.arbiter.head_for(now, sortie.goal(now), sortie.is_vertical)
+        return self.arbiter.preferred(now)
+
+    def _constraints(self, tick: int) -> Constraints:
+        """Add those of the systems to the shield's, unless they could keep the robot below a descending drone."""
+        constraints = self._shield.constraints(self._systems.closed())
+        if self._way_out is None:
+            self._systems.add_constraints(constraints)
+        if self._systems.take_commands:
+            self.deadlock.excuse_if_apart(tick, constraints)
+        return constraints
+
+    def _passes(self, command: VelocityCommand, now: TickContext, pose: VehiclePose) -> bool:
+        """Filter a user's command. Return False if the tracking controller must follow its velocity instead."""
+        through, body, shield, decision = self._pass_through, self._tracking.body, self._shield, self.decision
+        if body.strayed or shield.reserves:
+            return False
+        constraints = self._constraints(now.tick)
+        stop: Limit | None = _STAYS if shield.stays else constraints.blocked
+        if stop is not None and self._dims == 3:
+            return False
+        if stop is not None:  # a rover may still turn on the spot
+            constraints.add_stop(stop)
+        speed = max(self._perception.setpoint_limit(self._tracking.speed), 1e-3)
+        through.begin(now.tick, pose, shield.setpoint, body.rests, speed, shield.filter.margin)
+        passed = through.filtered(command, constraints)
+        decision.active = self._perception.noted(tuple(through.active), spatial(command.linear))
+        if passed is None:
+            return False
+        self._tracking.passes, decision.velocity = passed.command, passed.velocity if stop is None else STILL
+        if not shield.stays:
+            self.deadlock.after_fixed_course(now.tick, decision.desired, decision.velocity, decision.active)
+        return True
+
+    def _steer(self, preferred: PreferredVelocity, now: TickContext) -> Request | None:
+        """Apply deadlock resolution and the vehicle's limits to the preferred velocity."""
+        shield, tracking, decision, original = self._shield, self._tracking, self.decision, self.decision.desired
+        decision.pushing = preferred.pushing
+        if shield.stays:
+            decision.active = now.active or decision.active
+            return None
+        blocked = self._constraints(now.tick).blocked
+        if blocked is not None:
+            decision.is_moving, decision.active = False, (blocked,)
+            self.deadlock.after_fixed_course(now.tick, original, STILL, decision.active)
+            return None
+        if shield.reserves:
+            decision.pushing, decision.note = False, None
+            return Request((0.0, 0.0, -self._speed), True)
+        if self._neighbours.uncertain and preferred.pushing and self._dims == 3 and self._way_out is None:
+            original = self._airspace.overfly(self._neighbours, original, self._geofence.band)
+        self._original, body, perception = original, tracking.body, self._perception
+        velocity = shield.filter.off_walls(self.deadlock.before_filter(original, preferred.keeps_course))
+        if body.strayed:
+            velocity = body.towards(shield.setpoint)
+        if tracking.stall.blocked:
+            velocity = shortened(velocity[0], velocity[1], velocity[2], tracking.speed)
+        before = shield.velocity if perception.people is None else perception.people.resumed(shield.velocity, velocity)
+        x, y, z = eased(body.traits, velocity, before, self._period)
+        if perception.has_scanners:
+            x, y, z = shortened(x, y, z, perception.setpoint_limit(self._speed))
+        # away from its setpoint, a drone only descends
+        return Request((x, y, z)) if body.off is None else Request((0.0, 0.0, z), True)
+
+    def _regain(self, now: TickContext) -> Request | None:
+        """Ask for the setpoint to move towards the vehicle's measured position."""
+        body, shield = self._tracking.body, self._shield
+        recovery = body.recovery
+        if recovery.returns or recovery.looks:
+            return None
+        blocked = self._constraints(now.tick).blocked
+        if blocked is not None or shield.reserves:
+            self.decision.active = () if blocked is None else (blocked,)
+            if recovery.active:
+                recovery.advance(0.0, self._can_ask())
+            return None
+        if not (recovery.active and recovery.is_far):
+            return Request(body.towards(shield.setpoint))
+        # around the walls, and around the robots in between
+        (u, v, _), period = shield.setpoint, self._period
+        x, y, _ = spatial(self._planner.past_known(np.array((u, v)), np.array(body.rests[:2])))
+        self._original = shortened((x - u) / period, (y - v) / period, 0.0, self._speed)
+        return Request(self.deadlock.before_filter(self._original, self._can_ask()))
+
+    def _can_ask(self) -> bool:
+        rests = self._tracking.body.rests
+        return self._neighbours.can_make_room(rests[0], rests[1])
+
+    def learn(self, now: TickContext, request: Request | None, step: Step) -> TickDecision:
+        """Update the deadlock resolution from the shield's answer, and return what the robot reports."""
+        decision, preferred, tracking = self.decision, self._preferred, self._tracking
+        if request is not None and tracking.passes is None:
+            self._learn_filtered(now.tick, request.velocity, step)
+        self._shield.announce_stop(self.deadlock.stays_until)
+        if preferred is None:
+            return decision
+        self.progress.update(preferred, step.start, decision.active)
+        if preferred.arrived:
+            tracking.stall.blocked = False
+        override = self.arbiter.override
+        if tracking.stall.blocked:
+            decision.is_moving, decision.cause = False, STALLED
+        elif self._way_out is not None:
+            name = self._config.roster[self._way_out[0]].name
+            decision.cause = Hold(Reason.GIVING_WAY, f"gives way to {name}", name)
+        elif not decision.is_moving:
+            decision.cause = Hold(Reason.BLOCKED, "held", blocker(decision.active, self._config.names))
+        else:
+            decision.cause = self._sortie.cause or (None if override is None else override.cause)
+        return decision
+
+    def _learn_filtered(self, tick: int, requested: Vector, step: Step) -> None:
+        decision, preferred, original, tracking = self.decision, self._preferred, self._original, self._tracking
+        velocity, active, deadlock, pose = step.velocity, step.result.limits, self.deadlock, tracking.pose
+        if preferred is None:
+            if original is not None:
+                deadlock.after_filter(tick, _REGAINS, original, requested, velocity, active, False)
+            if tracking.body.recovery.active:
+                tracking.body.recovery.advance(norm(velocity[0], velocity[1]), self._can_ask())
+        elif original is None:
+            deadlock.after_fixed_course(tick, requested, velocity, active)
+        else:
+            active = self._perception.noted(active, original)
+            if pose is not None and self._perception.is_working and not preferred.arrived:
+                tracking.gaze.update(requested, step.result, pose.heading)
+            active = (*active, _STRAYED) if tracking.body.strayed else active
+            near_cylinder, decision.is_moving = bool(self._neighbours.uncertain), step.result.feasible
+            decision.pushing = deadlock.after_filter(
+                tick, preferred, original, requested, velocity, active, near_cylinder
+            )
+        decision.velocity, decision.active = velocity, active or decision.active

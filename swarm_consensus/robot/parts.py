@@ -1,0 +1,62 @@
+"""Assembles the parts of one robot."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.admission.start_up import admission_for
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.guidance.guidance import Guidance
+from swarm_consensus.robot.identity import Secrets
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.geofence import Geofence
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.robot.plugins.components import Components
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.radio.transceiver import Transceiver
+from swarm_consensus.robot.sortie.control import SortieControl
+from swarm_consensus.robot.tracking.tracking import Tracking
+from swarm_consensus.safety.filter import wall_clearance
+from swarm_consensus.safety.shield import Shield
+
+
+class Parts:
+    """The arguments are those of `Agent`."""
+
+    def __init__(
+        self, config: AgentConfig, storage: Any, secrets: Secrets | None, disk: Disk, shield: type[Shield]
+    ) -> None:
+        config = self.config = replace(config) if config.anywhere else config  # its roster grows in place
+        self.admission = admission_for(config, disk, self._grow)
+        clearance, fleet = wall_clearance(config), self.admission.fleet
+        orders, geofence = self.orders, self.geofence = ActiveOrders(config.task), Geofence(config, clearance)
+        planner, systems = self.planner, self.systems = PathPlanner(config, clearance), Components()
+        self.neighbours = Neighbours(config, 0, planner.map, fleet if config.anywhere else None)
+        self.shield = shield(config, self.neighbours)
+        self.tracking = Tracking(config, self.shield)
+        self.sortie = SortieControl(config, self.shield, orders, geofence, planner, disk)
+        guidance = self.guidance = Guidance(
+            config, self.shield, self.neighbours, self.tracking, self.sortie, systems, orders, geofence, planner
+        )
+        self.radio = Transceiver(config, secrets, self.neighbours, systems, guidance.deadlock.requests, self.admission)
+        situation, progress = guidance.arbiter.situation, guidance.progress
+        shared = RobotContext(
+            config, orders, geofence, planner, situation, clearance, disk, storage, secrets, systems, progress, fleet
+        )
+        systems.make(config.systems, shared)
+
+    def switch_on(self, tick: int) -> None:
+        """Set the tick at which the robot starts."""
+        self.neighbours.boot(tick)
+        self.radio.sequence = tick  # one frame per tick, so no sequence number from before a restart is reused
+
+    def _grow(self) -> None:
+        """Extend all parts by the robot that was appended to the roster."""
+        self.neighbours.grow()
+        self.radio.grow()
+        self.shield.filter.grow()
+        self.guidance.arbiter.grow()
+        self.systems.grow()

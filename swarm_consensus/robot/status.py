@@ -1,0 +1,58 @@
+"""Builds a robot's `Status` from its parts. Nothing here steers the robot."""
+
+from __future__ import annotations
+
+import math
+
+import numpy as np
+
+from swarm_consensus.robot.messages import MOVING, LifeState, Status, TickInput
+from swarm_consensus.robot.parts import Parts
+from swarm_consensus.robot.tick_decision import TickDecision
+from swarm_consensus.safety.reasons import Reason
+
+
+def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
+    """Return the status at the end of a tick."""
+    shield, neighbours, life, cause = robot.shield, robot.neighbours, robot.sortie.life, decision.cause
+    config, refused = robot.config, robot.radio.refused()
+    status = Status(  # positional arguments, and the rest afterwards: twice as fast
+        MOVING if decision.is_moving or cause is None else cause.text,
+        np.array(shield.setpoint),
+        np.array(decision.desired),
+        np.array(decision.velocity),
+        neighbours.links.names,
+        neighbours.lost_names,
+        tuple([limit.words(config.names) for limit in decision.active]),
+        sum([count for _, count in refused]),
+    )
+    status.lambda2, status.reception = neighbours.link_state.lambda2, neighbours.reception
+    status.refused, status.charge, status.vehicle = refused, given.charge, given.vehicle
+    if (pose := robot.tracking.pose) is not None:
+        status.altitude, status.speed = pose.position[2], math.hypot(*pose.odometry.velocity.tolist())
+    status.tail, status.strays = None if shield.tail is None else np.array(shield.tail), robot.tracking.body.room
+    for name, reported in robot.systems.status().items():
+        setattr(status, name, reported)
+    status.members, status.state, status.armed = robot.admission.status(), life.state, life.motors
+    if cause is not None:
+        status.reason, status.detail, status.faulty = cause.reason, cause.detail, cause.reason is Reason.FAULT
+    if cause is not None and decision.is_moving:
+        status.errand = cause.text
+    elif robot.geofence.outside and (robot.geofence.index or life.state is LifeState.TAKING_OFF):
+        status.errand = robot.geofence.errand
+    if cause is None and life.state is LifeState.IN_SWARM:
+        reason, detail = robot.guidance.progress.report()
+        if reason is not Reason.ARRIVED or not status.errand:  # a dock is not the goal of its mission
+            status.reason, status.detail = reason, detail
+        if neighbours.parking_closed:
+            _report_closed_goal(status, robot)
+    return status
+
+
+def _report_closed_goal(status: Status, robot: Parts) -> None:
+    aim = robot.systems.aim()
+    goal = robot.orders.task.goal if aim is None else aim
+    area = "" if goal is None else robot.planner.closed_at(float(goal[0]), float(goal[1]))
+    if area:
+        status.reason, status.detail = Reason.BLOCKED, area
+        status.errand = f"its goal is in {area}, which is closed while a robot is missing"

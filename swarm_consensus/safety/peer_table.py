@@ -1,0 +1,436 @@
+"""One robot's table of the other robots: their states, the distances to keep, and which are lost.
+
+A robot's state is the position of its setpoint and the tick at which it is valid. It comes from the robot itself or is
+relayed by a third robot; the newest state counts (`KnownPlaces`).
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING, Any, Final
+
+import numpy as np
+from librt.vecs import append, vec
+from msgspec import Raw
+from mypy_extensions import i64
+
+from swarm_consensus.arrays import Array, Vector
+from swarm_consensus.network.decoded_frame import Anchored, DecodedFrame, LinkAdvertisement, RelayedState
+from swarm_consensus.network.frame import ROBOTS
+from swarm_consensus.safety.config import SafetyConfig, start_tolerance
+from swarm_consensus.safety.cylinder import Gap
+from swarm_consensus.safety.error_bounds import ErrorBound, ErrorBounds
+from swarm_consensus.safety.known_places import FOR_EVER, NEVER, KnownPlaces
+from swarm_consensus.safety.ledger import Ledger
+from swarm_consensus.safety.link_maintenance import LinkMaintenance
+from swarm_consensus.safety.link_obstruction import sight_margin
+from swarm_consensus.safety.liveness import Liveness
+from swarm_consensus.safety.tracking_monitor import most_room
+from swarm_consensus.safety.vehicle import LIFT
+
+if TYPE_CHECKING:
+    from swarm_consensus.safety.obstacles import Prism
+    from swarm_consensus.safety.sight import Sight
+
+
+FIRST_STEPS: Final = 0.5  # s of travel, by which a robot of version 0.3 may leave its start before it is admitted
+_NOISE: Final = 0.05  # m
+_PEEK: Final = 0.1  # m of extra wall clearance; a link with less is not formed, and is dropped even if it is short
+
+
+class PeerTable:
+    """`boot` is the tick at which the robot was switched on, and `ledger` its membership, if any."""
+
+    def __init__(self, config: SafetyConfig, boot: int, ledger: Ledger | None = None) -> None:
+        count = len(config.roster)
+        self._config = config
+        self._own: int = config.index
+        self._max_age: i64 = config.max_age
+        self._lost_after: i64 = config.lost_after
+        self.liveness = Liveness(config, boot, ledger)
+        self.places = KnownPlaces(config)
+        self.here = self.places.here
+        # One column per attribute, by robot index, because each tick reads all robots.
+        self._advertised = [Anchored()] * count  # the newest list of its links
+        self._epochs: vec[i64] = vec[i64]([NEVER] * count)  # epoch of that list
+        self._floors: vec[i64] = vec[i64]([0] * count)  # older states are obsolete: the robot was taken elsewhere
+        self._departed: dict[int, int] = {}  # robots that have left or are away, with a tick by which they had stopped
+        self.parking_closed = False  # a robot whose position is unknown may be in a parking area
+        self.extra_errors = [0.0] * count  # m, extra tracking error that each robot reports
+        self.apart: vec[float] = vec[float]([0.0] * count)  # m, minimum separation at equal altitude: contact + wide
+        self.contact: vec[float] = vec[float]([0.0] * count)  # m, minimum separation without position errors
+        self.wide: vec[float] = vec[float]([0.0] * count)  # m, sum of both robots' horizontal error bounds
+        self.high: vec[float] = vec[float]([0.0] * count)  # m, sum of their vertical error bounds
+        self.bounds = ErrorBounds(config.index, count)
+        self._claim = 0.0  # m, the part of its own reported bound that only asks the others to make room
+        self.misplaced: tuple[int, ...] = ()  # robots whose odometry contradicts their start pose
+        self.uncertain: tuple[int, ...] = ()  # robots that have position errors, or may descend at any time
+        self.is_uncertain: vec[bool] = vec[bool]([False] * count)
+        self.reach: vec[float] = vec[float]([0.0] * count)  # m, maximum length of a maintained link
+        self.adrift: tuple[int, ...] = ()  # robots whose vehicles are not under control
+        self._measure()
+        self.walls = _sight(config.blocking) if config.blocking else None
+        self.sensed: Any = None  # a `SensedSight`, if the robot `senses_walls`
+        self._marks = config.senses_walls and 2 * count <= ROBOTS  # a bitmap has room for obstructed links
+        # the largest margin of all pairs, so that all robots use the same one
+        self._widest = float(self.sight.max()) + _PEEK
+        self.links = LinkMaintenance(config, np.array(self.reach), self._widest)
+        # robots that never sent a frame, with their start positions, m
+        self.absent: dict[int, tuple[float, float, float]] = {}
+        self.lost: tuple[int, ...] = ()  # presumed failed, or absent
+        self._dropped: tuple[int, ...] = ()  # lost robots whose links were dropped
+        self.heard_bits = 0  # bitmap of the other robots with a known state
+        self._note_known()
+
+    def boot(self, tick: int) -> None:
+        """Set the tick at which the robot was switched on."""
+        self.liveness.switch_on(tick)
+
+    def grow(self) -> None:
+        """Append the last robot of the roster."""
+        peer = self._config.roster[-1]
+        self._advertised.append(Anchored())
+        self.extra_errors.append(0.0)
+        self._epochs, self._floors = append(self._epochs, NEVER), append(self._floors, 0)
+        self.apart, self.contact = append(self.apart, 0.0), append(self.contact, 0.0)
+        self.wide, self.high, self.reach = append(self.wide, 0.0), append(self.high, 0.0), append(self.reach, 0.0)
+        self.is_uncertain = append(self.is_uncertain, False)
+        self.places.grow(peer, self._config.period)
+        self.liveness.grow()
+        self.bounds.grow()
+        self._measure()
+        self.links.grow(peer.name, self.reach[len(self.reach) - 1] + self.extra_errors[self._own])
+
+    def note_departure(self, robot: int, stopped: int, place: Vector | None) -> None:
+        """Treat a robot that has stood since a tick as lost. `place` is avoided if no state of it is known, m."""
+        self._departed[robot] = stopped
+        if place is not None and self.newest(robot) < 0:
+            self.absent[robot] = place
+            self._put(robot, place)
+        self.links.drop((robot,))
+        self._is_noted = False
+
+    def forget(self, robot: int, tick: int) -> None:
+        """Drop what is known of a robot until this tick, also if others still relay it."""
+        self._floors[robot] = tick + 2  # a frame carries the state of the next tick
+        self.places.forget(robot)
+        self.absent.pop(robot, None)
+        self.heard_bits &= ~(1 << robot)
+        self.adrift, self.extra_errors[robot] = tuple([each for each in self.adrift if each != robot]), 0.0
+        self._measure()
+
+    def note_return(self, robot: int, started: int) -> None:
+        """Note that a robot has been running again since a tick."""
+        self._departed.pop(robot, None)
+        self._floors[robot] = min(self._floors[robot], started)
+        self._is_noted = False
+
+    def update(self, frame: DecodedFrame) -> None:
+        """Read an accepted frame: the sender's own state, and the states that it relays."""
+        sender, tick = frame.sender, frame.tick
+        epoch, known = (tick - 1) // self._max_age, self._advertised[sender]
+        if epoch != self._epochs[sender] or frame.held != known.held or not frame.is_at(known):
+            # links change with the epoch, and when a robot is lost
+            self._epochs[sender], self._advertised[sender] = epoch, frame
+            self.links.topology.note_links(sender, tick - 1, frame.links, frame.anchor)
+        places = self.places
+        ticks, stays = places.ticks, tick + frame.stays
+        if places.trails[sender]:  # its position comes in a message, together with its tail
+            places.stays[sender] = max(places.stays[sender], stays)
+        elif tick > ticks[sender] and tick >= self._floors[sender]:
+            x, y, z = frame.position
+            self._learn(sender, tick, x, y, z)
+            places.stays[sender] = stays
+        for seen in frame.sighted:
+            robot = seen.robot
+            if robot < len(ticks) and ticks[robot] < seen.tick <= tick and (places.trails[robot] or not seen.trails):
+                if seen.tick < self._floors[robot]:
+                    continue
+                if seen.trails:
+                    self._follow(seen)
+                self._learn(robot, seen.tick, seen.x, seen.y, seen.z)
+        if self.sensed is not None:
+            self.sensed.hear(frame, self._is_placed(int(sender)))
+
+    def _is_placed(self, robot: int) -> bool:
+        """Return whether a robot has reported no doubt about its position."""
+        report = self.bounds.reports.get(robot)
+        is_off = robot in self.adrift or self.extra_errors[robot] > 0.0
+        return not is_off and (report is None or not (report.horizontal > 0.0 or report.misplaced))
+
+    def _follow(self, seen: RelayedState) -> None:
+        """Read the tail of a vehicle with inertia."""
+        robot = int(seen.robot)
+        self.places.trail(robot, seen.u, seen.v, seen.w)
+        # capped, so that a false report cannot stop every robot in range
+        room = min(seen.room, most_room(self._config.roster[robot].reach))
+        if room != self.extra_errors[robot]:
+            self.extra_errors[robot] = room
+            self._measure()
+        if seen.adrift != (robot in self.adrift):
+            self.adrift = tuple(sorted({*self.adrift} ^ {robot}))
+            self.links.drop(self.adrift)
+            self._is_noted = False
+
+    def hear_bounds(self, sender: int, tick: int, notes: Sequence[Raw]) -> None:
+        """Read the error bounds in a frame; a frame without any clears them."""
+        if self.bounds.hear(sender, tick, notes):
+            self._measure()
+
+    def report_bounds(self, tick: int, horizontal: float, vertical: float, misplaced: bool, claim: float = 0.0) -> None:
+        """Set this robot's position errors beyond the world file's bounds, m, and report them to the others.
+
+        The others add `claim`, m, to the horizontal error and give way. This robot may move into the space they leave.
+        """
+        if self.bounds.put(ErrorBound(self._own, tick, horizontal + claim, vertical, misplaced)):
+            self._claim = claim
+            self._measure()
+
+    def widen(self, room: float) -> None:
+        """Set this robot's extra tracking error, m."""
+        if room != self.extra_errors[self._own]:
+            self.extra_errors[self._own] = room
+            self._measure()
+
+    def _measure(self) -> None:
+        """Compute the minimum separation and the maximum link length for each other robot."""
+        config = self._config
+        me = config.roster[self._own]
+        mine, longest = me.reach + self.extra_errors[self._own], float(config.radio_range) - float(config.margin)
+        sight, error, (wide, high) = [], math.hypot(*me.localisation), self._errors(self._own)
+        for robot, (peer, room) in enumerate(zip(config.roster, self.extra_errors, strict=True)):
+            theirs, (horizontal, vertical) = peer.reach + room, self._errors(robot)
+            self.contact[robot] = me.radius + mine + peer.radius + theirs
+            self.wide[robot], self.high[robot] = wide + horizontal, high + vertical
+            self.apart[robot] = self.contact[robot] + self.wide[robot]
+            theirs += math.hypot(*peer.localisation)
+            self.reach[robot] = longest - (mine + error) - theirs
+            sight.append(sight_margin(mine + error, theirs))
+        self.sight = np.array(sight)  # m, clearance between each link and the walls
+        reports = self.bounds.reports
+        wrong = [robot for robot in reports if reports[robot].misplaced and reports[robot].tick >= self._floors[robot]]
+        self.misplaced = tuple([robot for robot in wrong if robot != self._own])
+        self._is_noted = False
+
+    def _errors(self, robot: int) -> tuple[float, float]:
+        """Return a robot's horizontal and vertical error bounds, m; a false report cannot close the whole world."""
+        config, report = self._config, self.bounds.reports.get(robot)
+        horizontal, vertical = config.roster[robot].localisation
+        if report is not None:
+            horizontal += min(report.horizontal - (self._claim if robot == self._own else 0.0), config.radio_range)
+            vertical += min(report.vertical, config.altitude[1])
+        return horizontal, vertical
+
+    def least(self, robot: int) -> float:
+        """Return the horizontal distance to keep from a robot by the error bounds of the world file, m."""
+        roster = self._config.roster
+        return float(self.contact[robot] + roster[robot].localisation[0] + roster[self._own].localisation[0])
+
+    def descends(self, robot: int) -> bool:
+        """Return whether a drone may descend without notice: its autopilot is in control, or it is lost."""
+        peer = self._config.roster[robot]
+        return bool(peer.flies and peer.trails) and (robot in self.adrift or self.places.walks[robot] != FOR_EVER)
+
+    def gap(self, robot: int) -> Gap:
+        """Return the distances to a robot. They are valid until the next call."""
+        other = self.places.span(robot).other
+        return Gap(self.here, other, self.wide[robot], self.high[robot], self.descends(robot))
+
+    def note_advertisement(self, advertisement: LinkAdvertisement) -> None:
+        """Read a new relayed link advertisement.
+
+        It also proves that its author was alive, and crosses a large swarm faster than relayed states do.
+        """
+        robot, first = advertisement.robot, advertisement.epoch * self._max_age
+        self._epochs[robot], self._advertised[robot] = advertisement.epoch, advertisement
+        self.liveness.note_alive(robot, first)
+        self._follow_up(robot)
+        if advertisement.has_anchor:
+            self.links.topology.note_links(int(robot), int(first), advertisement.links, advertisement.anchor)
+
+    def leave_out(self) -> None:
+        """Assume that robots which never sent a frame are at their start positions, and drop the links to them."""
+        peers = self._config.roster
+        self.absent = {robot: home for robot in self.unknown if (home := peers[robot].home) is not None}
+        for robot, home in self.absent.items():
+            self._put(robot, home)
+        self.links.drop(self.absent)
+        self._note_known()
+
+    def _put(self, robot: int, home: tuple[float, float, float]) -> None:
+        x, y, z = home
+        self.places.put(robot, x, y, z)
+        self.places.trail(robot, x, y, z)
+
+    def _learn(self, robot: i64, tick: i64, x: float, y: float, z: float) -> None:
+        places = self.places
+        first = places.ticks[robot] < 0
+        places.ticks[robot] = tick
+        self.liveness.note_alive(robot, tick)
+        places.put(robot, x, y, z)
+        if first:
+            self.absent.pop(int(robot), None)
+            self.heard_bits |= 1 << int(robot)  # `int`: 64 bits are too few for 100 robots
+            self._is_noted = False
+        self._follow_up(robot)
+
+    def _follow_up(self, robot: i64) -> None:
+        """Update how far a lost robot may have moved, after late information about it."""
+        if self.places.walks[robot] != FOR_EVER:
+            self.places.walks[robot] = self._walk_of(int(robot))
+
+    def view_from(self, setpoint: Vector, tick: int, tail: Vector | None = None) -> None:
+        """Update the links, and where the others may be during this tick.
+
+        A robot that was silent for too long is lost, and its link is dropped. Other links change at the end of an epoch
+        (`TopologyControl`). A link forms only if the other robot is certainly in range. Both ends therefore maintain a
+        link only while it is in range, and from then on both keep it there.
+
+        `setpoint` and `tail` are the ends of this robot's segment, m; without inertia there is no tail.
+        """
+        x, y, z = setpoint
+        self.here.move(x, y, z)
+        if tail is not None:
+            x, y, z = tail
+            self.here.trail(x, y, z)
+        self._mark_lost(tick)
+        if not self._is_noted:
+            self._note_known()
+        self.liveness.update(tick)
+        if self.absent:
+            self._place_absent_drones(self.here.z)
+        self.places.measure(tick)
+        if self.sensed is not None:
+            self.sensed.update(tick, self._is_placed(self._own) and not self.links.suspended)
+        if self.links.topology.is_due(tick):
+            here, distances = np.array(setpoint), np.array(self.places.far) + np.array(self.places.rho)
+            tight = self._tight(distances)
+            excluded = {*self.lost, *self._hidden(here), *self.adrift, *tight}
+            self.links.end_epoch(tick, here, distances, excluded, tight if self._marks else set())
+
+    def _place_absent_drones(self, altitude: float) -> None:
+        """Assume the nearest possible altitude for absent drones: they may be in the air or on the ground."""
+        for robot, (x, y, highest) in self.absent.items():
+            if self._config.roster[robot].flies:
+                self._put(robot, (x, y, min(highest, altitude)))
+
+    def _hidden(self, setpoint: Array) -> tuple[int, ...]:
+        """Return the robots that may be behind a wall that blocks the radio, or nearly so."""
+        if self.walls is None:
+            return ()
+        places = self.positions(range(len(self._advertised)))
+        here = self.here
+        tails = (np.array([here.u, here.v, here.w]), self.places.tails()) if self.places.trailing else None
+        seen = self.walls.surely(setpoint, places, np.array(self.places.rho), self.sight + _PEEK, tails)
+        return tuple(np.flatnonzero(~seen).tolist())
+
+    def _tight(self, distances: Array) -> set[int]:
+        """Return the robots in range whose link would not certainly clear all unmapped walls, with some to spare."""
+        sensed = self.sensed
+        if sensed is None:
+            return set()
+        near = [robot for robot in self.placed if self.links.holds[robot] or distances[robot] <= self.reach[robot]]
+        return {robot for robot in near if not sensed.is_clear(robot, float(self.sight[robot]))}
+
+    def _mark_lost(self, tick: i64) -> None:
+        """Mark robots that were silent for too long as lost; a new state brings one back.
+
+        The link to a robot that never sent a frame is kept until this robot starts without it.
+        """
+        oldest = tick - self._lost_after
+        silent, absent, departed = [], self.absent, self._departed
+        for robot, last in enumerate(self.liveness.alive_at):
+            if last < oldest or (absent and robot in absent) or (departed and robot in departed):
+                silent.append(robot)
+        if not silent and not self.lost:
+            return
+        dropped = tuple([robot for robot in silent if self.newest(robot) >= 0])
+        if tuple(silent) != self.lost or dropped != self._dropped:
+            self.lost, self._dropped = tuple(silent), dropped
+            self.links.drop(dropped)
+            self._note_known()
+
+    def _note_known(self) -> None:
+        """Update what changes only when a robot first appears, is lost or returns."""
+        self._is_noted = True
+        places = self.places
+        for robot in range(len(self._advertised)):
+            places.walks[robot] = FOR_EVER
+        for robot in self.lost:
+            places.walks[robot] = self._walk_of(robot)
+        self.lost_bits = bits_of(self.lost)
+        self._placed: list[int] = []
+        self._known: list[int] = []  # those of them that are not lost
+        unheard: list[int] = []
+        for robot, last in enumerate(places.ticks):
+            if robot == self._own:
+                continue
+            if last >= 0:
+                self._placed.append(robot)
+                if places.walks[robot] == FOR_EVER:
+                    self._known.append(robot)
+            elif robot not in self.absent:
+                unheard.append(robot)
+        self.unknown = tuple(unheard)  # they may be anywhere, failed or not
+        self.placed: tuple[int, ...] = (*self._placed, *self.absent)  # all others whose position is known or assumed
+        for robot in unheard:
+            self.is_uncertain[robot] = False
+        for robot in self.placed:
+            self.is_uncertain[robot] = self.wide[robot] + self.high[robot] > 0.0 or self.descends(robot)
+        self.uncertain = tuple([robot for robot in self.placed if self.is_uncertain[robot]])
+
+    def _walk_of(self, robot: int) -> int:
+        """Return for how many ticks a lost robot may have moved after its last known state.
+
+        It has stopped even if it is alive. It stops soon if it maintains a link to a robot that we still receive,
+        because that link is stale for it too. At the latest it stops when it finds itself in a minority.
+        """
+        config, peer = self._config, self._config.roster[robot]
+        if robot in self.absent:  # it may have started off its position by its tracking error bound, and turned
+            off = peer.reach + start_tolerance(peer.reach, peer.localisation[0])
+            return math.ceil(FIRST_STEPS * config.rate + off / (peer.speed * config.period))
+        places = self.places
+        if places.ticks[robot] < 0:
+            return 0  # there is no state that it could have moved from
+        if peer.flies and places.z[robot] <= peer.height + _NOISE and places.w[robot] >= peer.height + LIFT - _NOISE:
+            return 0  # on the ground or landing: it leaves its column only with a majority
+        soon, last = 2 * self._max_age + 2, self.liveness.alive_at[robot]  # it was alive until then
+        if last == self.liveness.boot:  # it fell silent before this robot was switched on
+            last = min(last, places.ticks[robot])
+        # Use its last known links: a link that it had dropped before does not stop it.
+        links = self._advertised[robot].links if self._epochs[robot] >= (last - 1) // self._max_age else frozenset()
+        held = [other for other in links if other < len(self._advertised)]
+        stops = any(
+            self.liveness.alive_at[other] > last + soon for other in held
+        )  # the other end was not cut off with it
+        silent = math.ceil(peer.silence * config.rate)  # ticks of its command timeout
+        stopped = min(last + (soon if stops else self._lost_after + 2) + silent, self._departed.get(robot, FOR_EVER))
+        return max(stopped - places.ticks[robot], 0)
+
+    @property
+    def heard(self) -> Sequence[int]:
+        """The other robots with a known state, lost or not."""
+        return self._placed
+
+    def positions(self, robots: Sequence[int]) -> Array:
+        """Return the last known setpoints of these robots, (k, 3) m."""
+        return self.places.points(robots)
+
+    def newest(self, robot: int) -> int:
+        """Return the tick of a robot's newest state; negative if there is none."""
+        return self.places.ticks[robot]
+
+
+def bits_of(robots: Iterable[int]) -> int:
+    """Return a bitmap of robot indices."""
+    bits = 0
+    for robot in robots:
+        bits |= 1 << robot
+    return bits
+
+
+def _sight(walls: Sequence[Prism]) -> Sight:
+    from swarm_consensus.safety.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
+
+    return Sight(walls)

@@ -1,0 +1,217 @@
+"""The shield: the only code that moves a robot's setpoint.
+
+The setpoint is a point without inertia that satisfies every constraint exactly. The vehicle tracks it within a bound,
+and all distances allow for that bound, so the guarantees need no other model of the vehicle. A vehicle with inertia
+occupies the *segment* from its tail to the setpoint (`trail`).
+
+Behaviours, systems, planners and users' programs only make a `Request`. Whatever it contains, `Shield.step` keeps the
+speed limit, the constraints, the announced stops and the stop for stale data. The setpoint changes in one other way:
+while the safety filter does not control the vehicle, the named requests `reset`, `occupy` and `leave_column` put the
+segment where the vehicle is.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import Final
+
+from mypy_extensions import mypyc_attr
+
+from swarm_consensus.arrays import Vector, norm
+from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.constraints import TOLERANCE, Constraints, FilterResult
+from swarm_consensus.safety.filter import Closed, SafetyFilter
+from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.reasons import Hold, Reason, Stop
+from swarm_consensus.safety.trail import pursue
+
+STILL: Final[Vector] = (0.0, 0.0, 0.0)
+_REJOINING: Final = Hold(Reason.NO_QUORUM, "joining: waits until the others have learnt its position")
+
+
+@mypyc_attr(free_list_len=1)
+class Request:
+    """A proposed velocity of the setpoint, m/s. The filter may slow a `straight` one down, but does not turn it."""
+
+    def __init__(self, velocity: Vector, straight: bool = False) -> None:
+        self.velocity, self.straight = velocity, straight
+
+
+@mypyc_attr(free_list_len=1)
+class Step:
+    """The shield's answer. The setpoint has left `start`, m, at a `share` of the filtered `velocity`, m/s."""
+
+    def __init__(self, start: Vector, result: FilterResult, share: float) -> None:
+        self.start, self.result, self.share = start, result, share
+        self.velocity: Vector = (result.x, result.y, result.z)
+
+
+@mypyc_attr(allow_interpreted_subclasses=True)
+class Follower:
+    """The vehicle's controller. It can only slow the setpoint down, which keeps every constraint."""
+
+    def admitted(self, setpoint: Vector, velocity: Vector) -> float:
+        """Return the share of a filtered velocity, m/s, that the vehicle can follow in this tick."""
+        return 1.0
+
+
+@mypyc_attr(allow_interpreted_subclasses=True)
+class Shield:
+    """One robot's shield. In each tick, call `observe`, `supervise` and `step`, after any named requests.
+
+    Attributes
+    ----------
+    admitted
+        The start checks have passed, and the other robots know of this one.
+    cut_off
+        Why the other robots rely on this one to stand; None if they do not.
+    reserves
+        The vehicle hovers while the setpoint descends, to reserve the column for a landing.
+    """
+
+    def __init__(self, config: SafetyConfig, peers: PeerTable) -> None:
+        self.config, self.peers, self.filter = config, peers, SafetyFilter(config)
+        self._period: float = config.period
+        self._speed: float = config.roster[config.index].speed
+        self._flies: bool = config.vehicle.dims == 3
+        self._keeps_commands: bool = any(peer.silence for peer in config.roster)
+        self._setpoint: Vector = (math.nan, math.nan, math.nan)
+        self._tail: Vector | None = None
+        self._velocity = STILL
+        self._drift: Vector | None = None  # m per tick, of a vehicle that the filter does not control in this tick
+        self._ground = 0.0  # m, altitude at which a reserved column ends
+        self._stays_until = 0  # tick at which the announced stop ends
+        self._tick = 0
+        self._constraints: Constraints | None = None  # of this tick
+        self._must_land = False
+        self.is_placed = self.admitted = self.reserves = False
+        self.cut_off: Hold | None = None
+
+    @property
+    def setpoint(self) -> Vector:
+        """The setpoint, m; NaN until it `is_placed`."""
+        return self._setpoint
+
+    @property
+    def tail(self) -> Vector | None:
+        """The other end of the segment, m; None without inertia."""
+        return self._tail
+
+    @property
+    def velocity(self) -> Vector:
+        """The setpoint's velocity in the last `step`, m/s."""
+        return self._velocity
+
+    # Named requests
+
+    def reset(self, setpoint: Vector, tail: Vector | None, drift: Vector | None) -> None:
+        """Put the segment at a vehicle that is starting, or that ignores commands and moves by `drift` per tick; m."""
+        self._setpoint, self._tail, self._drift, self.is_placed = setpoint, tail, drift, True
+
+    def occupy(self, x: float, y: float, ground: float, top: float, rises: bool) -> None:
+        """Make the segment the column in which the autopilot takes off or lands. The setpoint is at its far end; m."""
+        self.reset((x, y, top if rises else ground), (x, y, ground if rises else top), STILL)
+
+    def leave_column(self, altitude: float) -> None:
+        """Take over from the autopilot at this altitude, m. The segment shrinks within the column."""
+        x, y, z = self._setpoint
+        self._setpoint, self._tail = (x, y, max(z, altitude)), (x, y, altitude)
+
+    def land(self, reserves: bool, ground: float, is_forced: bool) -> None:
+        """Reserve the column down to the altitude `ground`, m, or give it up.
+
+        A drone whose landing `is_forced` moves although it is cut off. The constraints apply, but no proof covers it.
+        """
+        if self.reserves and not reserves and self._tail is not None and self._drift is None:
+            self._setpoint = self._tail
+            self.peers.view_from(self._setpoint, self._tick, self._tail)
+        self.reserves, self._ground, self._must_land = reserves, ground, is_forced
+
+    def announce_stop(self, until: int) -> None:
+        """Promise that the setpoint does not move before this tick. A promise cannot be shortened."""
+        self._stays_until = max(self._stays_until, until)
+
+    @property
+    def stays(self) -> bool:
+        """Whether an announced stop covers this tick."""
+        return self._stays_until > self._tick
+
+    @property
+    def announcement(self) -> int:
+        """For how many ticks after the last `step` the robot is certain to stay, even if its node fails."""
+        coasts = self._keeps_commands and self._velocity != STILL  # until its command timeout
+        return 0 if coasts else max(0, self._stays_until - self._tick - 1)
+
+    # Each tick
+
+    def observe(self, tick: int, position: Vector | None) -> None:
+        """Find where the other robots may be during this tick. `position` is the vehicle's, m, if it is known."""
+        self._tick, self._constraints = tick, None
+        self.filter.observe(position, self._setpoint, self._tail)
+        self.peers.view_from(self._setpoint, tick, self._tail)
+
+    def supervise(self, admitted: bool, barred: Hold | None) -> None:
+        """Decide whether the robot is cut off. `barred` is the admission protocol's reason to stop, if it has one."""
+        self.admitted, self.cut_off = admitted, barred or self._out_of_contact()
+
+    def _out_of_contact(self) -> Hold | None:
+        roster, peers, liveness = self.config.roster, self.peers, self.peers.liveness
+        if len(roster) == 1 and not self.config.anywhere:
+            return None
+        stale = peers.links.stale(peers.places, self._tick)
+        if stale is not None:
+            return Hold(Reason.STALE_NEIGHBOUR, f"{roster[stale].name} not heard", roster[stale].name)
+        if liveness.quorate(self._tick):
+            return None
+        if liveness.has_quorum:
+            return _REJOINING
+        return Hold(Reason.NO_QUORUM, f"cut off with {liveness.count} of {len(roster)}")
+
+    @property
+    def is_unlinked(self) -> bool:
+        """Whether the robot maintains no link although it should, so that its mission could take it out of range."""
+        return not self.peers.links.held and self.peers.links.enabled and len(self.config.roster) > 1
+
+    def constraints(self, closed: Sequence[Closed] = ()) -> Constraints:
+        """Return this tick's constraints, to which a proposer may add. Only the first call reads the discs `closed`."""
+        if self._constraints is None:
+            self._constraints = self.filter.limits(self.peers, closed)
+        return self._constraints
+
+    def step(self, request: Request | None, stop: Stop | None, follower: Follower) -> Step:
+        """Move the setpoint by one period, as near to the request as the guarantees allow."""
+        start, drift, tail = self._setpoint, self._drift, self._tail
+        is_free = self.admitted and (self.cut_off is None or self._must_land) and not self.stays and drift is None
+        if request is not None and is_free and (stop is None or stop.regains):
+            result = self._filtered(request)
+        else:
+            result = FilterResult(0.0, 0.0, 0.0, [], True)
+        (x, y, z), period, share = start, self._period, 1.0
+        self._velocity, self._drift = STILL, None
+        if drift is not None:
+            self._setpoint = (x + drift[0], y + drift[1], z + drift[2])
+            self._tail = None if tail is None else (tail[0] + drift[0], tail[1] + drift[1], tail[2] + drift[2])
+        elif self.reserves and tail is not None:  # the tail stays with the hovering vehicle
+            self._setpoint = (x, y, max(z + period * result.z, min(self._ground, z)))
+        else:
+            if result.x != 0.0 or result.y != 0.0 or result.z != 0.0:
+                share = follower.admitted(start, (result.x, result.y, result.z))
+                share = min(share, 1.0) if share > 0.0 else 0.0
+                u, v, w = self._velocity = (share * result.x, share * result.y, share * result.z)
+                self._setpoint = (x + period * u, y + period * v, z + period * w)
+            if tail is not None:
+                vehicle = self.config.vehicle
+                self._tail = pursue(tail, self._setpoint, vehicle.lag, vehicle.braking, period)
+        return Step(start, result, share)
+
+    def _filtered(self, request: Request) -> FilterResult:
+        """Return the velocity nearest to the request that keeps the speed limit and every constraint."""
+        constraints, (x, y, z) = self.constraints(), request.velocity
+        x, y, z = 0.0 if self.reserves else x, 0.0 if self.reserves else y, z if self._flies else 0.0
+        size, limit = norm(x, y, z), self.filter.perception.setpoint_limit(self._speed)
+        if constraints.blocked is not None or not size < math.inf:
+            return FilterResult(0.0, 0.0, 0.0, [], False)
+        if size > limit + TOLERANCE:
+            x, y, z = x * limit / size, y * limit / size, z * limit / size
+        return constraints.along(x, y, z) if request.straight or self.reserves else constraints.nearest(x, y, z)
