@@ -91,6 +91,8 @@ COMPILED = (
     "robot/guidance/guidance.py",
     "robot/tracking/tracking.py",
     "safety/shield.py",
+    "safety/lease.py",
+    "safety/quorum.py",
     "safety/peer_table.py",
     "robot/tick_context.py",
     "robot/tick_decision.py",

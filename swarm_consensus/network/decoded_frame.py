@@ -22,6 +22,7 @@ from swarm_consensus.network.frame import (
     unpack_ids,
 )
 
+RESERVED: Final = frozenset({"bounds", "come", "echo", "here", "members", "replies", "sight", "world"})  # note topics
 WORDS: Final = 720  # bytes, limit of a behaviour's message; the beacon, relayed states and values need the rest
 
 

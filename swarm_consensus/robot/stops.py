@@ -52,7 +52,7 @@ def _unpowered(robot: Parts) -> Hold | None:
 
 
 def _ordered(robot: Parts) -> Hold | None:
-    return robot.sortie.hold(robot.neighbours)
+    return robot.sortie.hold()
 
 
 def _binding_system(robot: Parts) -> Hold | None:
@@ -64,7 +64,7 @@ def _off_setpoint(robot: Parts) -> Hold | None:
 
 
 def _cut_off(robot: Parts) -> Hold | None:
-    return None if robot.sortie.insists else robot.radio.world.stop(robot.shield.cut_off)
+    return None if robot.sortie.insists else robot.radio.world.stop(robot.shield.cut_off) or robot.shield.in_column
 
 
 def _not_admitted(robot: Parts) -> Hold | None:

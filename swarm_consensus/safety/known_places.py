@@ -44,7 +44,7 @@ class KnownPlaces:
         self.ticks: vec[i64] = vec[i64]([NEVER] * count)  # tick of each state
         self.ticks[own] = FOR_EVER  # no relayed state of this robot is newer
         self.stays: vec[i64] = vec[i64]([0] * count)  # tick until which each has announced a stop
-        # upper bound on the ticks for which each moved after its state; finite if it is lost
+        # upper bound on the ticks for which each moved after its state; finite if it is known to have stopped
         self.walks: vec[i64] = vec[i64]([FOR_EVER] * count)
         self._steps: vec[float] = vec[float]([peer.speed * config.period for peer in peers])  # m, longest step per tick
         self._steps[own] = 0.0
@@ -62,7 +62,11 @@ class KnownPlaces:
         """Append a robot without a state."""
         self._count += 1
         self.trails, self._steps = append(self.trails, peer.trails), append(self._steps, peer.speed * period)
-        self.ticks, self.stays, self.walks = append(self.ticks, NEVER), append(self.stays, 0), append(self.walks, 0)
+        self.ticks, self.stays, self.walks = (
+            append(self.ticks, NEVER),
+            append(self.stays, 0),
+            append(self.walks, FOR_EVER),
+        )
         u, v, w = [*self.u, _FAR], [*self.v, _FAR], [*self.w, _FAR]
         self.x, self.y, self.z = append(self.x, _FAR), append(self.y, _FAR), append(self.z, _FAR)
         self.rho, self.distance = append(self.rho, 0.0), append(self.distance, _FAR)

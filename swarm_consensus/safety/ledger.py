@@ -14,6 +14,8 @@ import msgspec
 from msgspec import Meta
 from msgspec.structs import replace
 
+from swarm_consensus.safety.quorum import is_majority
+
 _Second: TypeAlias = Annotated[int, Meta(ge=0, le=2**53)]
 _Centimetres: TypeAlias = Annotated[int, Meta(ge=-(10**9), le=10**9)]
 Place: TypeAlias = tuple[_Centimetres, _Centimetres, _Centimetres]
@@ -128,21 +130,16 @@ class Ledger:
                 self.put(robot, replace(seat, pending=False))
 
     def is_quorum(self, present: int) -> bool:
-        """Return whether the members among these robots outnumber the missing robots that may be members elsewhere.
-
-        The first robot breaks a tie.
-        """
+        """Return whether the members among these robots outnumber the missing ones that may be members elsewhere."""
         counted = self.members | self.joiners | self._pending
-        votes, missing = self.members & present, counted & ~present
-        return 2 * votes.bit_count() + bool(votes & counted & -counted) > 2 * missing.bit_count()
+        return is_majority(self.members & present, counted & ~present, counted)
 
     def may_admit(self, present: int) -> bool:
         """Return whether these robots are a quorum or, if all members have left, a majority of the former members."""
         if self.members:
             return self.is_quorum(present)
         votes, seated = self._seated & ~self._retired & present, self._seated
-        is_majority = 2 * votes.bit_count() + bool(votes & seated & -seated) > seated.bit_count()
-        return is_majority and not (self.joiners | self._pending) & ~present
+        return is_majority(votes, seated & ~votes, seated) and not (self.joiners | self._pending) & ~present
 
     def missing(self, present: int) -> int:
         """Return the robots that would count towards `may_admit` if they were present too."""

@@ -10,7 +10,8 @@ from librt.vecs import append, vec
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import pack_ids
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.known_places import FOR_EVER, KnownPlaces
+from swarm_consensus.safety.known_places import KnownPlaces
+from swarm_consensus.safety.lease import Lease
 from swarm_consensus.safety.link_obstruction import Anchor, LinkObstruction
 from swarm_consensus.safety.topology_control import TopologyControl
 
@@ -27,12 +28,13 @@ class LinkMaintenance:
         walls = LinkObstruction(config.blocking, wall_margin)
         self.topology = TopologyControl(config.index, reach, config.max_age, config.redundancy, start, walls)
         self.suspended = False
-        self._parting: dict[int, int] = {}  # tick at which a link was dropped, until its other end has a newer state
+        self._parting: dict[int, int] = {}  # by dropped link: tick of the first frame whose epoch does not list it
+        self._next_epoch = 0  # tick at which it begins
         self.held: tuple[int, ...] = ()  # robot indices
         self.holds: vec[bool] = vec[bool]([False] * len(self._names))  # the same, by robot index
         self.names: tuple[str, ...] = ()
         self.bitmap = b""
-        self._refresh()
+        self._refresh(0)
 
     @property
     def anchor(self) -> Anchor:
@@ -46,7 +48,7 @@ class LinkMaintenance:
 
     def drop(self, robots: Iterable[int]) -> None:
         self.topology.drop(robots)
-        self._refresh()
+        self._refresh(self._next_epoch)
 
     def drop_all(self) -> None:
         self.drop(range(len(self._names)))
@@ -65,34 +67,32 @@ class LinkMaintenance:
         if self.suspended:
             excluded = {*excluded, *range(len(self._names))}
         if self.topology.turn(tick, setpoint, distances, excluded, tight):
-            before = self.held
-            self._refresh()
-            self._parting.update({robot: tick for robot in before if robot not in self.held})
+            self._next_epoch = (tick // self._max_age + 1) * self._max_age
+            self._refresh(tick)
 
     def stale(self, places: KnownPlaces, tick: int) -> int | None:
-        """Return a linked robot whose state is too old to move on, or None.
-
-        A link that was just dropped counts until a newer state of its other end arrives. If the radio failed at that
-        moment, the robots beyond it believe that it is still maintained, and assume that this robot stops once it is
-        stale.
-        """
-        oldest = tick - self._max_age
-        if self._parting:
-            self._parting = {
-                robot: since
-                for robot, since in self._parting.items()
-                if places.ticks[robot] <= since and places.walks[robot] == FOR_EVER
-            }
+        """Return a linked robot whose state is too old to move on, or None."""
         for robot in self.held:
-            if places.ticks[robot] < oldest:
-                return robot
-        for robot in self._parting:
-            if places.ticks[robot] < oldest:
+            if places.ticks[robot] < tick - self._max_age:
                 return robot
         return None
 
-    def _refresh(self) -> None:
-        self.held = tuple(sorted(self.topology.held))
+    def unanswered(self, lease: Lease, tick: int) -> int | None:
+        """Return a linked robot that has not heard this one for too long, or None.
+
+        The others rely on this stop for each link that they know of. A dropped link therefore counts until a frame
+        without it has been heard.
+        """
+        if self._parting:
+            self._parting = {robot: at for robot, at in self._parting.items() if not lease.is_granted_by(robot, at)}
+        for robot in (*self.held, *self._parting) if self._parting else self.held:
+            if not lease.is_granted_by(robot, tick - 2 * self._max_age):
+                return robot
+        return None
+
+    def _refresh(self, unlisted_from: int) -> None:
+        before, self.held = self.held, tuple(sorted(self.topology.held))
+        self._parting.update({robot: unlisted_from + 1 for robot in before if robot not in self.held})
         for robot in range(len(self._names)):
             self.holds[robot] = False
         for robot in self.held:

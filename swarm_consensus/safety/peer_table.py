@@ -18,7 +18,7 @@ from mypy_extensions import i64
 from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.network.decoded_frame import Anchored, DecodedFrame, LinkAdvertisement, RelayedState
 from swarm_consensus.network.frame import ROBOTS
-from swarm_consensus.safety.config import SafetyConfig, start_tolerance
+from swarm_consensus.safety.config import Peer, SafetyConfig, start_tolerance
 from swarm_consensus.safety.cylinder import Gap
 from swarm_consensus.safety.error_bounds import ErrorBound, ErrorBounds
 from swarm_consensus.safety.known_places import FOR_EVER, NEVER, KnownPlaces
@@ -49,6 +49,7 @@ class PeerTable:
         self._max_age: i64 = config.max_age
         self._lost_after: i64 = config.lost_after
         self.liveness = Liveness(config, boot, ledger)
+        self.lease = self.liveness.lease
         self.places = KnownPlaces(config)
         self.here = self.places.here
         # One column per attribute, by robot index, because each tick reads all robots.
@@ -97,7 +98,7 @@ class PeerTable:
         self.wide, self.high, self.reach = append(self.wide, 0.0), append(self.high, 0.0), append(self.reach, 0.0)
         self.is_uncertain = append(self.is_uncertain, False)
         self.places.grow(peer, self._config.period)
-        self.liveness.grow()
+        self.lease.grow()
         self.bounds.grow()
         self._measure()
         self.links.grow(peer.name, self.reach[len(self.reach) - 1] + self.extra_errors[self._own])
@@ -129,6 +130,7 @@ class PeerTable:
     def update(self, frame: DecodedFrame) -> None:
         """Read an accepted frame: the sender's own state, and the states that it relays."""
         sender, tick = frame.sender, frame.tick
+        self.lease.hear(frame)
         epoch, known = (tick - 1) // self._max_age, self._advertised[sender]
         if epoch != self._epochs[sender] or frame.held != known.held or not frame.is_at(known):
             # links change with the epoch, and when a robot is lost
@@ -230,7 +232,7 @@ class PeerTable:
     def descends(self, robot: int) -> bool:
         """Return whether a drone may descend without notice: its autopilot is in control, or it is lost."""
         peer = self._config.roster[robot]
-        return bool(peer.flies and peer.trails) and (robot in self.adrift or self.places.walks[robot] != FOR_EVER)
+        return bool(peer.flies and peer.trails) and (robot in self.adrift or robot in self.lost)
 
     def gap(self, robot: int) -> Gap:
         """Return the distances to a robot. They are valid until the next call."""
@@ -244,8 +246,7 @@ class PeerTable:
         """
         robot, first = advertisement.robot, advertisement.epoch * self._max_age
         self._epochs[robot], self._advertised[robot] = advertisement.epoch, advertisement
-        self.liveness.note_alive(robot, first)
-        self._follow_up(robot)
+        self.lease.note_alive(robot, first)
         if advertisement.has_anchor:
             self.links.topology.note_links(int(robot), int(first), advertisement.links, advertisement.anchor)
 
@@ -267,18 +268,12 @@ class PeerTable:
         places = self.places
         first = places.ticks[robot] < 0
         places.ticks[robot] = tick
-        self.liveness.note_alive(robot, tick)
+        self.lease.note_alive(robot, tick)
         places.put(robot, x, y, z)
         if first:
             self.absent.pop(int(robot), None)
             self.heard_bits |= 1 << int(robot)  # `int`: 64 bits are too few for 100 robots
             self._is_noted = False
-        self._follow_up(robot)
-
-    def _follow_up(self, robot: i64) -> None:
-        """Update how far a lost robot may have moved, after late information about it."""
-        if self.places.walks[robot] != FOR_EVER:
-            self.places.walks[robot] = self._walk_of(int(robot))
 
     def view_from(self, setpoint: Vector, tick: int, tail: Vector | None = None) -> None:
         """Update the links, and where the others may be during this tick.
@@ -298,6 +293,8 @@ class PeerTable:
         if not self._is_noted:
             self._note_known()
         self.liveness.update(tick)
+        for robot in self.lost:
+            self.places.walks[robot] = self._walk_of(robot, tick)
         if self.absent:
             self._place_absent_drones(self.here.z)
         self.places.measure(tick)
@@ -338,27 +335,24 @@ class PeerTable:
 
         The link to a robot that never sent a frame is kept until this robot starts without it.
         """
-        oldest = tick - self._lost_after
+        oldest, boot = tick - self._lost_after, self.liveness.boot
         silent, absent, departed = [], self.absent, self._departed
-        for robot, last in enumerate(self.liveness.alive_at):
-            if last < oldest or (absent and robot in absent) or (departed and robot in departed):
+        for robot, last in enumerate(self.lease.last):
+            if max(last, boot) < oldest or (absent and robot in absent) or (departed and robot in departed):
                 silent.append(robot)
         if not silent and not self.lost:
             return
         dropped = tuple([robot for robot in silent if self.newest(robot) >= 0])
         if tuple(silent) != self.lost or dropped != self._dropped:
-            self.lost, self._dropped = tuple(silent), dropped
+            for robot in self.lost:
+                self.places.walks[robot] = FOR_EVER
+            self.lost, self._dropped, self._is_noted = tuple(silent), dropped, False
             self.links.drop(dropped)
-            self._note_known()
 
     def _note_known(self) -> None:
         """Update what changes only when a robot first appears, is lost or returns."""
         self._is_noted = True
         places = self.places
-        for robot in range(len(self._advertised)):
-            places.walks[robot] = FOR_EVER
-        for robot in self.lost:
-            places.walks[robot] = self._walk_of(robot)
         self.lost_bits = bits_of(self.lost)
         self._placed: list[int] = []
         self._known: list[int] = []  # those of them that are not lost
@@ -368,7 +362,7 @@ class PeerTable:
                 continue
             if last >= 0:
                 self._placed.append(robot)
-                if places.walks[robot] == FOR_EVER:
+                if robot not in self.lost:
                     self._known.append(robot)
             elif robot not in self.absent:
                 unheard.append(robot)
@@ -380,33 +374,34 @@ class PeerTable:
             self.is_uncertain[robot] = self.wide[robot] + self.high[robot] > 0.0 or self.descends(robot)
         self.uncertain = tuple([robot for robot in self.placed if self.is_uncertain[robot]])
 
-    def _walk_of(self, robot: int) -> int:
-        """Return for how many ticks a lost robot may have moved after its last known state.
+    def _walk_of(self, robot: int, tick: i64) -> int:
+        """Return for how many ticks a lost robot may have moved after its last state; FOR_EVER if it may move now.
 
-        It has stopped even if it is alive. It stops soon if it maintains a link to a robot that we still receive,
-        because that link is stale for it too. At the latest it stops when it finds itself in a minority.
+        Its lease ends `lost_after` after its last sign of life. It stops sooner if a robot to which it maintains a link
+        has not heard it. A robot that must not move itself does without the confirmation of a quorum.
         """
-        config, peer = self._config, self._config.roster[robot]
+        config, places, peer = self._config, self.places, self._config.roster[robot]
+        state, last, departed = places.ticks[robot], self.lease.last[robot], self._departed.get(robot)
+        if departed is None and self.liveness.quorate(int(tick)) and not self.lease.is_stationary(robot, tick):
+            return FOR_EVER
         if robot in self.absent:  # it may have started off its position by its tracking error bound, and turned
+            if departed is None and last >= 0:  # other robots have received it, and will relay its state
+                return FOR_EVER
             off = peer.reach + start_tolerance(peer.reach, peer.localisation[0])
             return math.ceil(FIRST_STEPS * config.rate + off / (peer.speed * config.period))
-        places = self.places
-        if places.ticks[robot] < 0:
-            return 0  # there is no state that it could have moved from
-        if peer.flies and places.z[robot] <= peer.height + _NOISE and places.w[robot] >= peer.height + LIFT - _NOISE:
-            return 0  # on the ground or landing: it leaves its column only with a majority
-        soon, last = 2 * self._max_age + 2, self.liveness.alive_at[robot]  # it was alive until then
-        if last == self.liveness.boot:  # it fell silent before this robot was switched on
-            last = min(last, places.ticks[robot])
-        # Use its last known links: a link that it had dropped before does not stop it.
-        links = self._advertised[robot].links if self._epochs[robot] >= (last - 1) // self._max_age else frozenset()
-        held = [other for other in links if other < len(self._advertised)]
-        stops = any(
-            self.liveness.alive_at[other] > last + soon for other in held
-        )  # the other end was not cut off with it
-        silent = math.ceil(peer.silence * config.rate)  # ticks of its command timeout
-        stopped = min(last + (soon if stops else self._lost_after + 2) + silent, self._departed.get(robot, FOR_EVER))
-        return max(stopped - places.ticks[robot], 0)
+        if state < 0 or (last == state and is_grounded(peer, places.z[robot], places.w[robot])):
+            return 0  # there is no state that it could have moved from, or it stays in its column
+        if departed is not None:
+            return max(departed - int(state), 0)
+        knows_links = self._epochs[robot] >= (last - 1) // self._max_age
+        links = bits_of(self._advertised[robot].links) if knows_links else 0
+        lease = 2 * self._max_age if links & self.lease.witnesses(robot, 0) else self._lost_after
+        timeout: int = math.ceil(peer.silence * config.rate)  # its vehicle may keep the last command this long
+        return int(last - state + lease) + 2 + timeout
+
+    def is_stationary(self, robot: int) -> bool:
+        """Return whether a robot is lost, and known to have stopped."""
+        return self.places.walks[robot] != FOR_EVER
 
     @property
     def heard(self) -> Sequence[int]:
@@ -420,6 +415,11 @@ class PeerTable:
     def newest(self, robot: int) -> int:
         """Return the tick of a robot's newest state; negative if there is none."""
         return self.places.ticks[robot]
+
+
+def is_grounded(peer: Peer, setpoint: float, tail: float) -> bool:
+    """Return whether a segment with these altitudes, m, is the column of a drone that is on the ground or lands."""
+    return bool(peer.flies and setpoint <= peer.height + _NOISE and tail >= peer.height + LIFT - _NOISE)
 
 
 def bits_of(robots: Iterable[int]) -> int:

@@ -22,12 +22,13 @@ from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints, FilterResult
 from swarm_consensus.safety.filter import Closed, SafetyFilter
-from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.peer_table import PeerTable, is_grounded
 from swarm_consensus.safety.reasons import Hold, Reason, Stop
 from swarm_consensus.safety.trail import pursue
 
 STILL: Final[Vector] = (0.0, 0.0, 0.0)
 _REJOINING: Final = Hold(Reason.NO_QUORUM, "joining: waits until the others have learnt its position")
+_IN_COLUMN: Final = Hold(Reason.NO_QUORUM, "waits above its take-off point until a majority has heard it")
 
 
 @mypyc_attr(free_list_len=1)
@@ -73,7 +74,8 @@ class Shield:
     def __init__(self, config: SafetyConfig, peers: PeerTable) -> None:
         self.config, self.peers, self.filter = config, peers, SafetyFilter(config)
         self._period: float = config.period
-        self._speed: float = config.roster[config.index].speed
+        self._peer = config.roster[config.index]
+        self._speed: float = self._peer.speed
         self._flies: bool = config.vehicle.dims == 3
         self._keeps_commands: bool = any(peer.silence for peer in config.roster)
         self._setpoint: Vector = (math.nan, math.nan, math.nan)
@@ -85,6 +87,7 @@ class Shield:
         self._tick = 0
         self._constraints: Constraints | None = None  # of this tick
         self._must_land = False
+        self._grounded = -1  # tick of its last state on the ground, until a quorum has heard a later one
         self.is_placed = self.admitted = self.reserves = False
         self.cut_off: Hold | None = None
 
@@ -156,17 +159,29 @@ class Shield:
         self.admitted, self.cut_off = admitted, barred or self._out_of_contact()
 
     def _out_of_contact(self) -> Hold | None:
-        roster, peers, liveness = self.config.roster, self.peers, self.peers.liveness
-        if len(roster) == 1 and not self.config.anywhere:
+        config, peers, liveness, tick = self.config, self.peers, self.peers.liveness, self._tick
+        if len(config.roster) == 1 and not config.anywhere:
             return None
-        stale = peers.links.stale(peers.places, self._tick)
-        if stale is not None:
-            return Hold(Reason.STALE_NEIGHBOUR, f"{roster[stale].name} not heard", roster[stale].name)
-        if liveness.quorate(self._tick):
-            return None
-        if liveness.has_quorum:
-            return _REJOINING
-        return Hold(Reason.NO_QUORUM, f"cut off with {liveness.count} of {len(roster)}")
+        robot = peers.links.stale(peers.places, tick)
+        if robot is not None:
+            return Hold(Reason.STALE_NEIGHBOUR, f"{config.roster[robot].name} not heard", config.roster[robot].name)
+        if not liveness.has_quorum:
+            return Hold(Reason.NO_QUORUM, f"cut off with {liveness.present.bit_count()} of {len(config.roster)}")
+        robot = peers.links.unanswered(peers.lease, tick)
+        if not liveness.has_lease:  # name a robot that it receives, if there is one
+            others = [each for each, granted in enumerate(peers.lease.granted) if granted < tick - config.lost_after]
+            robot = next((each for each in others if liveness.present >> each & 1), others[0] if others else robot)
+        if robot is not None:
+            name = config.roster[robot].name
+            return Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}", name)
+        return None if liveness.quorate(tick) else _REJOINING
+
+    @property
+    def in_column(self) -> Hold | None:
+        """Set while other robots may take this drone to be on the ground, and so assume that it stays in its column."""
+        if self._grounded >= 0 and self.peers.lease.is_granted(self._grounded + 1):
+            self._grounded = -1
+        return _IN_COLUMN if self._grounded >= 0 and not self.reserves else None
 
     @property
     def is_unlinked(self) -> bool:
@@ -182,7 +197,8 @@ class Shield:
     def step(self, request: Request | None, stop: Stop | None, follower: Follower) -> Step:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
         start, drift, tail = self._setpoint, self._drift, self._tail
-        is_free = self.admitted and (self.cut_off is None or self._must_land) and not self.stays and drift is None
+        is_heard = self._must_land or (self.cut_off is None and self.in_column is None)
+        is_free = self.admitted and is_heard and not self.stays and drift is None
         if request is not None and is_free and (stop is None or stop.regains):
             result = self._filtered(request)
         else:
@@ -203,6 +219,8 @@ class Shield:
             if tail is not None:
                 vehicle = self.config.vehicle
                 self._tail = pursue(tail, self._setpoint, vehicle.lag, vehicle.braking, period)
+        if self._tail is not None and is_grounded(self._peer, self._setpoint[2], self._tail[2]):
+            self._grounded = self._tick + 1
         return Step(start, result, share)
 
     def _filtered(self, request: Request) -> FilterResult:

@@ -201,7 +201,7 @@ class Membership:
             gossip.refresh(tick)
             if is_placed and crowded is None and not self.out and ledger.stage(own) is Stage.MEMBER:
                 self.out = True
-                neighbours.liveness.note_admitted(tick)
+                neighbours.liveness.note_admitted(tick, not (ledger.members | ledger.joiners) & ~gossip.shared)
         assert self._due is not None
         waits = self._unheard.hold(neighbours, tick >= self._due)
         waits = crowded or self._unadmitted(neighbours) or waits

@@ -2,7 +2,7 @@
 
 A robot that does not boot is at its start position, and the others avoid it there. That is safe only if it really is
 there, however bad the radio: it may have been on for long, receiving all frames while none of its own arrive. So no
-robot moves more than a few steps from its start until the others have confirmed that they know of it:
+robot moves until the others have confirmed that they know of it:
 
 - Each robot's frames list the robots that it knows of (its *view*), and the robots that reported exactly the same view.
 - A robot is *out*, free to move, once all robots in its view except lost ones share that view and are a majority of the
@@ -13,11 +13,6 @@ only grows, so one view contains the other, and with it both i and j. Every robo
 and j know of each other. The argument uses no clock and no bound on packet loss or latency; as elsewhere, it assumes
 that a lost robot has stopped. A restarted robot has forgotten its view. It reports no incomplete view until it learns
 that others went out with one.
-
-Robots of version 0.1 report no view. The evidence that such a robot knows of another one is that it relays that robot's
-position. Silence is no evidence: a robot whose frames are refused receives all others, and gets no objection.
-
-In a normal start, all robots know of each other within the first ticks, long before they reach that distance limit.
 """
 
 from __future__ import annotations
@@ -28,10 +23,10 @@ import msgspec
 from msgspec import Raw
 
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.network.decoded_frame import DecodedFrame, DecodedMessage
+from swarm_consensus.network.decoded_frame import DecodedMessage
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
-from swarm_consensus.safety.peer_table import bits_of
+from swarm_consensus.safety.quorum import is_majority
 
 TOPIC: Final = "here"
 _AGAIN: Final = 20  # ticks between repetitions of an incomplete view, for robots that boot late
@@ -66,26 +61,14 @@ class RollCall:
         self._everybody = _bitmap((1 << count) - 1, count)
         self._wait: int = config.absent_after  # ticks to wait for robots that never sent a frame
         self._due: int | None = None  # tick at which that wait ends
-        self._patience: int = config.lost_after  # ticks without an objection; robots of version 0.1 report no view
         self._remembers = config.start is not None  # False after a restart, which loses the view
         self._heard = -1  # the other robots with a known state; -1 before the first update
         self._view, self._shared = b"", 0  # its view, including itself, and the robots that share it
         self._knows_all = self._agrees = False  # the view is complete; it counts itself as sharing it
-        self._objected = 0  # last tick at which its view was incomplete, or another view lacked it
         self._others_left = False  # others went out with an incomplete view, so it need not wait either
         self._left_behind = False  # others went out without this robot
         self._answers_until = -1
-        self._began = 0  # first tick
-        self._met: dict[int, int] = {}  # tick of the last frame received directly from each robot
-        self._relayers = 0  # robots that have relayed this robot's position
         self.out = count == 1
-
-    def meet(self, frame: DecodedFrame, tick: int) -> None:
-        """Note the sender of a frame, and whether the frame proves that it receives this robot's position."""
-        self._met[frame.sender] = tick
-        for seen in frame.sighted:
-            if seen.robot == self._own and self._due is not None and seen.tick > self._began:
-                self._relayers |= 1 << int(frame.sender)
 
     def hear(self, remark: DecodedMessage, tick: int) -> None:
         """Receive another robot's report; a malformed one is ignored."""
@@ -100,7 +83,6 @@ class RollCall:
         if report.out and report.view != self._everybody:
             self._others_left = self._remembers = True
         if not is_same and not report.view[self._own >> 3] >> (self._own & 7) & 1:
-            self._objected = tick
             self._left_behind = self._left_behind or (report.out and not self.out)
         if is_same and report.shared != self._shared:
             self._shared |= report.shared
@@ -110,19 +92,16 @@ class RollCall:
     def observe(self, neighbours: Neighbours, tick: int) -> None:
         """Decide whether the robot is out. `neighbours` must be up to date."""
         if self._due is None:
-            self._began, self._due = tick, tick + self._wait
+            self._due = tick + self._wait
         if neighbours.heard_bits != self._heard:
             self._heard = neighbours.heard_bits
             self._view = _bitmap(self._heard | 1 << self._own, self._count)
             self._knows_all = self._view == self._everybody
-            self._shared, self._agrees, self._objected = 0, False, tick
+            self._shared, self._agrees = 0, False
         if not self._agrees and (self._remembers or self._knows_all):
             self._shared, self._agrees = self._shared | 1 << self._own, True
         if self.out:
             return
-        # without a majority, the absence of objections proves nothing
-        if not self._knows_all or not neighbours.liveness.quorate(tick):
-            self._objected = tick
         if self._left_behind:
             neighbours.links.drop_all()  # the initial links
             self._left_behind = False
@@ -132,17 +111,10 @@ class RollCall:
 
     def _may_go(self, dead: int, tick: int) -> bool:
         assert self._due is not None
-        if self._knows_all and tick - self._objected >= self._patience:
-            near = bits_of([robot for robot, last in self._met.items() if tick - last < self._patience])
-            if near and not near & ~(self._relayers | self._shared):
-                return True
         if not self._knows_all and tick < self._due and not self._others_left:
             return False
-        return not self._lacking & ~dead and self._is_majority(self._shared)
-
-    def _is_majority(self, robots: int) -> bool:
-        """Return whether these robots are more than half, or exactly half including the first robot."""
-        return 2 * robots.bit_count() + (robots & 1) > self._count
+        everybody = (1 << self._count) - 1
+        return not self._lacking & ~dead and is_majority(self._shared, everybody & ~self._shared, everybody)
 
     @property
     def _lacking(self) -> int:
@@ -154,10 +126,6 @@ class RollCall:
         """The first robot that is not known to share the view."""
         lacking = self._lacking
         return (lacking & -lacking).bit_length() - 1 if lacking else self._own
-
-    def is_ignored(self, tick: int) -> bool:
-        """Return whether the robot has long received others, and none has shown that it receives this one."""
-        return bool(self._met) and not self._relayers and tick - self._began >= self._patience
 
     def words(self, tick: int) -> bytes | None:
         """Return the report for this tick's frame, or None if no robot needs it."""

@@ -42,11 +42,8 @@ class FixedStart(Admission):
     def __init__(self, config: AgentConfig) -> None:
         super().__init__(Ledger([Seat()] * len(config.roster)))
         self._config, self._roll_call = config, RollCall(config)
-        self._is_ignored = False
 
     def accepts(self, frame: DecodedFrame, neighbours: Neighbours, tick: int) -> bool:
-        if not self.out:
-            self._roll_call.meet(frame, tick)
         for remark in frame.remarks:
             if remark.topic == TOPIC:
                 self._roll_call.hear(remark, tick)
@@ -66,16 +63,18 @@ class FixedStart(Admission):
     def observe(self, neighbours: Neighbours, sortie: SortieControl, systems: Components, tick: int) -> None:
         self._roll_call.observe(neighbours, tick)
         self.out, self.hold = self._roll_call.out, None
-        self._is_ignored = not self.out and self._roll_call.is_ignored(tick)
         if neighbours.unknown:
             name = self._config.roster[neighbours.unknown[0]].name
             self.hold = Hold(Reason.WAITING_FOR_ROBOT, f"waiting for {name}", name)
+        elif not self.out and neighbours.liveness.has_quorum and not neighbours.liveness.has_lease:
+            name = self._config.roster[self._roll_call.unaware].name
+            self.hold = Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}{_IGNORED}", name)
 
     def unacknowledged(self) -> Hold | None:
         if self.out:
             return None
         name = self._config.roster[self._roll_call.unaware].name
-        return Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}{_IGNORED if self._is_ignored else ''}", name)
+        return Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}", name)
 
     def notes(self, tick: int) -> tuple[Raw, ...]:
         return note(TOPIC, self._roll_call.words(tick))

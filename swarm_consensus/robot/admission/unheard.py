@@ -45,7 +45,7 @@ class UnheardRobots:
         # a member that has run and has not left lost its power or its radio wherever it was
         parked = [robot for robot in unseen if config.parking and (ledger.is_gone(robot) or not seats[robot].boot)]
         neighbours.parking_closed = bool(parked)
-        late = [robot for robot in unheard if not is_due or robot not in neighbours.lost]
+        late = [robot for robot in unheard if not is_due or not neighbours.is_stationary(robot)]
         wrong = [robot for robot in neighbours.misplaced if not is_scanned(config, robot)]
         if late:
             return waiting_for(config, late)

@@ -15,6 +15,7 @@ from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.link_state import LinkState
 from swarm_consensus.safety.known_places import KnownPlaces
+from swarm_consensus.safety.lease import bits_from
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.peer_table import PeerTable
 
@@ -116,13 +117,10 @@ class Neighbours(PeerTable):
         Near a wall every line of sight lacks clearance, so neither end would form a link. A robot without links leaves
         known walls. Among unmapped ones, a robot approaches the nearest unlinked robot that it receives directly.
 
-        It moves only while it has fresh states of a majority: robots that mark it as lost later assume that it stopped
-        that soon.
+        It moves only while it has fresh states of a quorum.
         """
-        heard = 0  # including this robot
-        for last in self.places.ticks:
-            heard += last >= tick - self._max_age
-        if not self.links.enabled or heard < 2 or not self._hears_quorum(heard, tick):
+        heard = bits_from(self.places.ticks, max(tick - self._max_age, 0))  # including this robot
+        if not self.links.enabled or heard.bit_count() < 2 or not self.liveness.is_quorum(heard):
             return None
         walls = None if self.links.held else self.walls
         away = None if walls is None else escape_velocity(walls.wall_offsets(setpoint, self._widest), self._widest)
@@ -132,11 +130,6 @@ class Neighbours(PeerTable):
         distance, nearest = min([(self.places.distance[robot], robot) for robot in direct])
         towards: Array = (self.positions([nearest])[0] - setpoint)[:2] / max(distance, _NOISE)
         return towards
-
-    def _hears_quorum(self, heard: int, tick: int) -> bool:
-        if self._config.anywhere:
-            return self.liveness.has_majority(tick - self._max_age - 1)
-        return 2 * heard > len(self._frames)
 
     def can_make_room(self, x: float, y: float) -> bool:
         """Return whether every robot that moves away from this robot's setpoint also leaves the point (x, y), m."""

@@ -6,12 +6,10 @@ from collections.abc import Sequence
 
 from msgspec import Raw
 
-from swarm_consensus.network.decoded_frame import DecodedFrame, note
+from swarm_consensus.network.decoded_frame import RESERVED, DecodedFrame, note
 from swarm_consensus.network.frame_writer import FrameWriter
 from swarm_consensus.network.inbox import Inbox
 from swarm_consensus.robot.admission.interface import Admission
-from swarm_consensus.robot.admission.ledger_gossip import TOPIC as MEMBERS
-from swarm_consensus.robot.admission.roll_call import TOPIC as HERE
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.yield_requests import TOPIC as COME
 from swarm_consensus.robot.guidance.yield_requests import YieldRequests
@@ -20,7 +18,6 @@ from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.radio.frame_builder import StateRelay, build
 from swarm_consensus.robot.radio.link_security import LinkSecurity, refusals
-from swarm_consensus.robot.radio.world_check import TOPIC as WORLD
 from swarm_consensus.robot.radio.world_check import WorldCheck
 from swarm_consensus.robot.tick_decision import TickDecision
 from swarm_consensus.robot.tracking.body import Body
@@ -71,6 +68,7 @@ class Transceiver:
         """Read this tick's packets; return the notes on `topic`, that of the behaviour, each with its sender."""
         notes: list[tuple[int, Raw]] = []
         neighbours = self._neighbours
+        neighbours.liveness.begin(tick)
         packets = self._admission.screen(self._components.begin(tick, packets), neighbours, tick)
         opened, senders = self._security.open(packets, tick // self._rate)
         if len(opened) < len(packets):
@@ -102,7 +100,7 @@ class Transceiver:
                 self._requests.note_request(sender, words, tick)
             elif received.topic == BOUNDS:
                 bounds = (*bounds, words)
-            elif received.topic not in (HERE, MEMBERS, WORLD):
+            elif received.topic not in RESERVED:
                 parts.hear(sender, frame.tick, received.message())
         if bounds or neighbours.bounds.reports:
             neighbours.hear_bounds(sender, frame.tick, bounds)
@@ -119,7 +117,8 @@ class Transceiver:
         beacon.sender, beacon.sequence, beacon.tick = self._own, self.sequence, tick + 1
         beacon.position, beacon.velocity, beacon.stays = shield.setpoint, shield.velocity, shield.announcement
         beacon.held, beacon.anchor, beacon.pushing = neighbours.links.bitmap, neighbours.links.anchor, decision.pushing
-        own = (*admission.notes(tick), *note(COME, self._requests.words), *self.world.urgent(admission.out))
+        own = (*neighbours.lease.echo(beacon.tick), *admission.notes(tick), *note(COME, self._requests.words))
+        own = (*own, *self.world.urgent(admission.out))
         if tail is not None:
             message = FrameWriter()
             message.begin(b"trails", 1)

@@ -1,7 +1,7 @@
 """Stops robots whose world files differ in a safety-relevant setting.
 
 Each robot sends its `Fingerprint` as a note. A robot that receives a different one uses no frame of that sender, and
-stops until the sender is silent or matches. A robot that has never sent one, as those of versions 0.1 and 0.2, matches.
+stops until the sender is silent or matches. A robot that has never sent one matches.
 """
 
 from __future__ import annotations

@@ -18,7 +18,6 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.messages import NOT_ARMED, Descent, LifeState
-from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.sortie.arming import Arming
@@ -40,7 +39,6 @@ _HALTED: Final = Hold(Reason.HALTED, "halted")
 _ORDERS_UNKNOWN: Final = Hold(Reason.ORDERS_UNKNOWN, "the orders in force are not known")
 _AT_HOME: Final = Hold(Reason.ORDERED_DOWN, "at home: waits for an order to resume")
 _RELEASED: Final = Hold(Reason.ORDERED_DOWN, "lands")
-_UNCONFIRMED: Final = Hold(Reason.NO_QUORUM, "waits above its take-off point until it is in contact with a majority")
 
 
 class SortieControl:
@@ -75,7 +73,6 @@ class SortieControl:
         self._pad = None if me.home is None or config.start is not None else (me.home[0], me.home[1])  # m
         self._landing: Landing | None = None
         self._cut_off = self._climbing = 0  # ticks for which the robot has been cut off, and has been climbing
-        self._parked: int | None = None  # last tick at which the robot reported that it is on the ground
         self._no_clearance: Hold | None = None
         self.halted: Hold | None = None
         self.stops = False  # command zero velocity instead of tracking the setpoint
@@ -211,8 +208,6 @@ class SortieControl:
         if self.life.motors == "armed":
             here = context.neighbours.here
             self._pad, self.ground = (here.x, here.y), min(here.z, here.w, self._config.vehicle.height)
-        else:
-            self._parked = context.tick
         if context.tick % self._rate == 0 or facts.blocked is not self._no_clearance:
             self._no_clearance = self._clearance(context)
         facts.blocked = unsafe or self._no_clearance
@@ -254,10 +249,7 @@ class SortieControl:
         elif life.descent is Descent.NONE or (self._flies and life.state in _NOT_LANDING):
             self._landing, self.cause = None, None
             self.insists = facts.arrived = facts.released = False
-        elif life.released:
-            if vehicle is LifeState.LANDING and not self.uncontrolled:
-                self._parked = context.tick
-        elif life.state not in _NOT_LANDING:
+        elif not life.released and life.state not in _NOT_LANDING:
             if landing is None or (landing.descent is not life.descent and landing.phase is LandingPhase.APPROACH):
                 landing = self._landing = self._begin_landing(context)
             landing.advance(context, facts, cut_off)
@@ -279,7 +271,7 @@ class SortieControl:
         self._site.review(context.neighbours, context.reference, False)
         return landing
 
-    def hold(self, neighbours: Neighbours) -> Hold | None:
+    def hold(self) -> Hold | None:
         """Return why the life cycle keeps a robot where it is, or None."""
         life, vehicle = self.life, self.vehicle.state
         if vehicle is None:
@@ -287,14 +279,7 @@ class SortieControl:
                 disarmed = self._active_orders.disarmed
                 return disarmed or Hold(Reason.TRACKING_ERROR, self._arming.reason_to_hold)
             return self.halted or life.hold or (_AT_HOME if self._is_down and not self._flies else None)
-        if self.halted is not None or life.released:
-            return self.halted or _RELEASED
-        if self._parked is not None:
-            # robots that lose contact with a drone on the ground assume that it stays there
-            if not neighbours.liveness.has_majority(self._parked + self._config.max_age):
-                return _UNCONFIRMED
-            self._parked = None
-        return None
+        return self.halted or (_RELEASED if life.released else None)
 
     def goal(self, context: TickContext) -> Array:
         """Return the target of the climb or the landing, (3,) m."""

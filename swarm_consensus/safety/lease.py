@@ -1,0 +1,198 @@
+"""The motion lease: a robot moves only while a quorum confirms that it is heard.
+
+The others treat a lost robot as stationary, so it must stop even if it still receives them. Each frame therefore has an
+*echo*, from which its receivers draw two conclusions. L is `lost_after`; docs/guarantees.md has the proof.
+
+- *Grants.* Robot k grants robot i the tick g by showing that it knows i was alive at g. Robot i moves at tick t only
+  if a quorum has granted t - L or later. After a lapse it waits for L.
+- *Reports.* Robot k reports the robots that are *silent* for it. Robot j treats i as stationary only if a quorum has
+  reported it silent more than L after its last sign of life, and less than L ago.
+
+Two quorums share a robot, so both cannot hold at once. Reports travel with the relayed states and link advertisements
+of their authors, and take no space while no robot is silent.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+import msgspec
+from librt.vecs import append, vec
+from msgspec import Raw
+from mypy_extensions import i64
+
+from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.network.decoded_frame import DecodedFrame, note
+from swarm_consensus.network.frame import Bitmap, Count, Index
+from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.known_places import FOR_EVER, NEVER
+
+TOPIC: Final = "echo"
+_GROUPS: Final = 4  # different reports in one echo; the authors of further ones count as unknown
+_UNKNOWN: Final = -1  # in place of a report; it has every bit set, so it grants nothing
+
+
+class EchoNote(msgspec.Struct, array_like=True, omit_defaults=True):
+    """The payload of an echo. Ages are in ticks before the frame's tick."""
+
+    age: Count
+    heard: Bitmap  # robots that the sender knows to have been alive at that age or later
+    unknown: Bitmap = b""  # robots whose reports it does not pass on
+    reports: tuple[tuple[Bitmap, Bitmap], ...] = ()  # authors and their silent robots; any other robot reports none
+    silent: tuple[tuple[Index, Count], ...] = ()  # each robot of these reports, with the age of its last sign of life
+
+
+_encoder: Final = msgspec.msgpack.Encoder()
+_decoder: Final = msgspec.msgpack.Decoder(EchoNote)
+
+
+class Echo:
+    """A decoded `EchoNote`. A frame without a valid one, such as that of an older release, grants nothing."""
+
+    def __init__(self, payload: Raw | None) -> None:
+        self.age: i64 = 0
+        self.heard, self.unknown = 0, _UNKNOWN
+        self.reports: list[tuple[int, int]] = []
+        self.silent: tuple[tuple[int, int], ...] = ()
+        try:
+            said = _decoder.decode(payload or b"")
+        except UNREADABLE:
+            return
+        self.age, self.heard, self.unknown, self.silent = said.age, _bits(said.heard), _bits(said.unknown), said.silent
+        self.reports = [(_bits(authors), _bits(silent)) for authors, silent in said.reports]
+
+    def report_of(self, robot: int) -> int:
+        """Return the bitmap of the robots that are silent for this one."""
+        for authors, silent in self.reports:
+            if authors >> robot & 1:
+                return silent
+        return _UNKNOWN if self.unknown and self.unknown >> robot & 1 else 0
+
+
+_NO_ECHO: Final = Echo(None)
+
+
+class Lease:
+    """One robot's grants and reports. `is_quorum` judges a bitmap of robots, and `running` returns one."""
+
+    def __init__(self, config: SafetyConfig, is_quorum: Callable[[int], bool], running: Callable[[], int]) -> None:
+        count = len(config.roster)
+        self._own: int = config.index
+        self._is_quorum, self._running = is_quorum, running
+        self._epoch: i64 = config.max_age
+        self._length: i64 = config.lost_after
+        self._silence: i64 = (self._length - self._epoch) // 2  # half for the way to an author, half for the way back
+        # ticks, by robot index; this robot's own are FOR_EVER
+        self.last: vec[i64] = vec[i64]([NEVER] * count)  # of its last sign of life
+        self.granted: vec[i64] = vec[i64]([0] * count)  # that it has granted this robot
+        self._reported: vec[i64] = vec[i64]([NEVER] * count)  # at or after which it made its newest report
+        self.last[self._own] = self._reported[self._own] = FOR_EVER
+        self._reports = [0] * count  # those reports
+        self._echo = _NO_ECHO  # of the frame that is being read
+
+    def switch_on(self, tick: i64) -> None:
+        """Begin with a lease, which the admission protocol keeps the robot from using before it is heard."""
+        for robot in range(len(self.granted)):
+            self.granted[robot] = FOR_EVER if robot == self._own else tick
+
+    def grow(self) -> None:
+        self.last, self._reported = append(self.last, NEVER), append(self._reported, NEVER)
+        self.granted = append(self.granted, NEVER)
+        self._reports.append(0)
+
+    def hear(self, frame: DecodedFrame) -> None:
+        """Read the echo of a frame. Then call `note_alive` for the states and advertisements in it."""
+        echo = _NO_ECHO
+        for remark in frame.remarks:
+            if remark.topic == TOPIC:
+                echo = remark.meaning = remark.meaning or Echo(remark.words)  # once for all receivers in this process
+                break
+        self._echo, sender = echo, frame.sender
+        if echo.heard >> self._own & 1:
+            self.granted[sender] = max(self.granted[sender], frame.tick - echo.age)
+        for robot, age in echo.silent:
+            if robot < len(self.last):
+                self.last[robot] = max(self.last[robot], frame.tick - age)
+        self.note_alive(sender, frame.tick)
+
+    def note_alive(self, robot: i64, tick: i64) -> None:
+        """Note that the frame shows a robot alive at a tick, and take its report from the frame's echo."""
+        self.last[robot] = max(self.last[robot], tick)
+        if tick > self._reported[robot] or (tick == self._reported[robot] and self._reports[robot] == _UNKNOWN):
+            report = self._reports[robot] = self._echo.report_of(int(robot))
+            self._reported[robot] = tick
+            if not report >> self._own & 1:
+                self.granted[robot] = max(self.granted[robot], self._silent_before(tick))
+
+    def _silent_before(self, tick: i64) -> i64:
+        """Return the oldest sign of life that a report at this tick accepts. Advertisements come once per epoch."""
+        return tick - tick % self._epoch - self._silence
+
+    def is_granted(self, tick: i64) -> bool:
+        """Return whether a quorum knows that this robot was alive at this tick or later."""
+        return self._is_quorum(bits_from(self.granted, tick))
+
+    def is_granted_by(self, robot: int, tick: i64) -> bool:
+        """Return whether one robot knows that, or else a quorum."""
+        return self.granted[robot] >= tick or self.is_granted(tick)
+
+    def witnesses(self, robot: int, since: i64) -> int:
+        """Return who has reported a robot silent at or after a tick, and after its lease must have ended."""
+        last, found = self.last[robot], 1 << self._own
+        oldest = since if last == NEVER else max(since, last + self._length + 2)
+        for other in range(len(self._reports)):
+            report = self._reports[other]
+            if self._reported[other] >= oldest and report != _UNKNOWN and report >> robot & 1:
+                found |= 1 << other
+        return found
+
+    def is_stationary(self, robot: int, tick: i64) -> bool:
+        """Return whether a lost robot's lease has certainly lapsed, and it cannot move again before this tick ends."""
+        return self._is_quorum(self.witnesses(robot, tick - self._length + 2))
+
+    def echo(self, tick: i64) -> tuple[Raw, ...]:
+        """Return the echo for the frame with this tick."""
+        # Alternately: heard in this epoch, which ends the duty to a dropped link soon, and within `max_age`.
+        age = (tick - 1) % self._epoch if tick % 2 else self._epoch
+        heard, everybody = _bitmap(bits_from(self.last, tick - age)), (1 << len(self.last)) - 1
+        audible = bits_from(self.last, max(self._silent_before(tick), 0))
+        self._reports[self._own] = everybody & ~audible if self._is_quorum(audible) else _UNKNOWN
+        if not any(self._reports):
+            return note(TOPIC, _encoder.encode((age, heard)))
+        groups = {self._reports[self._own]: 0}
+        for robot, report in enumerate(self._reports):
+            groups[report] = groups.get(report, 0) | 1 << robot
+        groups.pop(0, None)
+        unknown, named, running = groups.pop(_UNKNOWN, 0), 0, self._running()
+        reports: list[tuple[bytes, bytes]] = []
+        for report, authors in sorted(groups.items(), key=_size, reverse=True):
+            if len(reports) < _GROUPS and 2 * ((named | report) & running).bit_count() <= len(self.last):
+                named |= report
+                reports.append((_bitmap(authors), _bitmap(report)))
+            else:
+                unknown |= authors
+        robots = [robot for robot in range(len(self.last)) if (named & running) >> robot & 1 and self.last[robot] >= 0]
+        silent = [(robot, max(tick - self.last[robot], 0)) for robot in robots]
+        return note(TOPIC, _encoder.encode((age, heard, _bitmap(unknown), reports, silent)))
+
+
+def bits_from(ticks: vec[i64], oldest: i64) -> int:
+    """Return the bitmap of the robots whose tick is at least `oldest`."""
+    bits = 0
+    for robot in range(len(ticks)):
+        if ticks[robot] >= oldest:
+            bits |= 1 << int(robot)
+    return bits
+
+
+def _size(group: tuple[int, int]) -> int:
+    return group[1].bit_count()
+
+
+def _bits(bitmap: bytes) -> int:
+    return int.from_bytes(bitmap, "little")
+
+
+def _bitmap(bits: int) -> bytes:
+    return bits.to_bytes((bits.bit_length() + 7) // 8, "little")
