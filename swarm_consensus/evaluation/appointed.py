@@ -19,7 +19,7 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
     """Return the evaluators of a validated scenario in verdict order; they report events to `tell`."""
     expect = scenario.expect
     judges: list[Judge] = [FaultJudge(robots)]
-    if scenario.faults or scenario.control.starts == "anywhere":
+    if scenario.power_faults or scenario.control.starts == "anywhere":
         judges.append(HandlingJudge(robots, tell))
     if expect.one_side_moves is not None:
         judges.append(SidesJudge(scenario, robots))

@@ -105,6 +105,8 @@ def summary(scenario: Scenario) -> str:
     more = len(scenario.faults) - _MOST_FAULTS
     if more > 0:
         word, plural = ("stop", "s") if any(each.crash_s is None for each in scenario.faults) else ("crash", "es")
+        if any(each.of_radio for each in scenario.faults):
+            word = "fault"
         parts.append(f"{more} more {word}{plural if more > 1 else ''}")
     return "; ".join(parts) + "."
 
@@ -121,6 +123,9 @@ def _vehicles(scenario: Scenario) -> str:
 
 
 def _fault(fault: Fault) -> str:
+    if fault.of_radio:
+        until = "on" if fault.until_s is None else f"to {fault.until_s:g} s"
+        return f"{fault.robot} is {'deaf' if fault.mute_s is None else 'mute'} from {stop_of(fault):g} s {until}"
     return f"{fault.robot} {'crashes' if fault.shutdown_s is None else 'shuts down'} at {stop_of(fault):g} s"
 
 

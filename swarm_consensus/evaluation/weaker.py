@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import math
+
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.unmapped import unmapped_notes
 from swarm_consensus.scenario.losses import losses
 from swarm_consensus.scenario.systems import systems_of
+from swarm_consensus.scenario.world import stop_of
 
 
 def weaker(scenario: Scenario) -> tuple[str, ...]:
@@ -15,10 +18,14 @@ def weaker(scenario: Scenario) -> tuple[str, ...]:
         what = "no links are maintained, so connectivity is not guaranteed"
         notes.append(f"control.redundancy is 0: {what}")
     control = scenario.control
-    for index, each in enumerate(scenario.radio.partitions):
-        if control.redundancy and each.until_s - each.from_s > control.lost_after_s:
+    outages = {f"radio.partitions[{i}]": each.until_s - each.from_s for i, each in enumerate(scenario.radio.partitions)}
+    for index, fault in enumerate(scenario.faults):
+        if fault.of_radio:
+            outages[f"faults[{index}]"] = (fault.until_s or math.inf) - stop_of(fault)
+    for path, length in outages.items():
+        if control.redundancy and length > control.lost_after_s:
             what = "robots that are cut off for that long are marked as lost, so connectivity is not guaranteed"
-            notes.append(f"radio.partitions[{index}] lasts longer than control.lost_after_s: {what}")
+            notes.append(f"{path} lasts longer than control.lost_after_s: {what}")
     notes.append(weakness(scenario))
     notes += losses(scenario)
     notes += unmapped_notes(scenario)

@@ -25,11 +25,15 @@ _CAUSES = ("sent", "delivered", "duplicated", "reordered", "lost", "out_of_range
 
 @dataclass(frozen=True, slots=True)
 class Outage:
-    """A temporary network partition: frames pass only between robots of the same group."""
+    """A temporary network partition: frames pass only between robots of the same group.
+
+    An outage with `loss` has a direction: it drops frames by that matrix, and `group` only describes it to evaluators.
+    """
 
     start: float  # s
     end: float  # s
     group: NDArray[np.int_]  # (n,) group index of each robot
+    loss: Array | None = None  # (n, n) packet loss probability from the row's robot to the column's
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,9 +70,10 @@ class Channel:
         self._counts = dict.fromkeys(_CAUSES, 0)
         self._skip: Callable[[int], object] = getattr(rng.bit_generator, "advance", rng.random)
         twice, late = model.duplicate > 0.0, model.reorder > 0.0
-        self._used = (model.loss > 0.0, model.jitter > 0.0, twice, twice and model.jitter > 0.0, late, late)
+        self._used = (model.jitter > 0.0, twice, twice and model.jitter > 0.0, late, late)
         self.pairs: NDArray[np.intp] = np.zeros((2, 0), dtype=np.intp)  # senders and receivers of the last `deliver`
         self.cut: frozenset[int] = frozenset()  # robots whose radio is cut; each is a partition of its own
+        self.outages = list(model.partitions)  # a caller may add to them
 
     @property
     def counts(self) -> dict[str, int]:
@@ -89,7 +94,8 @@ class Channel:
         receives.
         """
         count, model, counts = len(frames), self._model, self._counts
-        lost, jitter, twice, jitter2, held_back, back = self._draw(count)
+        outages = [outage for outage in self.outages if outage.start <= now < outage.end]
+        lost, jitter, twice, jitter2, held_back, back = self._draw(count, lossy=bool(model.loss or outages))
         sends = np.array([frame is not None for frame in frames], dtype=bool) & alive
         senders, living = int(np.count_nonzero(sends)), int(np.count_nonzero(alive))
         open_ = self._in_range(position) & sends[:, None] & alive
@@ -97,9 +103,9 @@ class Channel:
         counts["sent"] += senders * (count - 1)
         counts["dead"] += senders * (count - living)
         counts["out_of_range"] += senders * (living - 1) - int(np.count_nonzero(open_))
-        for outage in model.partitions:
-            if outage.start <= now < outage.end:
-                open_ = self._keep(open_, outage.group[:, None] == outage.group, "partition")
+        for outage in outages:
+            passes = outage.group[:, None] == outage.group if outage.loss is None else lost >= outage.loss
+            open_ = self._keep(open_, passes, "partition")
         if self.cut:
             works = np.array([robot not in self.cut for robot in range(count)])
             open_ = self._keep(open_, works[:, None] & works, "partition")
@@ -155,10 +161,10 @@ class Channel:
         self._counts["dead"] += len(source) - delivered
         return received
 
-    def _draw(self, count: int) -> list[Array]:
+    def _draw(self, count: int, *, lossy: bool) -> list[Array]:
         """Return six (n, n) arrays of random values. The generator skips those that the model does not use."""
         found, over = [], 0
-        for used in self._used:
+        for used in (lossy, *self._used):
             if not used:
                 found.append(_UNUSED)
                 over += count * count

@@ -138,3 +138,8 @@ class Scenario(Strict, frozen=True):
     systems: list[Plugin] = []  # users' systems
     control: Control = Control()
     expect: Expect = Expect()
+
+    @property
+    def power_faults(self) -> list[Fault]:
+        """The crashes and shutdowns, without the faults of radios."""
+        return [fault for fault in self.faults if not fault.of_radio]

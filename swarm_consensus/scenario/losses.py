@@ -35,7 +35,7 @@ def deaths_of(scenario: Scenario) -> dict[int, float]:
 
 
 def _final_stops(scenario: Scenario) -> dict[str, Fault]:
-    last = {fault.robot: fault for fault in sorted(scenario.faults, key=stop_of)}
+    last = {fault.robot: fault for fault in sorted(scenario.power_faults, key=stop_of)}
     return {name: fault for name, fault in last.items() if fault.restart_s is None}
 
 

@@ -134,7 +134,7 @@ class Robot(Strict, frozen=True):
 
 
 class Fault(Strict, frozen=True):
-    """A robot loses power or is shut down. It may be carried while it is off, and may come back."""
+    """A robot loses power or is shut down, may be carried and may come back; or its radio fails in one direction."""
 
     robot: str
     crash_s: NotNegative | None = None  # when it loses power
@@ -145,11 +145,26 @@ class Fault(Strict, frozen=True):
     position_m: Point | None = None  # [x, y] where it is put down; None: at its start if it was removed
     heading_rad: Number | None = None  # how it is put down; None: as at its start
     new_computer: bool = False  # it restarts with a blank disk
+    mute_s: NotNegative | None = None  # instead of crash_s: from when nobody receives it
+    deaf_s: NotNegative | None = None  # instead of crash_s: from when it receives nobody
+    until_s: Positive | None = None  # when its radio works again; None: never
+
+    @property
+    def of_radio(self) -> bool:
+        return self.mute_s is not None or self.deaf_s is not None
+
+
+FAULT_STARTS = ("crash_s", "shutdown_s", "mute_s", "deaf_s")  # a valid fault has one of these keys
+
+
+def starts_of(fault: Fault) -> dict[str, float]:
+    """Return the keys of `FAULT_STARTS` that a fault has, with their times, s."""
+    return {key: time for key in FAULT_STARTS if (time := getattr(fault, key)) is not None}
 
 
 def stop_of(fault: Fault) -> float:
-    """Return the time of a fault's crash or shutdown, s."""
-    return (fault.shutdown_s or 0.0) if fault.crash_s is None else fault.crash_s
+    """Return the time of a fault's crash, shutdown or radio failure, s."""
+    return min(starts_of(fault).values(), default=0.0)
 
 
 class NoticeSpec(Strict, frozen=True):

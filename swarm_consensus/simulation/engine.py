@@ -106,6 +106,7 @@ class Engine:
         rngs = {"readings": readings, "lies": lies, "strangers": strangers, "answers": answers, "other": rng}
         self._surroundings = Surroundings(Site(scenario, self.robots, rngs))
         self._channel = Channel(channel_model(scenario, robots, len(self._surroundings.antennas)), radio_rng)
+        self.outages = self._channel.outages  # of the radio; a caller may add to them
         self.devices, self.batteries = self._surroundings.devices, self._surroundings.batteries
         self._others = len(self._surroundings.antennas)  # devices that share the robots' radio channel
         self._read: tuple[tuple[float, ...], ...] = ()

@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 
 import numpy as np
 
 from swarm_consensus.network.channel import ChannelModel, Outage
-from swarm_consensus.scenario import Partition, Scenario
+from swarm_consensus.scenario import Fault, Partition, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
 from swarm_consensus.scenario.roster import group_of
+from swarm_consensus.scenario.world import stop_of
 
 
 def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot], antennas: int = 0) -> ChannelModel:
     """Return the channel model of a scenario. Its nodes are the robots, followed by the antennas of devices."""
     radio = scenario.radio
     walls = tuple((prism.polygon, prism.height) for prism in blocking(scenario))
+    outages = [_outage(partition, robots, antennas) for partition in radio.partitions]
+    outages += [_one_way(fault, robots, antennas) for fault in scenario.faults if fault.of_radio]
     return ChannelModel(
         range=radio.range_m,
         walls=walls,
@@ -25,7 +29,7 @@ def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot], antennas: i
         duplicate=radio.duplicate,
         reorder=radio.reorder,
         period=1.0 / scenario.control.rate_hz,
-        partitions=tuple(_outage(partition, robots, antennas) for partition in radio.partitions),
+        partitions=tuple(outages),
     )
 
 
@@ -37,3 +41,12 @@ def _outage(partition: Partition, robots: Sequence[PlacedRobot], antennas: int) 
             if robot.name in names or group_of(robot.name) in names:
                 group[index] = number
     return Outage(start=partition.from_s, end=partition.until_s, group=group)
+
+
+def _one_way(fault: Fault, robots: Sequence[PlacedRobot], antennas: int) -> Outage:
+    """Drop all frames from a mute robot, or to a deaf one. Evaluators see it as a partition of its own."""
+    alone = np.array([robot.name == fault.robot for robot in robots] + [False] * antennas)
+    loss = np.outer(alone, np.ones(len(alone)))
+    return Outage(
+        stop_of(fault), fault.until_s or math.inf, alone.astype(int), loss.T if fault.mute_s is None else loss
+    )

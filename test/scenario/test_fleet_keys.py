@@ -41,8 +41,13 @@ def fault(**keys: Any) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("changes", "sentence"),
     [
-        (fault(), "faults[0] has neither crash_s nor shutdown_s"),
-        (fault(crash_s=1, shutdown_s=1), "faults[0] has both crash_s and shutdown_s"),
+        (fault(), "faults[0] has no start time, must have one of crash_s, shutdown_s, mute_s, deaf_s"),
+        (fault(crash_s=1, shutdown_s=1), "faults[0] has crash_s and shutdown_s, must have one"),
+        (fault(mute_s=1, deaf_s=1), "faults[0] has mute_s and deaf_s, must have one"),
+        (fault(mute_s=20), "faults[0].mute_s is 20, must be before duration_s"),
+        (fault(deaf_s=2, until_s=2), "faults[0].until_s is 2, must be after deaf_s, which is 2"),
+        (fault(mute_s=2, restart_s=5), "faults[0].restart_s is given, but mute_s leaves the robot running"),
+        (fault(crash_s=2, until_s=5), "faults[0].until_s is given, but it ends only mute_s or deaf_s"),
         (fault(shutdown_s=20), "faults[0].shutdown_s is 20, must be before duration_s"),
         (fault(shutdown_s=1, restart_s=4), "faults[0].restart_s is 4, must be at least 5 (shutdown_s plus the 4 s"),
         (fault(crash_s=2, removed_s=1), "faults[0].removed_s is 1, must be at least 2 (crash_s)"),

@@ -108,7 +108,7 @@ def _shape_problems(scenario: Scenario, path: str, slots: Sequence[Point], error
 def _failed(scenario: Scenario) -> set[str]:
     """Return the robots that stop and do not restart."""
     retired = {notice.robot for notice in scenario.notices if notice.word == "retire"}
-    return retired | {fault.robot for fault in scenario.faults if fault.restart_s is None}
+    return retired | {fault.robot for fault in scenario.power_faults if fault.restart_s is None}
 
 
 def _ends(scenario: Scenario, within: float) -> tuple[list[_End], bool]:

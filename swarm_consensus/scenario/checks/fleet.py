@@ -15,9 +15,10 @@ from swarm_consensus.scenario.checks.references import label_problems
 from swarm_consensus.scenario.checks.robots import angle_problems
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.roster import names_of, robot_names
-from swarm_consensus.scenario.world import stop_of
+from swarm_consensus.scenario.world import FAULT_STARTS, starts_of, stop_of
 
 _ANYWHERE = "control.starts is 'file'; set it to 'anywhere'"
+_POWER_KEYS = ("restart_s", "removed_s", "placed_s", "position_m", "heading_rad", "new_computer")
 
 
 def fleet_problems(scenario: Scenario) -> Iterator[str]:
@@ -28,19 +29,24 @@ def fleet_problems(scenario: Scenario) -> Iterator[str]:
 def _fault_problems(scenario: Scenario) -> Iterator[str]:
     unclear = False
     for index, fault in enumerate(scenario.faults):
-        if (fault.crash_s is None) == (fault.shutdown_s is None):
-            unclear, has = True, "neither crash_s nor" if fault.crash_s is None else "both crash_s and"
-            yield f"faults[{index}] has {has} shutdown_s, must have one: a loss of power, or a clean shutdown"
+        if len(starts_of(fault)) != 1:
+            unclear, has = True, " and ".join(starts_of(fault)) or "no start time"
+            yield f"faults[{index}] has {has}, must have one of {', '.join(FAULT_STARTS)}; write one entry per fault"
     if unclear:
         return
     restarts: dict[str, float] = {}  # when each robot restarts after its faults so far
     joins = {name: entry.joins_s for entry in scenario.robots if entry.added for name in names_of(entry)}
     for index, fault in sorted(enumerate(scenario.faults), key=lambda pair: stop_of(pair[1])):
         path, stop = f"faults[{index}]", stop_of(fault)
-        begins = f"{path}.{'crash_s' if fault.shutdown_s is None else 'shutdown_s'} is {stop:g}"
-        yield from _order_problems(scenario, path, fault)
+        begins = f"{path}.{next(iter(starts_of(fault)))} is {stop:g}"
         if stop >= scenario.duration_s:
             yield f"{begins}, must be before duration_s, which is {scenario.duration_s:g}"
+        if fault.of_radio:
+            yield from _radio_problems(path, fault)
+            continue
+        if fault.until_s is not None:
+            yield f"{path}.until_s is given, but it ends only mute_s or deaf_s; use restart_s"
+        yield from _order_problems(scenario, path, fault)
         if stop < restarts.get(fault.robot, 0.0):
             yield (
                 f"{begins}, but {fault.robot!r} is still down after an earlier crash; "
@@ -50,6 +56,15 @@ def _fault_problems(scenario: Scenario) -> Iterator[str]:
             yield f"{begins}, must be at least {joins[fault.robot]:g}, the joins_s at which {fault.robot!r} is added"
         restarts[fault.robot] = math.inf if fault.restart_s is None else fault.restart_s
         yield from _carrying_problems(scenario, path, fault)
+
+
+def _radio_problems(path: str, fault: Fault) -> Iterator[str]:
+    [(start, time)] = starts_of(fault).items()
+    if fault.until_s is not None and fault.until_s <= time:
+        yield f"{path}.until_s is {fault.until_s:g}, must be after {start}, which is {time:g}"
+    for key in _POWER_KEYS:
+        if getattr(fault, key) is not getattr(Fault(fault.robot), key):
+            yield f"{path}.{key} is given, but {start} leaves the robot running; remove it (until_s ends the fault)"
 
 
 def _order_problems(scenario: Scenario, path: str, fault: Fault) -> Iterator[str]:

@@ -115,7 +115,7 @@ def _faults(scenario: Scenario, names: list[str]) -> Iterator[tuple[str, str, _L
             }
             side = np.array([sides.get(name, -1) for name in names])
             yield f"radio.partitions[{index}] lasts for the whole run", "end it earlier", side[:, None] == side
-    dead = {fault.robot for fault in scenario.faults if stop_of(fault) == 0.0 and fault.restart_s is None}
+    dead = {fault.robot for fault in scenario.power_faults if stop_of(fault) == 0.0 and fault.restart_s is None}
     if dead:
         alive = np.array([name not in dead for name in names])
         yield f"faults switch off {len(dead)} of {len(names)} robots at 0 s", "restart some", alive[:, None] & alive

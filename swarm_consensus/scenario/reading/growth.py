@@ -29,6 +29,7 @@ TIMES = {
     "chosen_after_s",
     "claim_back_s",
     "crash_s",
+    "deaf_s",
     "disarmed_within_s",
     "duration_s",
     "expires_s",
@@ -37,6 +38,7 @@ TIMES = {
     "from_s",
     "joins_s",
     "lease_s",
+    "mute_s",
     "patrol_within_s",
     "permit_back_s",
     "shutdown_s",
@@ -45,7 +47,7 @@ TIMES = {
 }
 # end times, each with the keys that may hold its start time
 ENDS = dict.fromkeys(("restart_s", "removed_s", "placed_s"), ("crash_s", "shutdown_s"))
-ENDS["until_s"] = ("from_s", "at_s")
+ENDS["until_s"] = ("from_s", "at_s", "mute_s", "deaf_s")
 _DIGITS = 9  # decimals kept, to remove floating-point noise
 
 
