@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from swarm_consensus.evaluation.assumptions import AssumptionJudge
 from swarm_consensus.evaluation.faults import FaultJudge
 from swarm_consensus.evaluation.fleet import HandlingJudge, SidesJudge
 from swarm_consensus.evaluation.judge import Judge, Tell
 from swarm_consensus.evaluation.motors import MotorJudge
 from swarm_consensus.evaluation.sorties import SortieJudge
-from swarm_consensus.evaluation.tracking_errors import TrackingErrorJudge
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.systems import systems_of
@@ -39,8 +39,7 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
         from swarm_consensus.evaluation.pedestrians import PedestrianJudge  # noqa: PLC0415 - most worlds have none
 
         judges.append(PedestrianJudge(scenario, robots, tell))
-    if any(robot.model.trails for robot in robots):
-        judges.append(TrackingErrorJudge(robots, scenario.altitude_m[0], tell))
+    judges.append(AssumptionJudge(scenario, robots, tell))
     if any(robot.model.dims == 3 for robot in robots):
         judges.append(SortieJudge(scenario, robots, tell))
     if scenario.sortie is not None:

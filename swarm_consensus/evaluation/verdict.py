@@ -14,6 +14,7 @@ from rich.table import Table
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.arrival import ArrivalRecord
+from swarm_consensus.evaluation.assumptions import AssumptionJudge, Breach
 from swarm_consensus.evaluation.extremes import ROUND_OFF, Extreme, PairBound
 from swarm_consensus.evaluation.judge import Expectation
 from swarm_consensus.evaluation.measures import measures
@@ -65,6 +66,7 @@ class Verdict(msgspec.Struct, frozen=True):
     events: tuple[Event, ...] = ()  # crashes, restarts, contacts and violations, in time order
     label: str = ""  # what the results are based on, if that is not the ground truth of a simulation
     unmeasured: tuple[str, ...] = ()  # metrics that are None because they cannot be known
+    breaches: tuple[Breach, ...] = ()  # the first of each assumption that did not hold, in time order
 
     @property
     def title(self) -> str:
@@ -154,6 +156,11 @@ def judge(
         found.append(_formation(expect.formation_error_m, monitor))
     if not complete:
         found = [replace(each, open=not each.held and each.name.split()[0] in _LATER) for each in found]
+    breaches = tuple(
+        breach for each in monitor.judges if isinstance(each, AssumptionJudge) for breach in each.breaches()
+    )
+    if breaches and not all(each.held or each.open for each in found):
+        notes = (f"the first assumption that broke is {breaches[0]}", *notes)
     return Verdict(
         scenario=scenario.name,
         seed=seed,
@@ -162,6 +169,7 @@ def judge(
         notes=(*weaker(scenario), *chain.from_iterable(each.notes() for each in monitor.judges), *notes),
         complete=complete,
         events=_events(monitor, contacts),
+        breaches=breaches,
     )
 
 

@@ -139,14 +139,21 @@ def _likely_error(scenario: Scenario, entry: Robot, given: Scanner, scanner: Sca
 
 def _hidden_notes(scenario: Scenario, name: str, vehicle: VehicleModel) -> Iterator[str]:
     """Yield the first unknown obstacle that is too low for a vehicle's scanners, and the first that is too thin."""
-    unknown = [(index, each) for index, each in enumerate(scenario.obstacles) if not each.known]
-    if not (unknown and vehicle.scanners):
-        return
-    low = [index for index, each in unknown if vehicle.dims == 2 and each.height_m < vehicle.height]
-    if low:
+    first = {size: index for index, size, _, _ in reversed([*hidden_obstacles(scenario, vehicle)])}
+    if "height" in first:
         plane = f"the scan plane of a {name}, at {vehicle.height:g} m"
-        yield f"obstacles[{low[0]}] is unknown and lower than {plane}: it may be hit"
-    width = min(0.0 if scanner.wide_beams else scanner.thinnest for scanner in vehicle.scanners)
-    cores = shapely.buffer([shapely.Polygon(each.polygon_m) for _, each in unknown], -0.49 * width)
-    for thin in np.flatnonzero(shapely.is_empty(cores))[:1].tolist():
-        yield f"obstacles[{unknown[thin][0]}] is unknown and thinner than thinnest_m of a {name}: it may be hit"
+        yield f"obstacles[{first['height']}] is unknown and lower than {plane}: it may be hit"
+    if "width" in first:
+        yield f"obstacles[{first['width']}] is unknown and thinner than thinnest_m of a {name}: it may be hit"
+
+
+def hidden_obstacles(scenario: Scenario, vehicle: VehicleModel) -> Iterator[tuple[int, str, float, float]]:
+    """Yield the unknown obstacles that scanners may miss: the index, "height" or "width", its value and bound, m."""
+    thinnest = min((0.0 if scanner.wide_beams else scanner.thinnest for scanner in vehicle.scanners), default=0.0)
+    for index, obstacle in enumerate(scenario.obstacles):
+        if obstacle.known or not vehicle.scanners:
+            continue
+        if vehicle.dims == 2 and obstacle.height_m < vehicle.height:
+            yield index, "height", obstacle.height_m, vehicle.height
+        if (polygon := shapely.Polygon(obstacle.polygon_m)).buffer(-0.49 * thinnest).is_empty:
+            yield index, "width", shapely.minimum_clearance(polygon).item(), thinnest

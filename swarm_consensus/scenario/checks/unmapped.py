@@ -113,7 +113,7 @@ def unmapped_notes(scenario: Scenario) -> list[str]:
         return notes
     if scenario.pedestrians and people is None:
         notes.append("there are pedestrians but no section people: robots may touch a moving person at full speed")
-    speeds = [_top_speed(each) for each in scenario.pedestrians]
+    speeds = [top_speed(each) for each in scenario.pedestrians]
     if people is not None and (count := sum(speed > people.walking_speed_m_s + _ROUNDED for speed in speeds)):
         notes.append(
             f"people.walking_speed_m_s is {people.walking_speed_m_s:g}, but {count} of the pedestrians are faster, up "
@@ -125,7 +125,8 @@ def unmapped_notes(scenario: Scenario) -> list[str]:
     return [*notes, *by_field.values()]
 
 
-def _top_speed(pedestrian: Pedestrian) -> float:
+def top_speed(pedestrian: Pedestrian) -> float:
+    """Return the speed of a pedestrian's fastest leg, m/s."""
     if not pedestrian.times_s:
         return pedestrian.speed_m_s if len(pedestrian.path_m) > 1 else 0.0
     legs = zip(pairwise(pedestrian.path_m), pairwise(pedestrian.times_s), strict=True)

@@ -1,0 +1,231 @@
+"""Checks the assumptions of docs/guarantees.md against the ground truth, and keeps the first breach of each.
+
+A3 always holds, because all simulated robots share one clock. A8 is not measured.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+import msgspec
+import numpy as np
+import shapely
+
+from swarm_consensus.arrays import Array, length
+from swarm_consensus.evaluation.judge import Judge, Tell
+from swarm_consensus.robot.messages import LifeState
+from swarm_consensus.safety.vehicle import RESERVE
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.robots import SPARE
+from swarm_consensus.scenario.checks.scanners import hidden_obstacles
+from swarm_consensus.scenario.checks.sortie import has_autopilot
+from swarm_consensus.scenario.checks.unmapped import top_speed
+from swarm_consensus.scenario.placement import PlacedRobot, room
+from swarm_consensus.simulation.record import TickRecord
+
+ROUND_OFF = 1e-6  # m, or m/s
+_BATCH = 100  # ticks that are checked in one array operation
+_UNKNOWN = np.full(3, np.nan)  # exceeds no bound
+
+
+class Breach(msgspec.Struct, frozen=True):
+    """The first time that an assumption did not hold."""
+
+    time: float  # s
+    assumption: str  # "A1", ...
+    robot: str
+    what: str  # the quantity and its unit
+    value: float
+    bound: float
+
+    def __str__(self) -> str:
+        found = f"{self.what} is {self.value:.3g}, bound {self.bound:.3g}"
+        return f"{self.assumption} at {self.time:.2f} s, {self.robot}: {found}"
+
+
+class AssumptionJudge(Judge):
+    """Finds breaches, which explain a failed verdict but do not fail it. `tell` receives each robot's first of A1."""
+
+    def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
+        self._scenario, self._robots, self._tell = scenario, robots, tell
+        self._period = 1.0 / scenario.control.rate_hz
+        models = [robot.model for robot in robots]
+        self._reach = np.array([model.reach + model.uncertainty for model in models])
+        self._speed = np.array([robot.speed for robot in robots])
+        self._coasting = [_coasting(robot, self._period) for robot in robots]
+        self._index = {robot.name: index for index, robot in enumerate(robots)}
+        self._flies = np.array([model.dims == 3 for model in models])
+        tracking = np.array([[model.tracking] for model in models])  # what it can spare covers position errors too
+        self._error = np.maximum(np.array([model.localisation for model in models]) + SPARE * tracking, tracking)
+        self._parking = shapely.union_all([shapely.Polygon(corners) for corners in scenario.parking_m])
+        self._first: dict[str, Breach] = {}
+        self._record: TickRecord | None = None  # of the coming period
+        self._periods: list[tuple[TickRecord, Array]] = []  # not checked yet, with the true positions at their ends
+        self._strayed: dict[str, float] = {}  # m, each robot's largest excess over the bound of A1
+        self._unseen: dict[int, dict[str, float]] = {}  # m, how far those that a robot marks as lost have moved since
+        self._off: dict[
+            int, tuple[list[float], str]
+        ] = {}  # where each robot lost power, and the assumption that holds it
+        self._scripted = [*_scripted(scenario, robots)]
+
+    def look(self, record: TickRecord) -> None:
+        self._record = record
+        if self._off or False in record.alive.tolist():
+            self._check_unpowered(record)
+        for obstacle in self._scenario.obstacles:
+            if not obstacle.known and record.tick == math.ceil(obstacle.from_s / self._period - ROUND_OFF):
+                self._check_clearance(record, shapely.Polygon(obstacle.polygon_m), obstacle.height_m)
+
+    def observe(self, path: Array, time: float) -> None:
+        if self._record is not None and self._record.odometry:
+            self._periods.append((self._record, path[-1]))
+        if len(self._periods) >= _BATCH:
+            self._settle()
+
+    def breaches(self) -> tuple[Breach, ...]:
+        """Return the first breach of each assumption so far, in time order."""
+        self._settle()
+        now = -math.inf if self._record is None else self._record.time
+        for breach in self._scripted:
+            if breach.time <= now:
+                self._keep(breach)
+        return tuple(sorted(self._first.values(), key=lambda breach: (breach.time, breach.assumption)))
+
+    def metrics(self) -> dict[str, Any]:
+        """With inertia, return the number of robots that exceeded their tracking bound, and the largest excess."""
+        self._settle()
+        strayed = {"robots": len(self._strayed), "most_m": round(max(self._strayed.values(), default=0.0), 6)}
+        return {"strayed": strayed} if any(robot.model.trails for robot in self._robots) else {}
+
+    def _keep(self, breach: Breach) -> None:
+        if breach.time < self._first.setdefault(breach.assumption, breach).time:
+            self._first[breach.assumption] = breach
+
+    def _note(self, time: float, assumption: str, robot: int, what: str, value: float, bound: float) -> None:
+        self._keep(Breach(round(time, 6), assumption, self._robots[robot].name, what, float(value), float(bound)))
+
+    def _settle(self) -> None:
+        """Check the pending periods. Over a real transport, only some ticks have a robot's status."""
+        periods, self._periods = self._periods, []
+        if not periods:
+            return
+        records, vectors = [record for record, _ in periods], []
+        for record in records:
+            for status, odometry, alive in zip(record.status, record.odometry, record.alive.tolist(), strict=True):
+                if status is None or not alive:
+                    vectors += (_UNKNOWN,) * 3
+                else:
+                    vectors += (
+                        status.reference,
+                        status.reference if status.tail is None else status.tail,
+                        status.velocity,
+                    )
+                vectors.append(odometry.position if alive and odometry is not None else _UNKNOWN)
+        head, tail, velocity, seen = np.concatenate(vectors).reshape(len(records), -1, 4, 3).transpose(2, 0, 1, 3)
+        self._check_tracking(records, np.array([end for _, end in periods]), tail, head)
+        self._check_odometry(records, seen - np.array([record.truth.position for record in records]))
+        speed = length(velocity)
+        for tick, robot in np.argwhere(speed > self._speed + ROUND_OFF)[:1].tolist():
+            self._note(records[tick].time, "A2", robot, "setpoint speed in m/s", speed[tick, robot], self._speed[robot])
+        for tick, record in enumerate(records):
+            lost = {name for status in record.status if status is not None for name in status.lost}
+            if self._unseen or any(record.status[self._index[name]] for name in lost & self._index.keys()):
+                self._check_lost(record, velocity[tick])
+
+    def _check_tracking(self, records: Sequence[TickRecord], body: Array, tail: Array, head: Array) -> None:
+        """A1. A multirotor below the altitude band has landed or fallen, and only its horizontal position counts."""
+        along, off = head - tail, body - tail
+        grounded = ~self._flies | (body[..., 2] < self._scenario.altitude_m[0])
+        along[grounded, 2] = off[grounded, 2] = 0.0
+        share = np.clip((off * along).sum(axis=-1) / np.maximum((along * along).sum(axis=-1), 1e-18), 0.0, 1.0)
+        error = length(off - share[..., None] * along)
+        for tick, robot in np.argwhere(error > self._reach + ROUND_OFF).tolist():
+            status, name, time = (
+                records[tick].status[robot],
+                self._robots[robot].name,
+                records[tick].time + self._period,
+            )
+            assert status is not None
+            if status.armed == "disarmed" or status.state is LifeState.BOOTING:  # it may be carried, or has no position
+                continue
+            if name not in self._strayed:
+                self._note(time, "A1", robot, "tracking error in m", error[tick, robot], self._reach[robot])
+                self._tell(time, f"{name} exceeds its tracking error bound" + f" ({status.text})" * status.is_stopped)
+            self._strayed[name] = max(float(error[tick, robot] - self._reach[robot]), self._strayed.get(name, 0.0))
+
+    def _check_odometry(self, records: Sequence[TickRecord], off: Array) -> None:
+        """A6, for the odometry that each robot received."""
+        error = np.stack((length(off[..., :2]), np.abs(off[..., 2]) * self._flies), axis=-1)
+        for tick, robot, axis in np.argwhere(error > self._error).tolist() if "A6" not in self._first else ():
+            status, bound = records[tick].status[robot], self._error[robot, axis]
+            if status is not None and status.vehicle is not None:
+                bound = max(bound, status.vehicle.vertical if axis else status.vehicle.horizontal)
+            if status is not None and error[tick, robot, axis] > bound:
+                what = f"{'vertical' if axis else 'horizontal'} position error in m"
+                self._note(records[tick].time, "A6", robot, what, error[tick, robot, axis], bound)
+
+    def _check_lost(self, record: TickRecord, velocity: Array) -> None:
+        """A4: a robot that moves must be able to rely on where it last received a lost one, which may only land."""
+        steps = {
+            robot.name: self._period * math.hypot(east, north, up * (status.state is not LifeState.LANDING))
+            for robot, status, (east, north, up) in zip(self._robots, record.status, velocity.tolist(), strict=True)
+            if status is not None and abs(east) + abs(north) + abs(up) > ROUND_OFF
+        }
+        for robot, status in enumerate(record.status):
+            if status is None:
+                continue
+            before = self._unseen.pop(robot, {})
+            moved = {name: far for name in status.lost if (far := before.get(name, 0.0) + steps.get(name, 0.0))}
+            if moved:
+                self._unseen[robot], name = moved, max(moved, key=moved.__getitem__)
+                if steps.get(self._robots[robot].name):
+                    self._note(record.time, "A4", robot, f"travel of the lost robot {name} in m", moved[name], 0.0)
+
+    def _check_unpowered(self, record: TickRecord) -> None:
+        """A5, and A11 once a robot was carried."""
+        alive, places = record.alive.tolist(), record.truth.position[:, :2].tolist()
+        for robot in record.carried & self._off.keys():
+            is_allowed = not any(alive) or self._parking.intersects(shapely.Point(places[robot]))
+            self._off[robot] = (places[robot] if is_allowed else self._off[robot][0]), "A11"
+        for robot, (stopped, assumption) in self._off.items():
+            moved, bound = math.dist(places[robot], stopped), self._coasting[robot]
+            if moved <= bound or robot in record.off_site:
+                continue
+            model = self._robots[robot].model
+            falls = model.dims == 3 and not (self._scenario.sortie is not None and has_autopilot(model))  # A5 allows it
+            joins = alive[robot] and self._scenario.control.starts == "anywhere"  # it announces its new place
+            if not (joins or (falls and assumption == "A5")):
+                self._note(record.time, assumption, robot, "travel since it was switched off in m", moved, bound)
+        self._off = {robot: self._off.get(robot, (places[robot], "A5")) for robot, on in enumerate(alive) if not on}
+
+    def _check_clearance(self, record: TickRecord, obstacle: shapely.Polygon, height: float) -> None:
+        """A9, when an unmapped obstacle appears."""
+        for robot, (placed, body) in enumerate(zip(self._robots, record.truth.position, strict=True)):
+            if placed.model.scanners and body[2] - placed.model.radius < height:
+                distance, least = obstacle.distance(shapely.Point(body[:2])), room(placed.model)
+                if distance < least:
+                    self._note(record.time, "A9", robot, "distance to an unmapped obstacle in m", distance, least)
+
+
+def _coasting(robot: PlacedRobot, period: float) -> float:
+    """Return how far a vehicle may move after its node has failed, m."""
+    model, speed = robot.model, RESERVE * robot.speed
+    return speed * (model.silence + period) + model.stopping(speed) + model.reach + model.uncertainty
+
+
+def _scripted(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterator[Breach]:
+    """Yield the breaches that the world file scripts: A7, A10 and A12."""
+    scanning = {robot.vehicle: robot for robot in reversed(robots) if robot.model.scanners}
+    for robot in scanning.values():
+        for index, size, value, bound in hidden_obstacles(scenario, robot.model):
+            time = scenario.obstacles[index].from_s
+            yield Breach(time, "A7", robot.name, f"{size} of obstacles[{index}] in m", value, bound)
+    for index, person in enumerate(scenario.pedestrians):
+        if scenario.people is not None and top_speed(person) > scenario.people.walking_speed_m_s + ROUND_OFF:
+            time, bound = max([person.from_s, *person.times_s[:1]]), scenario.people.walking_speed_m_s
+            yield Breach(time, "A10", f"pedestrians[{index}]", "speed in m/s", top_speed(person), bound)
+    for fault in scenario.faults:
+        if fault.new_computer and fault.restart_s is not None and scenario.control.starts == "anywhere":
+            yield Breach(fault.restart_s, "A12", fault.robot, "number of lost disks", 1.0, 0.0)
