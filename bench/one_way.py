@@ -4,8 +4,8 @@
 vehicles. Robots come in pairs: one drives to a place that the other crosses a little later, and the radio of the first
 usually fails as it sets out. Further outages start and end at random, overlap, and may come with a crash.
 
-The table shows the mean distance travelled, since a swarm that never moves touches nothing. Exit status 1 if a run has
-a contact, or if the robots travel less than `LEAST_TRAVEL` on average.
+The table also counts the runs in which a lost robot moved (A4), and shows the mean distance travelled, since a swarm
+that never moves touches nothing. Exit status 1 if a run has a contact, or if the mean is below `LEAST_TRAVEL`.
 """
 
 from __future__ import annotations
@@ -83,7 +83,7 @@ def random_world(seed: int) -> tuple[Scenario, list[Outage]]:
     names = [f"r_{index + 1}" for index in range(len(trips))]
     longest = max(math.dist(each.start, each.goal) / presets()[each.vehicle].speed for each in trips)
     begin = _TAKE_OFF if is_sortie else 0.0
-    duration = round(begin + longest + 2.0 * lost_after + 2.0, 1)
+    duration = round(begin + longest + 2.0 * lost_after + (4.0 if is_sortie else 2.0), 1)
     side = max(float(np.abs([each.start, each.goal]).max()) for each in trips) + 4.0
     faults, outages = _radio_faults(rng, names, begin, duration, lost_after)
     # a drone without an autopilot falls when it crashes, which no guarantee covers
@@ -96,7 +96,7 @@ def random_world(seed: int) -> tuple[Scenario, list[Outage]]:
         "file_version": 1,
         "name": f"one_way_{fleet}",
         "bounds_m": [[-side, -side], [side, side]],
-        "altitude_m": [1.5, 8.0],
+        "altitude_m": [1.5, 8.0] if rng.random() < 0.3 else [2.3, 3.7],  # mostly too narrow to pass overhead
         "radio": {
             "range_m": _connecting_range(trips) if rng.random() < 0.35 else 3.0 * side,
             "loss": float(rng.choice([0.0, 0.0, 0.1, 0.2])),
@@ -233,6 +233,7 @@ def tallied(code: str, first: int, last: int) -> Tally:
         verdict, fleet = random_run(seed), fleet_of(seed)
         counts[f"{fleet} runs"] += 1
         counts[f"{fleet} contacts"] += not verdict.held
+        counts[f"{fleet} A4"] += any(breach.assumption == "A4" for breach in verdict.breaches)
         counts[f"{fleet} mm"] += round(1000 * travel(verdict))
         if not verdict.held:
             violations.append(f"seed {seed} ({fleet}): {verdict.expectations[0].detail}")
@@ -253,14 +254,13 @@ def main() -> None:
     tallies = [known[each] for each in asked if each in known]
     tallies += carried_on((delayed(tallied)(code, *each) for each in asked if each not in known), chosen)
     counts = sum((Counter(each.counts) for each in tallies), Counter[str]())
-    for column in ("runs", "contacts", "mm"):
+    for column in ("runs", "contacts", "A4", "mm"):
         counts[f"all {column}"] = sum(counts[f"{fleet} {column}"] for fleet in FLEETS)
-    table = Table("fleet", "runs", "runs with contact", "mean travel, m", title=f"seeds from {chosen.first} on")
+    table = Table("fleet", "runs", "with contact", "break A4", "mean travel, m", title=f"seeds from {chosen.first} on")
     for fleet in (*FLEETS, "all"):
         if runs := counts[f"{fleet} runs"]:
-            table.add_row(
-                fleet, str(runs), str(counts[f"{fleet} contacts"]), f"{counts[f'{fleet} mm'] / runs / 1000:.1f}"
-            )
+            found = [str(counts[f"{fleet} {column}"]) for column in ("runs", "contacts", "A4")]
+            table.add_row(fleet, *found, f"{counts[f'{fleet} mm'] / runs / 1000:.1f}")
     console, runs = Console(highlight=False, markup=False), max(counts["all runs"], 1)
     console.print(table, f"{sum(each.seconds for each in tallies) / runs:.2f} CPU s per run")
     for line in [line for each in sorted(tallies, key=lambda each: each.first) for line in each.violations][:20]:

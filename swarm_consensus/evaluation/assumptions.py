@@ -111,7 +111,8 @@ class AssumptionJudge(Judge):
         periods, self._periods = self._periods, []
         if not periods:
             return
-        records, vectors = [record for record, _ in periods], []
+        records = [record for record, _ in periods]
+        vectors: list[Array] = []
         for record in records:
             for status, odometry, alive in zip(record.status, record.odometry, record.alive.tolist(), strict=True):
                 if status is None or not alive:

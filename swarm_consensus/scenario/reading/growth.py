@@ -46,7 +46,7 @@ TIMES = {
     "stay_s",
 }
 # end times, each with the keys that may hold its start time
-ENDS = dict.fromkeys(("restart_s", "removed_s", "placed_s"), ("crash_s", "shutdown_s"))
+ENDS: dict[str, tuple[str, ...]] = dict.fromkeys(("restart_s", "removed_s", "placed_s"), ("crash_s", "shutdown_s"))
 ENDS["until_s"] = ("from_s", "at_s", "mute_s", "deaf_s")
 _DIGITS = 9  # decimals kept, to remove floating-point noise
 
