@@ -52,19 +52,16 @@ def dot(one: Vector, other: Vector) -> float:
 
 @mypyc_attr(acyclic=True)
 class Point:
-    """An immutable point, m, as a tuple and, on demand, as an array."""
+    """An immutable point, m, as a tuple and as a new array that the caller may change."""
 
-    __slots__ = ("_array", "numbers")
+    __slots__ = ("numbers",)
 
     def __init__(self, x: float, y: float, z: float) -> None:
         self.numbers: Vector = (x, y, z)
-        self._array: Array | None = None
 
     @property
     def array(self) -> Array:
-        if self._array is None:
-            self._array = np.array(self.numbers)
-        return self._array
+        return np.array(self.numbers)
 
 
 @mypyc_attr(free_list_len=1)

@@ -7,7 +7,6 @@ from typing import Any, TypeVar
 
 from mypy_extensions import mypyc_attr
 
-from swarm_consensus.arrays import Point
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
@@ -81,7 +80,7 @@ class Agent:
         notes = robot.radio.receive(given.frames, tick, robot.guidance.arbiter.topic)
         if pose is not None and admission.place(pose, robot.neighbours, shield.filter.perception, sortie, tick):
             tracking.body.begin(pose)
-        robot.systems.act(Point(*shield.setpoint).array if admission.started else None)
+        robot.systems.act(shield.setpoint if admission.started else None)
         robot.guidance.follow_orders(admission.fleet)
         sortie.vehicle.observe(given, pose)
         if not shield.is_placed:

@@ -36,6 +36,7 @@ _UNKNOWN: Final = -1  # in place of a report; it has every bit set, so it grants
 class EchoNote(msgspec.Struct, array_like=True, omit_defaults=True):
     """The payload of an echo. Ages are in ticks before the frame's tick."""
 
+    count: Count  # of the robots that the sender knows of
     age: Count
     heard: Bitmap  # robots that the sender knows to have been alive at that age or later
     unknown: Bitmap = b""  # robots whose reports it does not pass on
@@ -51,6 +52,7 @@ class Echo:
     """A decoded `EchoNote`. A frame without a valid one, such as that of an older release, grants nothing."""
 
     def __init__(self, payload: Raw | None) -> None:
+        self.count: i64 = 0
         self.age: i64 = 0
         self.heard, self.unknown = 0, _UNKNOWN
         self.reports: list[tuple[int, int]] = []
@@ -59,7 +61,8 @@ class Echo:
             said = _decoder.decode(payload or b"")
         except UNREADABLE:
             return
-        self.age, self.heard, self.unknown, self.silent = said.age, _bits(said.heard), _bits(said.unknown), said.silent
+        self.count, self.age = said.count, said.age
+        self.heard, self.unknown, self.silent = _bits(said.heard), _bits(said.unknown), said.silent
         self.reports = [(_bits(authors), _bits(silent)) for authors, silent in said.reports]
 
     def report_of(self, robot: int) -> int:
@@ -99,7 +102,7 @@ class Lease:
     def grow(self) -> None:
         self.last, self._reported = append(self.last, NEVER), append(self._reported, NEVER)
         self.granted = append(self.granted, NEVER)
-        self._reports.append(0)
+        self._reports = [_UNKNOWN] * len(self.last)  # they say nothing of the new robot
 
     def hear(self, frame: DecodedFrame) -> None:
         """Read the echo of a frame. Then call `note_alive` for the states and advertisements in it."""
@@ -108,7 +111,7 @@ class Lease:
             if remark.topic == TOPIC:
                 echo = remark.meaning = remark.meaning or Echo(remark.words)  # once for all receivers in this process
                 break
-        self._echo, sender = echo, frame.sender
+        self._echo, sender = echo if echo.count == len(self.last) else _NO_ECHO, frame.sender
         if echo.heard >> self._own & 1:
             self.granted[sender] = max(self.granted[sender], frame.tick - echo.age)
         for robot, age in echo.silent:
@@ -154,12 +157,12 @@ class Lease:
     def echo(self, tick: i64) -> tuple[Raw, ...]:
         """Return the echo for the frame with this tick."""
         # Alternately: heard in this epoch, which ends the duty to a dropped link soon, and within `max_age`.
-        age = (tick - 1) % self._epoch if tick % 2 else self._epoch
-        heard, everybody = _bitmap(bits_from(self.last, tick - age)), (1 << len(self.last)) - 1
+        count, age = len(self.last), (tick - 1) % self._epoch if tick % 2 else self._epoch
+        heard, everybody = _bitmap(bits_from(self.last, tick - age)), (1 << count) - 1
         audible = bits_from(self.last, max(self._silent_before(tick), 0))
         self._reports[self._own] = everybody & ~audible if self._is_quorum(audible) else _UNKNOWN
         if not any(self._reports):
-            return note(TOPIC, _encoder.encode((age, heard)))
+            return note(TOPIC, _encoder.encode((count, age, heard)))
         groups = {self._reports[self._own]: 0}
         for robot, report in enumerate(self._reports):
             groups[report] = groups.get(report, 0) | 1 << robot
@@ -167,14 +170,14 @@ class Lease:
         unknown, named, running = groups.pop(_UNKNOWN, 0), 0, self._running()
         reports: list[tuple[bytes, bytes]] = []
         for report, authors in sorted(groups.items(), key=_size, reverse=True):
-            if len(reports) < _GROUPS and 2 * ((named | report) & running).bit_count() <= len(self.last):
+            if len(reports) < _GROUPS and 2 * ((named | report) & running).bit_count() <= count:
                 named |= report
                 reports.append((_bitmap(authors), _bitmap(report)))
             else:
                 unknown |= authors
-        robots = [robot for robot in range(len(self.last)) if (named & running) >> robot & 1 and self.last[robot] >= 0]
+        robots = [robot for robot in range(count) if (named & running) >> robot & 1 and self.last[robot] >= 0]
         silent = [(robot, max(tick - self.last[robot], 0)) for robot in robots]
-        return note(TOPIC, _encoder.encode((age, heard, _bitmap(unknown), reports, silent)))
+        return note(TOPIC, _encoder.encode((count, age, heard, _bitmap(unknown), reports, silent)))
 
 
 def bits_from(ticks: vec[i64], oldest: i64) -> int:

@@ -6,12 +6,12 @@ import math
 
 import numpy as np
 import pytest
+from filtered import pursued
 
 from swarm_consensus.safety import cylinder
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.cylinder import Gap, keep_outside
 from swarm_consensus.safety.span import RobotPlace
-from swarm_consensus.safety.trail import pursue
 
 SPEED, PERIOD, GAIN, APART = 3.0, 0.05, 3.0, 1.7
 SHARES = np.linspace(0.0, 1.0, 12)[:, None]
@@ -60,7 +60,7 @@ def closest(seed):
             preferred *= SPEED / np.linalg.norm(preferred)
             rho = SPEED * PERIOD * (tick + 1 - since)
             ahead = reference + PERIOD * filtered(at(reference, tail), at(*known), preferred, bounds, rho)
-            moved.append((ahead, pursue(tail, ahead, 0.5, 2.9, PERIOD)))
+            moved.append((ahead, pursued(tail, ahead, 0.5, 2.9, PERIOD)))
         ends = moved
         least = min(least, true_distance(ends, *bounds))
     return least

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 import numpy as np
 import pytest
-from filtered import let_through, measured, place
+from filtered import let_through, measured, place, pursued
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -20,7 +20,6 @@ from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.separation import keep_apart
 from swarm_consensus.safety.span import Span
-from swarm_consensus.safety.trail import pursue
 
 PERIOD, GAIN, RANGE, APART = 0.05, 3.0, 9.0, 0.7
 
@@ -149,7 +148,7 @@ def run(
             share = rng.choice([1.0, rng.random()])  # a lagging vehicle slows its setpoint
             velocity[i, :dims] = share * let_through(limits, asked)
         after = heads + PERIOD * velocity
-        moved = np.array([pursue(tails[i], after[i], kinds[i].lag, kinds[i].braking, PERIOD) for i in (0, 1)])
+        moved = np.array([pursued(tails[i], after[i], kinds[i].lag, kinds[i].braking, PERIOD) for i in (0, 1)])
         for part in (0.25, 0.5, 0.75, 1.0):
             tail, head = tails + part * (moved - tails), heads + part * (after - heads)
             both = measured(place(head[0], tail[0]), place(head[1], tail[1]))

@@ -7,11 +7,11 @@ import math
 import numpy as np
 import pytest
 import shapely
-from filtered import measured, place
+from filtered import measured, place, pursued
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from swarm_consensus.safety.trail import distance_to_segment, pursue
+from swarm_consensus.safety.trail import distance_to_segment
 
 SEEDS = st.integers(0, 2**32)
 
@@ -24,10 +24,10 @@ def test_tail_moves_straight_to_the_setpoint_without_overshoot(
     rng = np.random.default_rng(seed)
     tail, reference = rng.normal(size=(2, 3)) * rng.choice([1e-4, 0.1, 10.0])
     for _ in range(20):
-        moved = pursue(tail, reference, lag, braking, period)
+        moved = pursued(tail, reference, lag, braking, period)
         assert distance_to_segment(moved, tail, reference) <= 1e-9
         tail = moved
-    assert np.linalg.norm(pursue(reference, reference, lag, braking, period) - reference) == 0.0
+    assert np.linalg.norm(pursued(reference, reference, lag, braking, period) - reference) == 0.0
 
 
 @pytest.mark.parametrize(("lag", "braking", "speed"), [(0.5, 3.0, 3.0), (0.2, math.inf, 1.0), (0.8, 1.0, 2.0)])
@@ -35,7 +35,7 @@ def test_tail_lags_by_the_stopping_distance_at_constant_speed(lag: float, brakin
     tail = reference = np.zeros(3)
     for _ in range(4000):
         reference = reference + np.array([speed * 0.05, 0.0, 0.0])
-        tail = pursue(tail, reference, lag, braking, 0.05)
+        tail = pursued(tail, reference, lag, braking, 0.05)
     # it follows by the speed that suits the end of the period
     assert (reference - tail)[0] == pytest.approx(lag * speed + speed**2 / (2.0 * braking), abs=0.05 * speed)
 

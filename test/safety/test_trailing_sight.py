@@ -10,7 +10,7 @@ from dataclasses import dataclass
 import numpy as np
 import pytest
 import shapely
-from filtered import let_through, place
+from filtered import let_through, place, pursued
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from test_sight import CLEARANCE, GAIN, MARGIN, PERIOD, cut, keep_in_sight, push, random_start, random_walls
@@ -18,7 +18,6 @@ from test_sight import CLEARANCE, GAIN, MARGIN, PERIOD, cut, keep_in_sight, push
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.obstacles import FreeSpace
 from swarm_consensus.safety.sight import Sight
-from swarm_consensus.safety.trail import pursue
 
 SUNK = 1e-5  # m: at 300 ticks the filter may miss a row by 1e-9 m/s each time, and angles are rounded
 
@@ -84,7 +83,7 @@ def run(seed: int, loss: float, delay: int, *, squeeze: bool, silent: bool, kind
             share = rng.choice([1.0, rng.random()])
             velocity[i, : dims[i]] = share * let_through(limits, preferred)
         after = heads + PERIOD * velocity
-        moved = np.array([pursue(tails[i], after[i], kinds[i].lag, kinds[i].braking, PERIOD) for i in (0, 1)])
+        moved = np.array([pursued(tails[i], after[i], kinds[i].lag, kinds[i].braking, PERIOD) for i in (0, 1)])
         for part in (0.5, 1.0):
             ends = np.concatenate((tails + part * (moved - tails), heads + part * (after - heads)))
             least = min(least, room(pieces, heights, ends))

@@ -5,14 +5,13 @@ from __future__ import annotations
 import numpy as np
 import pytest
 import shapely
-from filtered import let_through, place
+from filtered import let_through, place, pursued
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from test_sight import random_walls
 
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.obstacles import FreeSpace, Prism
-from swarm_consensus.safety.trail import pursue
 
 PERIOD, CLEARANCE = 0.05, 0.3
 FENCE = np.array([[-5.0, -4.0], [5.0, -4.0], [5.0, 5.0], [-5.0, 4.0]])
@@ -51,7 +50,7 @@ def run(seed: int, dims: int, *, whole: bool = True) -> float:
         velocity = np.zeros(3)
         velocity[:dims] = let_through(limits, asked)
         head = head + PERIOD * velocity
-        tail = pursue(tail, head, lag, braking, PERIOD)
+        tail = pursued(tail, head, lag, braking, PERIOD)
         least = min(least, gap(walls, tail, head))
     return least
 

@@ -8,6 +8,7 @@ from dataclasses import replace
 import numpy as np
 import pytest
 import shapely
+from filtered import pursued
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -17,12 +18,11 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.tracking.following import Traits, VehiclePose, lead
+from swarm_consensus.robot.tracking.following import Traits, VehiclePose, admitted_share
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.safety.config import Peer
-from swarm_consensus.safety.filter import CLEARANCE, Safety, wall_clearance
+from swarm_consensus.safety.filter import CLEARANCE, SafetyFilter, wall_clearance
 from swarm_consensus.safety.obstacles import Prism, fence_corners
-from swarm_consensus.safety.trail import pursue
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.wall_margin import WallMargin
 
@@ -59,7 +59,7 @@ def least_gap(model: VehicleModel, believed: VehicleModel, seed: int) -> float:
     The robot plans with the `believed` model. Its odometry shows no error, so the monitor does not help.
     """
     rng, config = np.random.default_rng(seed), config_of(believed)
-    safety, neighbours, traits = Safety(config), Neighbours(config, boot=0), Traits(believed)
+    safety, neighbours, traits = SafetyFilter(config), Neighbours(config, boot=0), Traits(believed)
     head = tail = np.array([-0.7, 0.0, 0.0])
     speeds, bounds = (model.creep_speed, model.speed), (model.creep_reach, model.tracking)
     error, least, course = model.creep_reach, math.inf, 0.0
@@ -68,15 +68,15 @@ def least_gap(model: VehicleModel, believed: VehicleModel, seed: int) -> float:
             course = rng.uniform(-math.pi, math.pi)
         still = np.zeros(3)
         safety.observe(VehiclePose(Odometry(tick, tail, np.array([0, 0, 0, 1.0]), still, still)), spatial(head), tail)
-        neighbours.view_from(spatial(head), tick, tail)
+        neighbours.view_from(spatial(head), tick, spatial(tail))
         result = safety.limits(neighbours).nearest(model.speed * math.cos(course), model.speed * math.sin(course), 0.0)
         assert result.feasible
         moves, here = (result.x, result.y, 0.0), spatial(head)
-        share, _ = lead(traits, here, here, moves, math.atan2(result.y, result.x), model.speed, PERIOD, safety.margin)
+        share = admitted_share(traits, here, here, moves, math.atan2(result.y, result.x), PERIOD, safety.margin)
         now = float(np.interp(share * math.hypot(*moves), speeds, bounds))
         error = max(now, now + (error - now) * math.exp(-PERIOD / model.settling))
         head = head + PERIOD * share * np.array(moves)
-        tail = pursue(tail, head, model.lag, model.braking, PERIOD)
+        tail = pursued(tail, head, model.lag, model.braking, PERIOD)
         gap = SOLID.distance(shapely.LineString([tail[:2], head[:2]]))
         least = min(least, gap - error - model.radius - model.uncertainty)
     return least

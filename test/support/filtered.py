@@ -7,6 +7,7 @@ import numpy as np
 from swarm_consensus.arrays import spatial, vector
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.span import RobotPlace, Span
+from swarm_consensus.safety.trail import pursue
 
 
 def place(reference: np.ndarray, tail: np.ndarray | None = None) -> RobotPlace:
@@ -29,3 +30,8 @@ def let_through(limits: Constraints, preferred: np.ndarray) -> np.ndarray:
         return np.zeros(len(preferred))
     passed = limits.nearest(*spatial(preferred))
     return vector(passed.x, passed.y, passed.z, len(preferred))
+
+
+def pursued(tail, setpoint, lag, braking, period):
+    """Return `pursue` for arrays."""
+    return np.array(pursue(spatial(tail), spatial(setpoint), lag, braking, period))

@@ -20,6 +20,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviour import MAKERS, Briefing, Law, Maker, PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours import SHIPPED, shipped
+from swarm_consensus.network.decoded_frame import RESERVED
 from swarm_consensus.plugins import PluginError, load, missing, offered, where
 
 GROUP = "swarm_consensus.behaviours"
@@ -174,8 +175,12 @@ class _GuardedLaw:
 
 
 def topic_of(name: str) -> str:
-    """Return the topic of the notes of a behaviour or system: its name, or a hash of a long name."""
-    return name if len(name) <= SHORT else blake2b(name.encode(), digest_size=SHORT // 2).hexdigest()
+    """Return the topic of the notes of a behaviour or system: its name, or a hash of a long or reserved name."""
+    return (
+        name
+        if len(name) <= SHORT and name not in RESERVED
+        else blake2b(name.encode(), digest_size=SHORT // 2).hexdigest()
+    )
 
 
 def _load_factory(path: str) -> Maker:

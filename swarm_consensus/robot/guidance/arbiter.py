@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import dataclasses
 from contextlib import suppress
+from copy import deepcopy
 from typing import Final, cast
 
 import numpy as np
@@ -127,7 +128,10 @@ class BehaviourArbiter:
         return preferred
 
     def _behaviour_velocity(self, situation: Situation) -> PreferredVelocity:
-        return asked(self._behaviour, self._shown(situation), self._is_shipped)
+        try:
+            return asked(self._behaviour, self._shown(situation), self._is_shipped)
+        except PluginError as fault:
+            raise PluginError(f"{fault} (behaviour {self._task.behaviour})") from fault
 
     def _keep_altitude(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Steer a behaviour without a goal to the ordered altitude, except where its path must cross over a wall."""
@@ -234,9 +238,11 @@ class BehaviourArbiter:
         return None if place is None else self._task.above(place, reference[: self._dims])
 
     def _briefing(self) -> Briefing:
-        config, planner = self._config, self._planner
+        config, planner, is_shipped = self._config, self._planner, self._task.behaviour in SHIPPED
+        shared = (self._task, self._geofence.corners, config.obstacles)
+        task, fence, obstacles = shared if is_shipped else deepcopy(shared)  # a user's code may write to arrays
         return Briefing(
-            task=self._task,
+            task=task,
             index=config.index,
             count=len(config.roster),
             dims=self._dims,
@@ -244,8 +250,8 @@ class BehaviourArbiter:
             speed=self._speed,
             link=self._link,
             clearance=planner.clearance,
-            fence=self._geofence.corners,
-            obstacles=config.obstacles,
+            fence=fence,
+            obstacles=obstacles,
             guidance=planner.lasting_guidance,
             way=planner.ahead,
             rise=planner.rise,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Final
 
 import numpy as np
@@ -27,7 +28,7 @@ from swarm_consensus.robot.tick_decision import TickDecision
 from swarm_consensus.robot.tracking.following import VehiclePose, eased
 from swarm_consensus.robot.tracking.pass_through import PassThrough
 from swarm_consensus.robot.tracking.tracking import STALLED, Tracking
-from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.constraints import TOLERANCE, Constraints
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Hold, Reason, Stop
@@ -105,8 +106,14 @@ class Guidance:
         except PluginError as fault:
             self.decision = TickDecision(Hold(Reason.FAULT, str(fault)))
             return None
-        override, decision = self.arbiter.override, self.decision
-        decision.desired, decision.note = spatial(preferred.velocity), preferred.note
+        override, decision, (x, y, z) = self.arbiter.override, self.decision, spatial(preferred.velocity)
+        if not norm(x, y, z) < math.inf:  # a user's code was checked before
+            text = f"the preferred velocity is not finite (behaviour {self._orders.task.behaviour})"
+            self._preferred, self.decision = None, TickDecision(Hold(Reason.FAULT, text))
+            return None
+        # the shield would shorten it too, and the deadlock resolution would take that for an obstacle
+        decision.desired = shortened(x, y, z, self._speed) if norm(x, y, z) > self._speed + TOLERANCE else (x, y, z)
+        decision.note = preferred.note
         if override is not None and override.command is not None and self._passes(override.command, now, pose):
             return Request(decision.velocity)
         return self._steer(preferred, now)

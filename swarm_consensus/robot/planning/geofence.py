@@ -47,6 +47,7 @@ class Geofence:
             return
         self.index = area.index
         self.corners = np.array(area.corners, dtype=float)
+        self.corners.flags.writeable = False  # systems can read it
         low, high = self._config.altitude
         self.band = (max(low, area.altitude[0]), min(high, area.altitude[1])) if area.altitude else (low, high)
         self._free = shapely.Polygon(self.corners).buffer(-self._clearance)

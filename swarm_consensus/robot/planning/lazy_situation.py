@@ -129,14 +129,14 @@ class LazySituation:
     def whole(self) -> Situation:
         return Situation(
             tick=self.tick,
-            position=self.position,
+            position=self.position.copy(),
             velocity=self.velocity,
-            goal=self.goal,
+            goal=None if self.goal is None else self.goal.copy(),
             waypoint=self.waypoint,
-            others=self.others,
-            offset=self.offset,
-            distance=self.distance,
-            separation=self.separation,
+            others=self.others.copy(),
+            offset=self.offset.copy(),
+            distance=self.distance.copy(),
+            separation=self.separation.copy(),
             other_velocity=self.other_velocity,
             linked=self.linked,
             pushing=self.pushing,
@@ -152,6 +152,6 @@ class LazySituation:
 
 
 def whole(situation: Situation) -> Situation:
-    """Return a complete `Situation`, for a user's code."""
+    """Return a complete `Situation`, whose arrays a user's code may change."""
     seen: Any = situation
     return seen.whole() if isinstance(seen, LazySituation) else situation

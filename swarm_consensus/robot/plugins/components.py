@@ -6,9 +6,10 @@ import math
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, TypeVar
 
+import numpy as np
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import Demultiplexer
@@ -67,9 +68,9 @@ class Components:
         for part in self._all:
             part.hear(sender, tick, message)
 
-    def act(self, position: Array | None) -> None:
+    def act(self, position: Vector | None) -> None:
         for part in self._all:
-            part.act(position)
+            part.act(None if position is None else np.array(position))
 
     def observe(self, context: TickContext) -> None:
         for part in self._all:

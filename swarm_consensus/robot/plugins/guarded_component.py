@@ -5,6 +5,8 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
+from copy import deepcopy
+from dataclasses import fields
 from functools import partial
 from typing import Any
 
@@ -16,7 +18,8 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.behaviours.loading import checked, topic_of
-from swarm_consensus.network.frame import Message, Note, packed
+from swarm_consensus.network.decoded_frame import RESERVED
+from swarm_consensus.network.frame import LinkClaims, Message, Note, Sightings, Trails, message_in, packed
 from swarm_consensus.plugins import PluginError, where
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.plugins.component import Override, SystemComponent, VelocityConstraint
@@ -82,7 +85,18 @@ def _messages(messages: Iterable[Raw]) -> tuple[Raw, ...]:
     found = tuple([Raw(bytes(each)) for each in messages])
     for each in found:
         msgspec.msgpack.decode(each)  # one malformed message would make the whole frame unreadable
+        message = message_in(each)
+        if isinstance(message, Sightings | Trails | LinkClaims) or getattr(message, "topic", "") in RESERVED:
+            raise ValueError(f"the guarantees rest on this message, so only the robot may send it: {message!r:.60}")
     return found
+
+
+def _freeze(*holders: Any) -> None:
+    """Make the arrays of dataclasses read-only, so that a write raises an error."""
+    for holder in holders:
+        for field in () if holder is None else fields(holder):
+            if isinstance(array := getattr(holder, field.name), np.ndarray):
+                array.flags.writeable = False
 
 
 def _ignore(_: Any) -> None:
@@ -129,6 +143,8 @@ class GuardedComponent(SystemComponent):
 
     def observe(self, context: TickContext) -> None:
         """Update, and fetch the constraints at once: if that fails, the robot stops in this same tick."""
+        context.odometry, context.scans = deepcopy((context.odometry, context.scans))  # the caller keeps its own
+        _freeze(context.odometry, *context.scans)
         self._call("observe", _ignore, context)
         self._closed = self._call("closed", lambda discs: [self._disc(each) for each in discs])
         self._constraints = self._call("constraints", lambda found: [self._constraint(each) for each in found])
@@ -204,6 +220,8 @@ def _plain(status: Mapping[str, float | str]) -> Mapping[str, float | str]:
 
 def guarded_component(system: Any, robot: RobotContext) -> GuardedComponent | None:
     """Create the component of a user's `System` on one robot, or raise `PluginError`."""
+    config = robot.config
+    _freeze(config, config.task, *config.obstacles, *config.blocking, *config.parking)
     try:
         component = system.component(robot)
         return None if component is None else GuardedComponent(system.name, component)

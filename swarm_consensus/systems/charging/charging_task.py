@@ -176,9 +176,8 @@ class ChargingPlanner:
         return self._task(place, apart, on, opened, closed, neighbours)
 
     def _hears_most(self, neighbours: Neighbours) -> bool:
-        """Return whether fewer than half of the robots that should be running are lost."""
-        running = self._fleet.members | self._fleet.joiners
-        return 2 * sum(running >> robot & 1 for robot in neighbours.lost) < running.bit_count()
+        """Return whether the robots that are not lost are a quorum."""
+        return self._fleet.is_quorum(~neighbours.lost_bits)
 
     def _lost_places(self, dock: int, place: Array, neighbours: Neighbours, view: View) -> int:
         """Return how many slots of a dock lost robots block; all of them if they block every path to it."""
