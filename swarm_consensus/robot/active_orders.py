@@ -30,7 +30,7 @@ class ActiveOrders:
         self.area: Area | None = None  # None: no geofence was ordered
         self.halted: Hold | None = None  # by an operator
         self.halt_yields = False  # a `disarm` is newer than that halt, and takes precedence
-        self.uncertain = False  # the robot has restarted, and does not know the orders yet
+        self.uncertain = False  # the robot does not know the orders: it has restarted, or its log has stopped
         self.released = -1  # tick of the last order that lifted a halt
         self.disarmed: Hold | None = None
         self.arming_at: int | None = None  # tick of the `arm` or `disarm` in force; None: as the world file says

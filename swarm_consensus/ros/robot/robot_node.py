@@ -119,7 +119,7 @@ MESSAGES = (DiagnosticArray, MarkerArray, Trigger, Twist, TwistStamped, UInt8Mul
 REPORTS_HZ = 2  # Hz, of status and markers
 MARKERS_HZ = 30  # Hz, maximum total rate on /swarm/markers
 DISCOVERY_PERIODS = 10  # watchdog periods (5 s) allowed for subscribers to be discovered
-KEY_FAULTS = {"forged", "stranger", "kind", "expired"}  # rejection causes that indicate a key problem
+KEY_FAULTS = {"forged", "stranger", "kind", "expired", "unkept"}  # rejection causes that are not the radio's fault
 SLOW = 2.0  # periods; a longer tick is logged
 _GROUNDED = (LifeState.PREFLIGHT, LifeState.READY, LifeState.LANDED)
 _ANSWERS: dict[LocalOrder, str] = {  # replies to the orders that need a signature if there are operators
@@ -359,10 +359,10 @@ class RobotNode(Node):
         rejected = {cause for cause, _ in status.refused} & KEY_FAULTS - self._logged_causes
         if self._real and rejected:
             self._logged_causes |= rejected
-            causes = ", ".join(sorted(rejected))
-            self.get_logger().warning(
-                f"rejects frames ({causes}): run 'swarm preflight' to see the senders and which keys to copy"
-            )
+            repair = "run 'swarm preflight' to see the senders and which keys to copy"
+            if "unkept" in rejected:
+                repair = "its disk does not store their replay counters; free space on it. The radio works"
+            self.get_logger().warning(f"rejects frames ({', '.join(sorted(rejected))}): {repair}")
         if self.recorder is not None:
             status.recorder_fault = self.recorder.trouble
             self._log_recorder(status.recorder_fault)

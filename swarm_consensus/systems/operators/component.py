@@ -107,6 +107,7 @@ class OperatorsComponent(SystemComponent):
             active_orders.change(desk.task(config.task, altitude), area)
             active_orders.is_directed = desk.directs
             self._goal.order(desk.goal, desk.altitude, altitude)
+        desk.log_fault = self._log.facts.stopped
         desk.restrain(active_orders)
 
     def observe(self, context: TickContext) -> None:

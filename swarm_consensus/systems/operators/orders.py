@@ -204,6 +204,7 @@ class OrderDesk:
         self.refused: Counter[str] = Counter()  # rejected packets, by cause
         self._own, self._largest = config.index, largest - AROUND
         self._armed, self.behind = armed, behind
+        self.log_fault = ""  # why the log has stopped, so that the robot learns no further order
         self._every, self._patience = STATE_S * config.rate, AGAIN_S * config.rate
         self._reports_from = 0  # earliest tick for proposing the next request of an unknown or revoked key
         self._stated: int | None = None  # tick of the last clock report
@@ -595,6 +596,8 @@ class OrderDesk:
     @property
     def halted(self) -> str:
         """Why the robot must hold its position, or ''."""
+        if self.log_fault:
+            return f"cannot learn orders until it is restarted, because its disk has failed: {self.log_fault}"
         if self.behind:
             return "what was ordered is not known since the start: the log has not answered"
         return f"halted by {self._halted_by}" if self._halted_by else ""
@@ -615,7 +618,7 @@ class OrderDesk:
     def restrain(self, active_orders: ActiveOrders) -> None:
         """Copy the motion and arming orders into the robot's active orders."""
         motion, arming = [self._obeyed[about][1] if about in self._obeyed else None for about in ("motion", "arming")]
-        active_orders.uncertain, active_orders.released = self.behind, self.released
+        active_orders.uncertain, active_orders.released = self.behind or bool(self.log_fault), self.released
         active_orders.arming_at = None if arming is None else self._arming_at
         active_orders.descent = Descent.NONE if motion is None else _DESCENTS.get(motion.action, Descent.NONE)
         is_newer = arming is not None and (motion is None or arming.index > motion.index)
@@ -624,12 +627,12 @@ class OrderDesk:
         active_orders.disarmed = active_orders.halted = None
         if disarmed:
             active_orders.disarmed = NOT_ARMED if arming is None else Hold(Reason.DISARMED, disarmed, arming.author)
-        if self.behind:
+        if active_orders.uncertain:
             active_orders.halted = Hold(Reason.ORDERS_UNKNOWN, halted)
         elif halted:
             active_orders.halted = Hold(Reason.HALTED, halted, self._halted_by)
         halt_is_older = self._halt is None or self._halt[0][0] < self._arming_at
-        active_orders.halt_yields = bool(disarmed) and is_newer and halt_is_older and not self.behind
+        active_orders.halt_yields = bool(disarmed) and is_newer and halt_is_older and not active_orders.uncertain
 
     # reporting
 

@@ -166,11 +166,16 @@ class LogNode(LogHost):
         self.reads, self.outcomes, self.anew = [], [], False
         if replica is not None and not replica.stopped:
             replica.node.state.crowded = self.mesh.lags
-            with suppress(StorageError):  # `stopped` has the reason; the robot continues without the log
+            with suppress(StorageError):  # `stopped` has the reason
                 output = self.step(received)
                 self.reads, self.outcomes, self.anew = output.reads, output.outcomes, output.anew
                 self._post(output.messages)
         self._received = []
+
+    @property
+    def stopped(self) -> str:
+        """Why the replica has stopped until the next restart, or ''."""
+        return "" if self._replica is None or self._replica.stopped is None else str(self._replica.stopped)
 
     def want(self, commands: Iterable[bytes], read: int | None) -> None:
         """Queue this tick's commands, and a read with a token that was never used before."""
@@ -253,14 +258,14 @@ class LogNode(LogHost):
         """Return this robot's view of the log, with robot names; None before the first tick."""
         if self._replica is None:
             return None
-        state, stopped = self._replica.node.state, self._replica.stopped
+        state = self._replica.node.state
         return LogStatus(
             leader="" if state.leader is None else names[state.leader],
             term=state.term,
             commit=state.log.commit,
             index=self._machines.index,
             digest=self._machines.digest.hex(),
-            stopped="" if stopped is None else str(stopped),
+            stopped=self.stopped,
             waits=_waits(state),
             identity=identity_text(state.identity) if isinstance(state, NamedState) else "",
             notice=self.notice,

@@ -371,10 +371,13 @@ def test_rejected_frames_are_logged_once(pair: tuple[OtherEnd, RobotNode], monke
     logger = SimpleNamespace(warning=lambda words, **_: said.append(words), info=lambda words, **_: None)
     monkeypatch.setattr(robot, "get_logger", lambda: logger)
     still = np.zeros(3)
-    for tick, refused in enumerate(((), (("late", 3),), (("forged", 1),), (("forged", 2),))):
+    for tick, refused in enumerate(((), (("late", 3),), (("forged", 1),), (("forged", 2), ("unkept", 1)))):
         robot._report(Status("moving", still, still, still, (), (), (), 0, refused=refused), tick)
     monkeypatch.undo()
-    assert said == ["rejects frames (forged): run 'swarm preflight' to see the senders and which keys to copy"]
+    assert said == [
+        "rejects frames (forged): run 'swarm preflight' to see the senders and which keys to copy",
+        "rejects frames (unkept): its disk does not store their replay counters; free space on it. The radio works",
+    ]
 
 
 def test_a_mistyped_robot_name_leaves_no_folder(tmp_path):
