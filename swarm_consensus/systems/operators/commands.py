@@ -200,12 +200,11 @@ def read_brought(command: bytes) -> BroughtWithObjection | None:
         return None
 
 
-def halt_of(command: bytes) -> Request | None:
-    """Return the unverified halt request in a command, or None."""
-    brought = read_brought(command)
-    request = None if brought is None else read_request(brought.request)
+def halt_of(data: bytes) -> tuple[Request, Order] | None:
+    """Decode a signed request without verifying it; return None unless it is a halt."""
+    request = read_request(data)
     body = None if request is None else body_of(request)
-    return request if isinstance(body, Order) and body.action == ALWAYS else None
+    return (request, body) if request is not None and isinstance(body, Order) and body.action == ALWAYS else None
 
 
 def read_line(data: bytes) -> JournalLine | None:
@@ -394,8 +393,9 @@ class Commands:
         return b"time %d %d" % (brought.robot % CLOCKS, brought.tick // (STATE_S * self._rate))
 
     def hurries(self, command: bytes) -> bool:
-        """Return whether robots must see a command before it commits, which is true of a halt."""
-        return halt_of(command) is not None
+        """Return whether a command goes ahead of those that wait to be proposed, which is true of a halt."""
+        brought = read_brought(command)
+        return brought is not None and halt_of(brought.request) is not None
 
     def _rule(self, index: int, command: bytes) -> bytes:
         brought = read_brought(command)

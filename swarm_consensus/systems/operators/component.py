@@ -89,6 +89,7 @@ class OperatorsComponent(SystemComponent):
     def hear(self, sender: int, tick: int, message: Message) -> None:
         self._goal.hear(sender, message)
         self._turns.hear(message, self._tick)
+        self.desk.halts.hear(sender, message, self._tick)
 
     def act(self, position: Array | None) -> None:
         """Write new rulings to the journal, and apply the orders in force."""
@@ -107,7 +108,7 @@ class OperatorsComponent(SystemComponent):
             active_orders.change(desk.task(config.task, altitude), area)
             active_orders.is_directed = desk.directs
             self._goal.order(desk.goal, desk.altitude, altitude)
-        desk.log_fault = self._log.facts.stopped
+        desk.log_fault, desk.leads = self._log.facts.stopped, self._log.facts.leads
         desk.restrain(active_orders)
 
     def observe(self, context: TickContext) -> None:
@@ -121,8 +122,9 @@ class OperatorsComponent(SystemComponent):
         return roster[robot].name if robot is not None and robot < len(roster) else ""
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        """Answer ground stations; they repeat a request that gets no answer."""
-        return self.desk.notes() or self._turns.notes() or self._goal.notes(self._tick)
+        """Relay a halt, and answer ground stations; they repeat a request that gets no answer."""
+        halt, others = self.desk.halts.notes(), self.desk.notes() or self._turns.notes() or self._goal.notes(self._tick)
+        return halt + others if sum(map(len, halt + others)) <= room else halt or others
 
     def status(self) -> Mapping[str, Any]:
         orders = self.desk.status(self._robot.active_orders.motors, self._robot.geofence.told)

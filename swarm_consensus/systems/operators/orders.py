@@ -2,8 +2,8 @@
 
 Each request is signed by its author and goes through the replicated log, so all robots obey the same orders in the same
 sequence. A robot obeys a committed order only if the locally applied roles permit it and are known to be fresh
-(`authority`). It requests freshness reads only while a decision is pending. A halt does not wait for the log: it is
-obeyed as soon as it arrives from a locally known operator.
+(`authority`). It requests freshness reads only while a decision is pending. A halt does not wait for the log
+(`halts`).
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from collections import Counter
 from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import replace
-from typing import Any, TypeAlias
+from typing import Any
 
 import msgspec
 from msgspec import Raw
@@ -42,11 +42,10 @@ from swarm_consensus.systems.operators.commands import (
     Commands,
     Objection,
     bring,
-    halt_of,
-    read_brought,
     read_request,
 )
 from swarm_consensus.systems.operators.feasibility import Feasibility
+from swarm_consensus.systems.operators.halts import Halts, Heard
 from swarm_consensus.systems.operators.order_syntax import (
     ON_ROUTE,
     Altitude,
@@ -74,7 +73,6 @@ from swarm_consensus.systems.operators.roles import (
 
 COMMANDS = "commands"  # name of the state machine
 OBEYED = "obeyed"  # file of the orders that a robot resumes after a restart
-HALTED = "halted"  # file of a received halt that has not been lifted; empty if there is none
 RULING = "ruling"  # topic of a robot's replies to ground stations
 MAGIC = ORDER  # prefix of a request packet
 WAITING = 16  # pending requests per robot
@@ -86,7 +84,6 @@ OBJECTION = 14  # bytes that an objection adds to a log entry, besides its reaso
 AGAIN_S = 3  # s after which a repeated request without a ruling is proposed again
 _TASK = {"goal", "altitude", "behaviour", "fence"}  # subjects that change the task
 _DESCENTS = {"land": Descent.HERE, "home": Descent.HOME}
-Heard: TypeAlias = tuple[int, bytes]  # tick of a request's first arrival, and its bytes
 _encoder = msgspec.msgpack.Encoder()
 
 
@@ -101,7 +98,6 @@ class OrderReply(msgspec.Struct, array_like=True, frozen=True):
 
 _answer_decoder = msgspec.msgpack.Decoder(OrderReply)
 _obeyed_decoder = msgspec.msgpack.Decoder(dict[str, StandingOrder])
-_heard_decoder: msgspec.msgpack.Decoder[Heard] = msgspec.msgpack.Decoder(tuple[Count, bytes])
 
 
 def packet_of(request: bytes) -> bytes:
@@ -120,15 +116,6 @@ def _read_obeyed(data: bytes | None) -> dict[str, StandingOrder]:
         return {} if data is None else _obeyed_decoder.decode(data)
     except UNREADABLE:
         return {}
-
-
-def _read_halt(data: bytes | None) -> tuple[Heard, Request] | None:
-    try:
-        received = _heard_decoder.decode(data or b"")
-    except UNREADABLE:
-        return None
-    request = read_request(received[1])
-    return None if request is None else (received, request)
 
 
 def _trim(table: dict[tuple[bytes, int], Any]) -> None:
@@ -227,9 +214,8 @@ class OrderDesk:
         # cache: the machine's orders in force, and those among them for this robot, by subject
         self._standing: tuple[dict[str, StandingOrder], dict[str, StandingOrder]] = ({}, {})
         self._resumes = not _TASK.isdisjoint(self._obeyed)  # the restored task differs from the configured one
-        # a received halt that has not been lifted; it survives restarts
-        self._halt: tuple[Heard, Request] | None = _read_halt(self._disk.load(HALTED))
-        self._halt_kept = True  # whether the disk is up to date
+        self.halts = Halts(config, self.machine, self._disk, self._largest, self.refused)
+        self.leads = False  # whether this robot is the leader of its log
         self.released = -1  # arrival tick of the last order that released this robot
         self._arming_at = -1  # arrival tick of the `arm` or `disarm` in force; -1: before this robot started
         self._denied = ""
@@ -295,37 +281,12 @@ class OrderDesk:
         _trim(self._answers)
 
     def _take(self, request: Request, data: bytes, tick: int) -> None:
-        if not self.behind:  # otherwise the robot is holding anyway, and the halt may have been lifted long ago
-            self._stop(request, (tick, data))
+        self.halts.take((tick, data))
         if request.author not in self.machine.roles.people:
             self._reports_from = tick + self._every
         self._waiting[request.author, request.number] = (tick, data)
         _trim(self._waiting)
         self._propose(request, (tick, data))
-
-    def _stop(self, request: Request, received: Heard) -> None:
-        """Halt if the request is an authorised halt for this robot."""
-        body = body_of(request)
-        halts = isinstance(body, Order) and body.action == ALWAYS and concerns(body, self._own)
-        if halts and not self._gate.judge(request.author, ALWAYS, received[0]):
-            self._halt, self._halt_kept = (received, request), False
-
-    def overhear(self, command: bytes, tick: int) -> None:
-        """Inspect another robot's proposal, where commits are slow, so that a halt is obeyed at once."""
-        request, brought = halt_of(command), read_brought(command)
-        if request is None or brought is None or self._committed(request):
-            return
-        is_known = (request.author, request.number) in self._waiting or (self._halt or ("", None))[1] == request
-        if is_known or self._objection(request, tick):
-            return
-        if self.behind:  # decided once the robot has caught up
-            self._waiting[request.author, request.number] = (tick, brought.request)
-        else:
-            self._stop(request, (tick, brought.request))
-
-    def _keep(self, name: str, data: bytes) -> None:
-        with suppress(StorageError):  # the order is obeyed anyway, and decided again after a restart
-            self._disk.save(name, data)
 
     def _propose(self, request: Request, received: Heard) -> None:
         if (request.author, request.number) not in self._in_flight:
@@ -393,15 +354,13 @@ class OrderDesk:
     def wanted(self, tick: int) -> tuple[list[bytes], int | None]:
         """Return the commands to propose, and the token of a freshness read to request, if one is due."""
         self._checks = []
-        if self._halt is not None and not self._halt_kept and tick > self._halt[0][0]:
-            self._halt_kept = True  # one tick later, so that a slow disk cannot delay the stop command
-            self._keep(HALTED, _encoder.encode(self._halt[0]))
+        self.halts.review(self.behind)
         if self.machine.asks_time and (self._stated is None or tick - self._stated >= self._every):
             self._stated = tick
             self._new.append((tick, b""))
-        if self._halt is not None and not self._committed(self._halt[1]):
-            # even if no station repeats it: only a committed halt can be lifted
-            self._propose(self._halt[1], self._halt[0])
+        # Only a committed halt can be lifted. All robots know it, and would congest the log if all proposed it.
+        for halt in self.halts.to_propose() if self.leads else ():
+            self._propose(halt.request, halt.heard)
         if self._queued or self._in_flight:
             self._release(tick)
         brought = self._commands(tick) if self._new else []
@@ -425,7 +384,7 @@ class OrderDesk:
             if self.behind:
                 self.behind = False
                 self._name_authors()
-                self._stop_late()
+                self.halts.review(behind=False)
 
     def _name_authors(self) -> None:
         """Name the authors of restored orders who got their role through the log, and so were unknown at the start."""
@@ -437,13 +396,6 @@ class OrderDesk:
         """Switch to another log, with which this robot has yet to catch up."""
         self.behind = True
         self._gate = FreshnessGate(self._freshness, self.machine.roles)
-
-    def _stop_late(self) -> None:
-        """Obey an uncommitted halt that arrived while this robot was catching up."""
-        for received in self._waiting.values():
-            request = read_request(received[1])
-            if request is not None and not self._committed(request):
-                self._stop(request, received)
 
     # obeying
 
@@ -521,23 +473,15 @@ class OrderDesk:
         self._denied = ""
         if about == "arming":
             self._arming_at = self.machine.brought(standing.index)
-        lifts = about == "motion" and action != ALWAYS
-        if lifts:
+        if about == "motion" and action != ALWAYS:
             self.released = self.machine.brought(standing.index)
-        if lifts and self._halt is not None and self._committed(self._halt[1]):
-            self._halt, self._halt_kept = None, True  # the halt committed before the order that lifts it
-            self._keep(HALTED, b"")
+            self.halts.lift()
         # stored last: after a power failure before this write the order is decided again, and lifts the halt then
         self._keep_obeyed()
 
     def _keep_obeyed(self) -> None:
-        self._keep(OBEYED, _encoder.encode({each: given for each, (given, _) in self._obeyed.items()}))
-
-    def _committed(self, request: Request) -> bool:
-        """Return whether the log has this request or a later one of its author, or does not know the author at all."""
-        roles = self.machine.roles
-        known = request.author in roles.people or request.author in roles.numbers
-        return not known or roles.numbers.get(request.author, 0) >= request.number
+        with suppress(StorageError):  # the order is obeyed anyway, and decided again after a restart
+            self._disk.save(OBEYED, _encoder.encode({each: given for each, (given, _) in self._obeyed.items()}))
 
     def _collect_rulings(self) -> None:
         """Remove pending requests that have been ruled on, and queue their replies."""
@@ -604,8 +548,8 @@ class OrderDesk:
 
     @property
     def _halted_by(self) -> str:
-        if self._halt is not None:
-            return self._called(self._halt[1].author)
+        if (halt := self.halts.holding) is not None:
+            return self._called(halt.request.author)
         given = self._obeyed.get("motion")
         return given[1].author if given is not None and given[1].action == ALWAYS else ""
 
@@ -631,7 +575,8 @@ class OrderDesk:
             active_orders.halted = Hold(Reason.ORDERS_UNKNOWN, halted)
         elif halted:
             active_orders.halted = Hold(Reason.HALTED, halted, self._halted_by)
-        halt_is_older = self._halt is None or self._halt[0][0] < self._arming_at
+        halt = self.halts.holding
+        halt_is_older = halt is None or halt.heard[0] < self._arming_at
         active_orders.halt_yields = bool(disarmed) and is_newer and halt_is_older and not active_orders.uncertain
 
     # reporting
@@ -652,10 +597,8 @@ class OrderDesk:
         """Return the order status, given the texts for the arming state and the geofence."""
         obeyed = [record for about, (_, record) in self._obeyed.items() if about in self._applying]
         obeyed.sort(key=lambda record: record.index)
-        if self._halt is not None and all(record.action != ALWAYS for record in obeyed):
-            (tick, _), request = self._halt
-            if isinstance(body := body_of(request), Order):
-                obeyed.append(_record(body, 0, self._called(request.author), tick))
+        if (halt := self.halts.holding) is not None and all(record.action != ALWAYS for record in obeyed):
+            obeyed.append(_record(halt.order, 0, self._called(halt.request.author), halt.heard[0]))
         end = None if self.goal is None else self._obeyed["goal"][1].points[-1]
         goal = None if end is None else (end[0], end[1])
         return OrdersStatus(self._denied, tuple(obeyed), self.machine.count, armed, fence, goal)

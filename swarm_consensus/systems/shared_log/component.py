@@ -36,10 +36,6 @@ class Reader(Protocol):
         """Receive the tokens of the reads that were confirmed."""
         ...
 
-    def overhear(self, command: bytes, tick: int) -> None:
-        """Receive an urgent command before it is committed, where committing takes long."""
-        ...
-
     def begin_anew(self) -> None:
         """Note that the robot has switched to another log, of which it knows nothing yet."""
         ...

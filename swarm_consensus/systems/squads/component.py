@@ -57,8 +57,6 @@ class SquadsComponent(LogComponent):
             self.facts = self._member.log
             reader.begin_anew()
         ledger = self._member.log.ledger
-        for change in self._member.hurried():
-            reader.overhear(change.data, self._tick)
         if ledger.changes == ledger.state.changes >= self._changes:  # otherwise another squad knew more than this one
             self._changes = ledger.changes
             reader.served(self.facts.reads)

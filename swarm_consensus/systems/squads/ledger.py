@@ -76,7 +76,7 @@ class CommonMachine(Machine, Protocol):
         """Return a deduplication key: of several commands with the same key only the first is needed."""
 
     def hurries(self, command: bytes) -> bool:
-        """Return whether robots must see a command before it commits."""
+        """Return whether a command goes ahead of those that wait to be proposed."""
 
 
 _Request = Mark | Adopt | Wish | Changes

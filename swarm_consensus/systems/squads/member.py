@@ -37,7 +37,6 @@ from swarm_consensus.systems.squads.messages import (
     MARK,
     ROOT,
     WORDS,
-    Hurried,
     LogChannel,
     Lost,
     PermitRequest,
@@ -53,7 +52,6 @@ from swarm_consensus.systems.squads.small_log import SmallLog
 FILE, ROOT_FILE = "squad", "root"  # file names: the robot's current squad, and the root log
 PATIENCE = TERM + 2  # barriers without a new global state after which a robot requests another squad
 APART = 2  # barriers without a neighbour from its squad after which it does the same
-SPREAD = 3  # transmissions of an urgent change
 SILENT = 60  # ticks without a message from a squad member after which the leader asks all robots to relay
 TRIED = 80  # ticks for which all robots then relay its messages
 HELPED = 400  # the same, if that reached a silent member
@@ -146,9 +144,6 @@ class SquadMember:
         self._known = 0  # barrier of the squad's newest global state
         self._kin: tuple[bytes, dict[int, frozenset[int]]] = (b"", {})  # cache of each squad's members
         mesh.kin = self._kin_of
-        # by key: urgent changes of other squads, and their arrival
-        self._heard: dict[bytes, tuple[GlobalChange, int]] = {}
-        self._spread: dict[bytes, tuple[int, int]] = {}  # by key: number of transmissions, and tick of the last
         self._shown: dict[tuple[int, int], tuple[bytes, int]] = {}  # by dock and guest: last queue sent, and when
 
     def _read_place(self) -> Placed:
@@ -233,7 +228,6 @@ class SquadMember:
             self.root.act()
             self._attend_barrier(self.root)
             self._propose_changes(self.root)
-        self._spread_urgent()
         self._ask_abroad()
         self._update_guests()
         self._check_membership()
@@ -288,35 +282,6 @@ class SquadMember:
         for change in self.log.ledger.wishes.values():
             if not root.barriers.knows(change):
                 root.ask(pack(barriers.BARRIERS, barriers.pack(barriers.Propose(change))))
-
-    def _spread_urgent(self) -> None:
-        """As leader, send urgent changes straight to the other squads, and propose theirs in this squad."""
-        squad_ledger, oldest, told = self.log.ledger, self._tick - PATIENCE * self.config.barrier, {}
-        self._heard = {
-            key: (each, at) for key, (each, at) in self._heard.items() if at > oldest and key in self._urgent
-        }
-        for key, change in self._urgent.items() if self.log.leads else ():
-            times, when = self._spread.get(key, (0, -self._again))
-            if times < SPREAD and self._tick - when >= self._again:
-                times, when = times + 1, self._tick
-                if key in squad_ledger.wishes:
-                    squads = enumerate(self.state.squads)
-                    self._words.say([robot for robot, squad in squads if squad != self.log.squad], Hurried(change))
-                else:
-                    self.log.request_change(change)
-            told[key] = times, when
-        self._spread = told
-
-    @property
-    def _urgent(self) -> dict[bytes, GlobalChange]:
-        """The urgent changes that are not applied yet, by key."""
-        squad_ledger = self.log.ledger
-        wishes = {key: change for key, change in squad_ledger.wishes.items() if change.hurries}
-        return wishes | {key: change for key, (change, _) in self._heard.items() if not squad_ledger.knows(key)}
-
-    def hurried(self) -> list[GlobalChange]:
-        """Return the known urgent changes that are not committed yet."""
-        return [*self._urgent.values()]
 
     def _turn(self) -> int:
         """Return how many ticks after a barrier this delegate waits for the delegates ahead of it."""
@@ -389,12 +354,6 @@ class SquadMember:
             self._take_request(origin, message)
         elif isinstance(message, QueueView) and self.permits is not None:
             self.permits.take_view(message)
-        elif (
-            isinstance(message, Hurried)
-            and message.change.machine in self._machines
-            and len(self._heard) < ledger.WISHES
-        ):
-            self._heard[message.change.key] = message.change, self._tick
         elif isinstance(message, Lost) and self.root is not None:
             self._take_lost(origin, message, self.root)
         elif (

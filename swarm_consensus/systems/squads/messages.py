@@ -15,7 +15,7 @@ from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.semaphore import PermitGrant
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Bitmap
-from swarm_consensus.systems.squads.orders import GlobalChange, Title
+from swarm_consensus.systems.squads.orders import Title
 
 MARK = b"\xc1"  # never used in MessagePack
 ROOT, WORDS = 255, 254  # channels of the root log and of messages outside any log; squads use their numbers
@@ -53,13 +53,7 @@ class Placed(msgspec.Struct, array_like=True, frozen=True, tag=3):
     squad: Member
 
 
-class Hurried(msgspec.Struct, array_like=True, frozen=True, tag=4):
-    """Sent to all other squads: an urgent change that robots must see before it commits."""
-
-    change: GlobalChange
-
-
-Word = PermitRequest | QueueView | Lost | Placed | Hurried
+Word = PermitRequest | QueueView | Lost | Placed
 _encoder = msgspec.msgpack.Encoder()
 _decoder: msgspec.msgpack.Decoder[Word] = msgspec.msgpack.Decoder(Word)
 

@@ -37,7 +37,7 @@ class GlobalChange(msgspec.Struct, array_like=True, frozen=True):
     machine: Annotated[str, Meta(max_length=32)]
     data: bytes
     key: Annotated[bytes, Meta(max_length=16)]  # of changes with the same key only the first counts
-    hurries: bool = False  # urgent: robots must see it before it commits
+    hurries: bool = False  # it goes ahead of the commands that wait to be proposed
 
 
 class GlobalState(msgspec.Struct, array_like=True, frozen=True):

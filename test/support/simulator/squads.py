@@ -59,7 +59,7 @@ COARSE = Pace(
     uses=(15, 60),
 )
 NOTICES = "notices"  # a state machine shared by all squads
-HURRIED = b"halt"  # prefix of urgent changes, which robots learn of before they are committed
+HURRIED = b"halt"  # prefix of urgent changes, which are proposed first
 _notes = msgspec.msgpack.Decoder(Note)
 
 

@@ -57,7 +57,7 @@ class Robot:
         trust = Trust(SWARM, "identity", tuple(Identity(ROBOT.public) for _ in range(3)), people, FRESH)
         self.disk = disk or MemoryDisk()
         self.desk = OrderDesk(CONFIG, trust, 480, behind=behind, disk=self.disk)
-        self.answers = answers
+        self.answers, self.desk.leads = answers, True
         self.tick = 0
         self.index = 0
         self.obeyed: list[int] = []

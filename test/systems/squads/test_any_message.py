@@ -13,7 +13,7 @@ from simulator.squads import SquadCluster, squad_config
 from swarm_consensus.agreement.machines import PERMITS, pack
 from swarm_consensus.agreement.semaphore import Ask, GiveBack, PermitGrant, Reclaim, Renew
 from swarm_consensus.systems.squads import barriers, ledger
-from swarm_consensus.systems.squads.messages import MARK, ROOT, WORDS, Hurried, Lost, PermitRequest, Placed, QueueView
+from swarm_consensus.systems.squads.messages import MARK, ROOT, WORDS, Lost, PermitRequest, Placed, QueueView
 from swarm_consensus.systems.squads.orders import GlobalChange, GlobalState, Title
 
 COUNT = st.sampled_from([0, 1, 2, 3, 4, 17, 18, 19, 255, 2**40, 2**53])
@@ -36,7 +36,6 @@ WORD = (
     | st.builds(QueueView, COUNT, TITLE, COUNT, GRANTS, ROBOTS)
     | st.builds(Lost, ROBOT, st.binary(max_size=32), COUNT)
     | st.builds(Placed, COUNT, ROBOT)
-    | st.builds(Hurried, CHANGE)
 ).map(msgspec.msgpack.encode)
 TALLIES = st.lists(COUNT, min_size=3, max_size=6).map(tuple)
 SUMMARY = st.builds(ledger.Summary, COUNT, COUNT, st.binary(max_size=32), TALLIES)

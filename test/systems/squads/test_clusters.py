@@ -186,17 +186,14 @@ def test_a_squad_that_is_away_gets_no_change_until_it_is_back() -> None:
     assert not made.found.broken
 
 
-def test_urgent_change_reaches_all_squads_before_it_commits() -> None:
+def test_urgent_change_goes_ahead_of_those_that_wait() -> None:
     made = cluster()
     made.step(BARRIER - made.tick % BARRIER + 25)
-    for change in (b"go", b"stay", HURRIED):  # it does not wait for all that was asked before
+    for change in (b"go", b"stay", HURRIED):
         made.ask(3, change)
-    made.step(30)
-    assert last_of(made) == [0] * made.count
-    assert [[change.data for change in robot.hurried()] for robot in made.robots] == [[HURRIED]] * made.count
-    made.step(2 * BARRIER)
+    made.step(30 + 2 * BARRIER)
     assert last_of(made) == [3] * made.count
-    assert not any(robot.hurried() for robot in made.robots)
+    assert [made.found.changes_of_all[number] for number in (1, 2, 3)] == [b"go", HURRIED, b"stay"]
 
 
 def test_a_squad_that_missed_more_than_is_kept_comes_to_an_end(monkeypatch: pytest.MonkeyPatch) -> None:
