@@ -110,7 +110,7 @@ def test_a_resume_does_not_lift_another_authors_halt_that_the_log_lacks() -> Non
     robot = hear(Robot(), [relayed(sign(key, 1, HALT, SWARM)) for key in (BOB, ALICE)])
     robot.settle(HALT, ALICE, 1)
     robot.settle(RESUME, ALICE, 2)
-    assert robot.run(ticks=10, log=False).desk.halted == "halted by bob"
+    assert {robot.run(log=False).desk.halted for _ in range(10)} == {"halted by bob"}
 
 
 def test_a_halt_whose_number_the_log_has_passed_holds_until_the_next_resume() -> None:
