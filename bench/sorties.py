@@ -72,6 +72,8 @@ def draw(seed: int) -> tuple[dict[str, Any], Orders]:
         sortie["placement_error_m"] = 1.2
     end = rng.uniform(8.0, 40.0)
     orders: Orders = [(rng.uniform(0.5, 5.0), "arm", names)] if rng.random() < 0.95 else []
+    # an `arm` during the boot is cancelled, so the operator repeats it
+    orders += [(sortie["boot_s"] + 2.5, "arm", names) for time, _, _ in orders if time < sortie["boot_s"] + 2.5]
     for order in rng.choice(["halt", "resume", "land", "home", "home", "arm"], rng.integers(3)).tolist():
         some = names if rng.random() < 0.6 else [str(rng.choice(names))]
         orders.append((rng.uniform(5.0, end), order, some))

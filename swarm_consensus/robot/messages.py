@@ -69,6 +69,7 @@ class VehicleState(msgspec.Struct, frozen=True, gc=False):
     fix: Fix = Fix.GOOD
     horizontal: float = 0.0  # m, current bound on the position error; 0: unknown
     vertical: float = 0.0  # m
+    cancels: bool = False  # the vehicle has refused to arm, or needs a repair: any order to arm is void
 
 
 @dataclass(slots=True)  # not frozen: construction would take three times as long

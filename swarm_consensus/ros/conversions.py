@@ -132,7 +132,8 @@ def charge_from_ros(message: BatteryState) -> float | None:
 def vehicle_state_to_ros(vehicle: VehicleState) -> dict[str, str]:
     """Return the typed values of a driver's diagnostic_msgs/DiagnosticStatus."""
     bounds = f"{float(vehicle.horizontal)!r} {float(vehicle.vertical)!r}"
-    return {"state": vehicle.state.value, "fix": vehicle.fix.value, "localisation_m": bounds}
+    cancels = {"cancels": "true"} if vehicle.cancels else {}
+    return {"state": vehicle.state.value, "fix": vehicle.fix.value, "localisation_m": bounds, **cancels}
 
 
 def vehicle_state_from_ros(message: DiagnosticStatus) -> VehicleState | None:
@@ -144,7 +145,8 @@ def _vehicle(values: Mapping[str, str], state: str) -> VehicleState | None:
     """Read a driver's report, whose state has the key `state`."""
     try:
         horizontal, vertical = map(float, values.get("localisation_m", "0 0").split())
-        vehicle = VehicleState(LifeState(values[state]), Fix(values.get("fix", Fix.GOOD)), horizontal, vertical)
+        fix, cancels = Fix(values.get("fix", Fix.GOOD)), values.get("cancels") == "true"
+        vehicle = VehicleState(LifeState(values[state]), fix, horizontal, vertical, cancels)
     except (KeyError, ValueError):
         return None
     return vehicle if 0.0 <= horizontal <= FARTHEST and 0.0 <= vertical <= FARTHEST else None

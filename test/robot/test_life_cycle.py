@@ -202,11 +202,13 @@ def test_arm_order_expires_if_it_cannot_be_executed():
     assert (drone.run(3.0).reason, drone.starts) == (Reason.DISARMED, 0)
 
 
-def test_a_drone_does_not_take_off_when_its_battery_is_changed():
-    drone = Drone()
+@pytest.mark.parametrize("armed", [False, True])
+def test_a_drone_does_not_take_off_when_its_battery_is_changed(armed):
+    drone = Drone(armed=armed)
     drone.charge = 0.25
     drone.run(0.1)
-    drone.agent.order("arm")
+    if not armed:
+        drone.agent.order("arm")
     assert drone.run(3.0).reason is Reason.LOW_BATTERY
     drone.charge = 1.0
     assert (drone.run(3.0).reason, drone.starts) == (Reason.DISARMED, 0)
@@ -244,6 +246,8 @@ def test_a_halt_survives_a_restart(rejoin):
     assert (drone.run(3.0).reason, drone.starts) == (Reason.HALTED, 0)
     drone.agent.resume()
     drone.start(rejoin)
+    drone.run(0.1)
+    drone.agent.order("arm")
     assert drone.run(8.0).state is LifeState.IN_SWARM
 
 

@@ -18,6 +18,7 @@ from swarm_consensus.vehicles.mavlink.frames import GeoPlace
 from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.requests import (
     REQUEST_MESSAGE,
+    RUN_CHECKS,
     SET_INTERVAL,
     FlightOrder,
     Request,
@@ -48,7 +49,7 @@ class Vehicle:
     def commands(self) -> list[int]:
         """The commands it got, apart from requests for telemetry."""
         numbers = [request.number for request in self.requests if isinstance(request, FlightOrder)]
-        return [number for number in numbers if number not in (SET_INTERVAL, REQUEST_MESSAGE)]
+        return [number for number in numbers if number not in (SET_INTERVAL, REQUEST_MESSAGE, RUN_CHECKS)]
 
     def boot(self) -> None:
         self.firmware.boot(self.time)

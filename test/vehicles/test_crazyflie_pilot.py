@@ -79,6 +79,31 @@ def test_an_order_to_disarm_on_its_way_up_lands_it(after: float) -> None:
     assert not flight.crazyflie.damaged
 
 
+def test_putting_it_back_on_its_feet_does_not_start_the_motors() -> None:
+    flight = Flight(order="disarmed")
+    flight.until("on the ground, disarmed: waits for an order")
+    flight.order, flight.crazyflie.tumbled = "armed", True
+    flight.wait(3.0)
+    flight.crazyflie.tumbled = False
+    flight.wait(5.0)
+    assert flight.states[-1] is LifeState.READY
+    assert flight.pilot.report(flight.crazyflie.time).vehicle.cancels
+    assert flight.why.startswith("it lies on its side")
+
+
+def test_take_off_does_not_resume_when_a_silent_crazyflie_returns() -> None:
+    flight = Flight(order="disarmed", arms_itself=False)
+    flight.until("on the ground, disarmed: waits for an order")
+    flight.order = "armed"
+    flight.wait(1.9)  # just under CONFIRM_S
+    flight.cut = True
+    flight.wait(5.0)
+    flight.cut = False
+    flight.wait(10.0)
+    assert SetMotors(True) not in flight.crazyflie.asked
+    assert flight.why.startswith("take-off cancelled: no status comes")
+
+
 def test_odometry_loss_during_takeoff_lands_it() -> None:
     flight = Flight()
     flight.until("takes off")

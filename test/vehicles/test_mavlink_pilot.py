@@ -203,14 +203,31 @@ def test_vehicle_armed_by_hand_is_left_alone(kind: Kind) -> None:
 
 
 @BOTH
-def test_refused_arming_stays_ready_and_yields_to_the_pilots_mode(kind: Kind) -> None:
+def test_failed_pre_arm_check_is_not_ready_and_is_named(kind: Kind) -> None:
     crew = Crew(kind)
     crew.firmware.battery_critical = True
-    crew.until(READY)
-    crew.wait(5.0)
-    assert crew.state is READY
+    crew.wait(10.0)
+    assert (crew.state, crew.vehicle.commands) == (PREFLIGHT, [])
     assert crew.report.why.startswith("arming refused: ")
     assert "battery" in crew.report.why.lower()
+
+
+@BOTH
+def test_unanswered_request_to_arm_is_not_repeated_for_ever(kind: Kind) -> None:
+    crew = Crew(kind)
+    crew.vehicle.passes = lambda item: getattr(item, "number", None) != ARM
+    crew.wait(15.0)
+    crew.vehicle.passes = lambda _: True
+    crew.wait(5.0)
+    assert (crew.firmware.armed, crew.report.why) == (False, "the motors did not start within 7 s")
+
+
+@BOTH
+def test_arming_yields_to_the_pilots_mode(kind: Kind) -> None:
+    crew = Crew(kind)
+    crew.vehicle.passes = lambda item: getattr(item, "number", None) != ARM
+    crew.until(READY)
+    crew.wait(2.5)
     crew.firmware.take_over((0.0, 0.0, 0.0))
     crew.wait(0.5)
     crew.vehicle.requests.clear()

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import gzip
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -17,7 +18,8 @@ from swarm_consensus.vehicles.mavlink.frames import GeoPlace
 from swarm_consensus.vehicles.mavlink.link import decoded, dialect
 from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
-from swarm_consensus.vehicles.mavlink.requests import SET_MODE, FlightOrder, Request
+from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE, FlightOrder, Request
+from swarm_consensus.vehicles.mavlink.telemetry import PREARM, STANDBY
 
 DATA = Path(__file__).parents[1] / "data" / "mavlink"
 BOOTING, PREFLIGHT, READY, ARMED, TAKING_OFF, IN_SWARM, _, _, _, _, FAILSAFE = LifeState
@@ -40,16 +42,18 @@ def frames(name: str) -> Iterator[tuple[float, bytes]]:
         at = end
 
 
-def replay(name: str) -> list[Step]:
-    """Feed a trace to a driver whose node orders ``armed`` throughout."""
+def replay(name: str, edit: Callable[[Any], None] = lambda _: None, ordered: float = 0.0) -> list[Step]:
+    """Feed a trace to a driver that is told ``armed`` from the time `ordered`, s. `edit` may change messages."""
     model = presets()["px4_quad" if name.startswith("px4") else "copter_450"]
     pilot = Pilot(FlightTask(model, 3.0, 5.0 if name.endswith("gnss") else 3.0, GeoPlace(52.0, 4.0, 0.0)))
     parser, pending, steps, now = dialect().MAVLink(None), list(frames(name))[::-1], [], 0.0
     while pending:
         now += 0.05
         while pending and pending[-1][0] <= now + 1e-6:
-            pilot.take_message(decoded(parser.parse_char(pending.pop()[1])), now)
-        pilot.told("armed", now)
+            message = decoded(parser.parse_char(pending.pop()[1]))
+            edit(message)
+            pilot.take_message(message, now)
+        pilot.told("armed" if now >= ordered else "disarmed", now)
         requests = pilot.steer(STOP, now) + pilot.tick(now)
         steps.append(Step(now, pilot.report(now), pilot.see(), requests))
     return steps
@@ -59,20 +63,39 @@ def states(steps: list[Step]) -> list[LifeState]:
     return [state for state, _ in groupby(step.report.vehicle.state for step in steps)]
 
 
+def commands(steps: list[Step]) -> set[int]:
+    return {request.number for step in steps for request in step.requests if isinstance(request, FlightOrder)}
+
+
 @pytest.mark.parametrize(
-    ("name", "refusal", "failsafe"),
-    [
-        ("arducopter_battery", "Arm: Radio failsafe on", "in LAND: Battery Failsafe"),
-        ("px4_battery", "COM_ARMABLE is 0", "in HOLD: critical battery"),
-    ],
+    ("name", "fails", "refusal"),
+    [("arducopter_battery", 46.0, "Arm: Radio failsafe on"), ("px4_battery", 6.1, "COM_ARMABLE is 0")],
 )
-def test_refusal_take_off_and_battery_failsafe(name: str, refusal: str, failsafe: str) -> None:
-    steps = replay(name)
+def test_failed_pre_arm_check_is_named_and_cancels_the_order(name: str, fails: float, refusal: str) -> None:
+    steps = [step for step in replay(name) if step.time > fails]
+    assert (steps[0].report.vehicle.state, steps[0].report.vehicle.cancels) == (PREFLIGHT, True)
+    assert f"arming refused: {refusal}" in {step.report.why for step in steps}
+    assert not {ARM, SET_MODE} & commands(steps)
+
+
+@pytest.mark.parametrize(
+    ("name", "late", "failsafe"),
+    [("arducopter_battery", 48.0, "in LAND: Battery Failsafe"), ("px4_battery", 10.0, "in HOLD: critical battery")],
+)
+def test_take_off_and_battery_failsafe(name: str, late: float, failsafe: str) -> None:
+    def without_refusal(message: Any) -> None:
+        if message.get_type() == "SYS_STATUS":
+            message.onboard_control_sensors_health |= PREARM
+        elif message.get_type() == "COMMAND_ACK":
+            message.result = 0
+        elif message.get_type() == "HEARTBEAT":
+            message.system_status = message.system_status or STANDBY
+
+    steps = replay(name, without_refusal, ordered=late)
     assert states(steps) == [*START, FAILSAFE, READY]
-    assert {f"arming refused: {refusal}", f"autopilot failsafe {failsafe}"} <= {step.report.why for step in steps}
+    assert f"autopilot failsafe {failsafe}" in {step.report.why for step in steps}
     armed = next(index for index, step in enumerate(steps) if step.report.armed)
-    later = [request for step in steps[armed:] for request in step.requests if isinstance(request, FlightOrder)]
-    assert SET_MODE not in {order.number for order in later}
+    assert SET_MODE not in commands(steps[armed:])
 
 
 def test_arducopter_glitch_widens_the_bound_and_does_not_move_the_odometry() -> None:

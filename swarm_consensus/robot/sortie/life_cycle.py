@@ -5,10 +5,12 @@
     booting -> preflight -> ready -> armed -> taking_off -> in_swarm -> returning -> landing -> landed -> armed ...
                                                   any state in the air <-> pilot, failsafe
 
-It enforces three rules:
+It enforces four rules:
 
 - The motors start only on an `arm` that is newer than both the robot's start and its last landing. ``armed: true`` in
-  the world file counts as one such order.
+  the world file counts as one such order, given at power-on.
+- A repair never starts the motors: an `arm` is cancelled if the vehicle is absent, fails a check or refuses it. Only
+  ``armed: true`` waits for the vehicle's first boot.
 - `land`, `home` and `disarm` are executed in every state, except while a pilot has control.
 - The autopilot is ordered to land only once the robot *releases* the vehicle to it. The robot never revokes that order.
 """
@@ -22,6 +24,7 @@ from swarm_consensus.robot.messages import Descent, LifeState, Motors
 from swarm_consensus.safety.reasons import Hold, Reason
 
 ARM_VALID_S: Final = 120.0  # an unexecuted `arm` expires, so that the motors never start unexpectedly
+CONTACT_S: Final = 20.0  # for which ``armed: true`` waits for an absent vehicle; later, a person has plugged it in
 ON_GROUND: Final = frozenset({LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.READY})  # as a driver reports them
 # Faults that a person repairs at the drone. They cancel a pending `arm`, or else the repair would start the motors.
 _BY_HAND: Final = frozenset({Reason.MISPLACED, Reason.NO_CLEARANCE, Reason.LOW_BATTERY})
@@ -59,6 +62,13 @@ class LifeCycle:
         self._active_orders, self._flies, self._rejoins, self._flown = active_orders, flies, rejoins, flown
         self._valid = round(ARM_VALID_S * rate)
         self._spent: int | None = None  # an `arm` from before this tick is ignored
+        self._at_boot = not rejoins  # ``armed: true`` applies; a restart does not know whether it was cancelled
+        self._patience = round(CONTACT_S * rate)
+        self._was_ready = False  # the vehicle's first boot is over
+        self._why, self._cancels = "", False  # the driver's explanation, and `VehicleState.cancels`
+        self._cancelled: int | None = None  # an `arm` up to this tick is cancelled
+        self._cause = ""  # why
+        self._explained: int | None = -1  # the order that `_cause` refers to, as in `ActiveOrders.arming_at`
         self._parked = False  # without a driver: the robot has landed
         self.climbs = False  # the robot has taken off, and has not reached its start altitude yet
         self._arrived = False
@@ -68,6 +78,10 @@ class LifeCycle:
         self.motors: Motors = "disarmed"
         self.descent: Descent = Descent.NONE  # the descent being executed
         self.hold: Hold | None = None  # why the robot stays on the ground
+
+    def note_driver(self, why: str, cancels: bool) -> None:
+        """Take the explanation of the driver's state, and whether it cancels any order to arm."""
+        self._why, self._cancels = why, cancels
 
     def step(self, tick: int, facts: Facts) -> None:
         """Advance by one tick."""
@@ -97,9 +111,8 @@ class LifeCycle:
         if self.active or self.released:
             self._spent, self._flown = tick, True
         self.active = self.released = self._rejoins = False
-        if any(hold is not None and hold.reason in _BY_HAND for hold in (facts.unfit, facts.blocked)):
-            self._spent = tick + 1
-        elif self.descent is not Descent.NONE and self._active_orders.arming_at is not None:
+        self._cancel_on_fault(tick, facts, vehicle)
+        if self.descent is not Descent.NONE and self._active_orders.arming_at is not None:
             self._spent = max(self._spent or 0, self._active_orders.arming_at + 1)
         self.motors, self.hold = "disarmed", facts.unfit or facts.blocked
         if not facts.located or vehicle is LifeState.BOOTING:
@@ -108,16 +121,39 @@ class LifeCycle:
             self.state, self.hold = LifeState.PREFLIGHT, facts.unfit
         else:
             self.state = LifeState.LANDED if self._flown else LifeState.READY
-            if not self._may_arm(tick):
+            if not self._is_ordered(tick):
                 self.hold = _NEEDS_ORDER if facts.blocked is None or self.descent else facts.blocked
+            elif self._is_cancelled():
+                words = f"on the ground, disarmed: waits for a new order to arm; the last was cancelled: {self._cause}"
+                self.hold = facts.blocked or Hold(Reason.DISARMED, words)
             elif facts.blocked is None and not facts.halted:
                 self.motors, self.climbs, self._parked = "armed", True, False
 
-    def _may_arm(self, tick: int) -> bool:
+    def _cancel_on_fault(self, tick: int, facts: Facts, vehicle: LifeState) -> None:
+        """Cancel every `arm` so far while there is a fault whose repair would otherwise start the motors."""
+        given = self._active_orders.arming_at
+        self._was_ready = self._was_ready or vehicle is LifeState.READY
+        if given is None and not self._was_ready and not self._cancels:
+            is_absent = vehicle is LifeState.BOOTING and tick - (self._spent or 0) > self._patience
+            faults = [self._why] if is_absent else []
+        elif self._cancels or vehicle is not LifeState.READY:
+            faults = [self._why]
+        else:
+            faults = [hold.text for hold in (facts.unfit, facts.blocked) if hold and hold.reason in _BY_HAND]
+        if faults:
+            if given != self._explained or not self._is_ordered(tick):  # the first fault explains the cancellation
+                self._cause = faults[0]
+            self._cancelled, self._explained = tick, given
+
+    def _is_cancelled(self) -> bool:
+        given = self._active_orders.arming_at
+        return self._cancelled is not None and (given is None or given <= self._cancelled)
+
+    def _is_ordered(self, tick: int) -> bool:
         given = self._active_orders.arming_at
         if self.descent is not Descent.NONE or self._spent is None:
             return False
-        return not self._flown if given is None else self._spent <= given >= tick - self._valid
+        return self._at_boot and not self._flown if given is None else self._spent <= given >= tick - self._valid
 
     def _in_flight(self, facts: Facts, vehicle: LifeState) -> None:
         self.active, descends = True, self.descent is not Descent.NONE

@@ -45,6 +45,7 @@ class VehicleMonitor:
         self.hold = Hold(reason, away) if away else None
         if report is not None and report.state is not LifeState.IN_SWARM and not away:
             self.hold = Hold(reason, f"the vehicle's state is {report.state.value}")
+        self._life.note_driver(away or state.value, report is not None and report.cancels)
         self.state = state if self._flies else None
         self.is_lost = fix is Fix.LOST
         if fix is Fix.GOOD and state is not LifeState.BOOTING and pose is not None:

@@ -141,7 +141,10 @@ class SimulatedArduPilot(Firmware):
         self._climb = self._setpoint = None
         self._descends_at = -math.inf
 
-    def _refusal(self) -> str:
+    def refusal(self) -> str:
+        """Return the pre-arm check that fails, or ''."""
+        if self.switch_engaged:
+            return "Hardware safety switch"
         if self.battery_critical:
             return "Battery failsafe"
         if self.estimator.glitch:
@@ -162,6 +165,10 @@ class SimulatedArduPilot(Firmware):
 
     def _monitor(self) -> None:
         estimator = self.estimator
+        if not self.armed and (refusal := self.refusal()) != self._reported:
+            self._reported = refusal
+            if refusal:
+                self._say(f"PreArm: {refusal}")
         if estimator.glitch != self._glitch_reported:
             self._glitch_reported = estimator.glitch
             self._say("GPS Glitch or Compass error" if estimator.glitch else "Glitch cleared")

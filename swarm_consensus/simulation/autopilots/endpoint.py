@@ -24,6 +24,7 @@ from swarm_consensus.vehicles.mavlink.requests import (
 _QUADROTOR, _ARMED, _CUSTOM_MODE = 2, 128, 1
 _HEARTBEAT, _ORIGIN, _TIMESYNC, _CURRENT_MODE = 0, 49, 111, 436  # message numbers
 _INT32, _REAL32 = 6, 9  # MAV_PARAM_TYPE
+_PREARM = 1 << 28  # MAV_SYS_STATUS_PREARM_CHECK
 _HALF = math.sqrt(0.5)
 _STATUS_S = 0.5  # PX4 sends CURRENT_MODE only when its status is updated: this often, and on each change
 _EARLY = 1e-6  # s, so that rounding never delays a message by a tick
@@ -175,6 +176,8 @@ class MavlinkEndpoint:
         firmware = self._firmware
         return MavlinkMessage(
             mavpackettype="SYS_STATUS",
+            onboard_control_sensors_enabled=0 if self._is_px4 else _PREARM,
+            onboard_control_sensors_health=_PREARM if firmware.armed or not firmware.refusal() else 0,
             battery_remaining=round(100.0 * firmware.charge),
             voltage_battery=round(10267.0 + 2333.0 * firmware.charge),  # mV, three cells; 10.5 V at a tenth
             current_battery=1500 if firmware.armed else 0,  # cA

@@ -22,7 +22,7 @@ from swarm_consensus.simulation.physics.touchdown import TOUCHING, resting_heigh
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 
-UNINITIALISED, BOOTING, STANDBY, ACTIVE, CRITICAL = 0, 1, 3, 4, 5  # MAV_STATE
+UNINITIALISED, BOOTING, STANDBY, ACTIVE, CRITICAL, TERMINATED = 0, 1, 3, 4, 5, 8  # MAV_STATE
 ON_GROUND, IN_AIR, TAKING_OFF, LANDING = 1, 2, 3, 4  # MAV_LANDED_STATE
 ACCEPTED, REJECTED, DENIED, UNSUPPORTED, FAILED = range(5)  # MAV_RESULT
 _CLEAR = 0.1  # m, above which a take-off has left the ground
@@ -84,6 +84,7 @@ class Firmware(ABC):
         self.failsafe = ""
         self.charge = 1.0
         self.battery_critical = False
+        self.switch_engaged = False  # ArduPilot's safety switch or PX4's kill switch, which prevents arming
         self.heading = 0.0  # rad, counter-clockwise from east
         self.sticks: Vector = ZERO  # m/s, world frame: the pilot's command in `pilot_mode`
         self.pilot_lands = False
@@ -93,6 +94,7 @@ class Firmware(ABC):
         self._left_ground = False  # in this flight
         self._armed_at = self._landed_at = self._flew_at = self._charged_at = -math.inf
         self._climbs_from = math.inf  # s, start of the take-off
+        self._reported = ""  # the pre-arm check that failed when it last reported them
         self._hold: Vector | None = None  # m, the position that the present mode holds
 
     @property
@@ -176,7 +178,7 @@ class Firmware(ABC):
         """Start the motors if the pre-arm checks pass; return the MAV_RESULT."""
         if self.armed:
             return ACCEPTED
-        refusal = self._refusal()
+        refusal = self.refusal()
         if refusal:
             return self._refuse(refusal)
         self.armed, self._armed_at, self.home, self._hold = True, self.now, self.estimator.position, None
@@ -258,7 +260,7 @@ class Firmware(ABC):
         """Whether the autopilot sends LOCAL_POSITION_NED, once it has an origin."""
 
     @abstractmethod
-    def _refusal(self) -> str:
+    def refusal(self) -> str:
         """Return why arming is refused, or ''."""
 
     @abstractmethod

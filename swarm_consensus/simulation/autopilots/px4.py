@@ -20,6 +20,7 @@ from swarm_consensus.simulation.autopilots.firmware import (
     ON_GROUND,
     REJECTED,
     STANDBY,
+    TERMINATED,
     UNINITIALISED,
     UNSUPPORTED,
     Firmware,
@@ -27,6 +28,7 @@ from swarm_consensus.simulation.autopilots.firmware import (
 )
 from swarm_consensus.simulation.autopilots.guidance import limited
 from swarm_consensus.simulation.autopilots.message import MavlinkMessage
+from swarm_consensus.vehicles.mavlink.events import event_id
 from swarm_consensus.vehicles.mavlink.px4 import PX4
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 
@@ -47,7 +49,7 @@ _COASTS_S = 7.3  # from the loss of GNSS until the flags of a predicted position
 _DEVIATION, _DEVIATION_GROWTH = 0.29, 0.055  # m, and m/s^2 without GNSS: 0.55 m after 2 s, 1.1 m after 4 s
 _LAND = 4  # of COM_OBL_RC_ACT
 _CHECK_SUMMARY, _FAILSAFE_HOLD, _FAILSAFE = 27825120, 30481910, 26528394  # event numbers
-_CHECKS = {"battery": 19404811, "position": 30612409}
+_CHECKS = {"battery": 19404811, "position": 30612409, "kill": event_id("check_man_control_kill_engaged")}
 _ERROR, _OFFBOARD_MASK, _ACTION_LAND, _CRITICAL_BATTERY = 3, 0x4000, 7, 4  # in events
 
 
@@ -77,7 +79,6 @@ class SimulatedPx4(Firmware):
     _armable_mode = "HOLD"  # the last intended mode that allows arming; restored on disarming
     _battery_since = math.inf  # s, start of the battery failsafe
     _battery_overridden = False
-    _reported = ""  # the pre-arm check that failed when it last reported them
 
     @property
     def landed_state(self) -> int:
@@ -91,7 +92,7 @@ class SimulatedPx4(Firmware):
         """MAV_STATE."""
         if self.armed:
             return CRITICAL if self.failsafe else ACTIVE
-        return UNINITIALISED if self._refusal() else STANDBY
+        return TERMINATED if self.switch_engaged else UNINITIALISED if self.refusal() else STANDBY
 
     @property
     def sends_position(self) -> bool:
@@ -143,7 +144,10 @@ class SimulatedPx4(Firmware):
             pos_vert_accuracy=_DEVIATION,
         )
 
-    def _refusal(self) -> str:
+    def refusal(self) -> str:
+        """Return the pre-arm check that fails, or ''."""
+        if self.switch_engaged:
+            return "kill"
         if self.battery_critical:
             return "battery"
         if not self.estimator.valid or not self.estimator.has_fix or self.estimator.glitch:
@@ -165,7 +169,7 @@ class SimulatedPx4(Firmware):
             self._enter(mode)
             if self.failsafe == "battery":
                 self._report_battery()
-        if not self.armed and (refusal := self._refusal()) != self._reported:
+        if not self.armed and (refusal := self.refusal()) != self._reported:
             self._reported = refusal
             self._event(_CHECK_SUMMARY, b"")
             if refusal:

@@ -148,7 +148,9 @@ class CrazyfliePilot:
         """Return the state at a time, s."""
         armed = self._state is not None and bool(self._state.info & Supervisor.ARMED)
         why = "" if self._follows_commands(now) else self._why or "waits"
-        return CrazyflieReport(why, self.stage, armed, VehicleState(self._life_state(now)))
+        needs_repair = self._state is not None and (_damage(self._state) or self._state.power in LOW)
+        cancels = bool(self._orders.cancelled or needs_repair)
+        return CrazyflieReport(why, self.stage, armed, VehicleState(self._life_state(now), cancels=cancels))
 
     def tick(self, now: float) -> list[CrazyflieRequest]:
         """Return the requests that are due; call it at about 20 Hz."""
@@ -224,6 +226,7 @@ class CrazyfliePilot:
         if any(self._timeouts(now)):  # it may have been switched off
             self._controller_set = False
         failed = next(self._failed_checks(now, state), "")
+        self._orders.watch(failed, now)
         self._why, self._left = failed or next(self._orders.missing(now), ""), math.inf
         if not self._why:
             self._failure = ""
@@ -245,6 +248,8 @@ class CrazyfliePilot:
         if not reason and not flies and now - self._began > LIFT_OFF_S:
             cause = "it ignores the take-off request" if state.info & Supervisor.CAN_FLY else "it does not arm"
             reason = self._failure = f"take-off timed out after {LIFT_OFF_S:g} s: {next(self._timeouts(now), cause)}"
+        if not reason and not flies and now - self._status_at > STATUS_TIMEOUT_S:  # its battery may be unplugged
+            reason = self._failure = f"take-off cancelled: {self._why}"
         if now - self._left > self._duration(climb) + PATIENCE_S:
             reason = reason or f"lands by itself: {next(self._timeouts(now), 'it did not reach the take-off altitude')}"
         if reason:

@@ -6,7 +6,7 @@ again. Each state has one action.
 ==============  ======================================================================================================
 BOOTING         requests telemetry
 PREFLIGHT       reads the parameters, and corrects them if that is allowed
-READY           on the order ``armed``, selects GUIDED or OFFBOARD and arms
+READY           on the order ``armed``, selects GUIDED or OFFBOARD and arms; a refusal cancels the order
 ARMED           starts the take-off
 TAKING_OFF      climbs vertically to `FlightTask.altitude`
 IN_SWARM        forwards velocity commands, and holds position when there are none
@@ -15,7 +15,7 @@ FAILSAFE        holds position if it still has control; never selects GUIDED or 
 PILOT           sends no commands
 ==============  ======================================================================================================
 
-Once the motors have stopped, they start again only after the order has changed to ``disarmed`` and back to ``armed``.
+After a flight or a cancelled order, the motors start only once the order has changed to ``disarmed`` and back.
 """
 
 from __future__ import annotations
@@ -40,7 +40,9 @@ from swarm_consensus.vehicles.mavlink.trajectory import Trajectory
 from swarm_consensus.vehicles.mavlink.tuning import Tuning
 from swarm_consensus.vehicles.motor_orders import FRESH_S, MotorOrders
 
-ANSWER_S = 3.0  # a motor start or a refusal within this time is the response to the driver's arming request
+ANSWER_S = 3.0  # a motor start within this time is the response to the driver's arming request
+REASON_S = 0.3  # the reason for a refusal follows it within this time
+SETTLE_S = 5.0  # a check that still fails this long after the boot needs a repair; PX4's pass 1.4 s after it
 SPOOL_S = 5.0  # ArduPilot reports a take-off that it has accepted only when its motors are up to speed
 GAP_S = 0.07  # maximum interval between setpoints for PX4
 NEAR = 0.2  # m, below the take-off altitude, where the take-off ends
@@ -91,6 +93,7 @@ class Pilot:
         self._transform = WorldTransform(task.origin, task.model.height, task.level)
         self._tuning: Tuning | None = None
         self._asked = -math.inf  # time of the last arming request
+        self._booted = math.inf  # since when parameters and position are known, and yet a check fails
         self._had_mode = False  # while arming: the autopilot has been in GUIDED or OFFBOARD
         self._rising = self._flown = self._landing = False  # taking off; has been airborne; the driver is landing it
         self._spot: Vector | None = None  # m, where the take-off began
@@ -143,6 +146,7 @@ class Pilot:
         telemetry, accuracy, tuning = self.heard, self._accuracy, self._tuning
         state, why = self._state(now)
         fix = Fix.LOST if telemetry.silent(now) else accuracy.fix(telemetry)
+        cancels = bool(self._orders.cancelled) or now - self._booted > SETTLE_S
         return FlightReport(
             why=why,
             armed=telemetry.armed,
@@ -150,7 +154,7 @@ class Pilot:
             landed=LANDED.get(telemetry.landed, "unknown"),
             autopilot="" if telemetry.autopilot is None else telemetry.autopilot.name,
             wrong=tuple(map(str, tuning.faults)) if tuning is not None and tuning.settled else (),
-            vehicle=VehicleState(state, fix, accuracy.horizontal.value, accuracy.vertical.value),
+            vehicle=VehicleState(state, fix, accuracy.horizontal.value, accuracy.vertical.value, cancels),
         )
 
     def tick(self, now: float) -> list[Request]:
@@ -159,6 +163,7 @@ class Pilot:
         requests = telemetry_requests(telemetry, self._throttle, now)
         if autopilot is None or telemetry.kind not in MULTIROTORS or telemetry.silent(now):
             self._trajectory = None
+            self._watch(now)
             return requests
         if self._tuning is None:
             self._tuning = Tuning(autopilot, Stated(task.speed, task.model, task.extent), task.configure)
@@ -167,7 +172,19 @@ class Pilot:
         )
         self._accuracy.update(telemetry, now)
         writable = not (telemetry.armed or self.others or autopilot.unsupported(telemetry.version))
-        return requests + self._tuning.tick(now, writable) + self._act(self._state(now)[0], now, autopilot)
+        return requests + self._tuning.tick(now, writable) + self._act(self._watch(now), now, autopilot)
+
+    def _watch(self, now: float) -> LifeState:
+        """Return the state, and cancel an order that the vehicle cannot execute."""
+        telemetry, (state, why) = self.heard, self._state(now)
+        if not telemetry.armed:
+            if telemetry.refused >= self._orders.changed and now - telemetry.refused >= REASON_S:
+                self._orders.cancel(telemetry.refusal)
+            self._orders.watch("" if state is LifeState.READY else why, now)
+        is_stuck = state is LifeState.PREFLIGHT and self._tuning is not None and self._tuning.settled
+        is_stuck = is_stuck and not telemetry.unsure() and self._accuracy.fix(telemetry) is Fix.GOOD
+        self._booted = min(self._booted, now) if is_stuck else math.inf
+        return state
 
     def _state(self, now: float) -> tuple[LifeState, str]:
         """Return the state and its explanation."""
@@ -184,9 +201,7 @@ class Pilot:
         problem = next(self._problems(autopilot), "")
         if problem:
             return LifeState.PREFLIGHT, problem
-        refusal, when = telemetry.refusal
-        arming = f"arming refused: {refusal}" if now - when < ANSWER_S else "arming"
-        return LifeState.READY, next(self._orders.missing(now), arming)
+        return LifeState.READY, next(self._orders.missing(now), "arming")
 
     def _armed_state(self, now: float, autopilot: Autopilot) -> tuple[LifeState, str]:  # noqa: PLR0911
         """Return the state of a vehicle whose motors run. The first condition that holds decides."""
@@ -247,6 +262,8 @@ class Pilot:
                 f"the take-off altitude is {task.altitude:g} m, must be at least {LOWEST:g} m above the vehicle: "
                 "raise its position_m and altitude_m in the world file"
             )
+        if telemetry.fails_checks:
+            yield telemetry.refusal
 
     def _act(self, state: LifeState, now: float, autopilot: Autopilot) -> list[Request]:  # noqa: PLR0911
         """Return the requests to send in a state."""
@@ -254,10 +271,13 @@ class Pilot:
         if not (telemetry.follows_setpoints and telemetry.airborne):
             self._trajectory = None
         if not telemetry.armed:
-            if state is LifeState.READY and not any(self._orders.missing(now)):
-                return self._arm(now, autopilot)
+            is_ordered = state is LifeState.READY and self._orders.is_armed(now)
+            # PX4 arms only with setpoints. They start early, because it gets no second request after a refusal.
+            idle: list[Request] = [Fly(*_STILL, 0.0)] if is_ordered and autopilot.streamed else []
+            if is_ordered and not any(self._orders.missing(now)) and telemetry.refused < self._orders.changed:
+                return idle + self._arm(now, autopilot)
             self._had_mode = False
-            return []
+            return idle
         if state is LifeState.BOOTING:
             return []
         if state is LifeState.PILOT:
@@ -276,17 +296,16 @@ class Pilot:
 
     def _arm(self, now: float, autopilot: Autopilot) -> list[Request]:
         """Select GUIDED or OFFBOARD, then arm."""
-        requests: list[Request] = [Fly(*_STILL, 0.0)] if autopilot.streamed else []  # PX4 arms only with setpoints
         if self.heard.follows_setpoints:
             self._had_mode = True
             if self._throttle.due("arm", now):
                 self._asked = now
-                requests.append(FlightOrder(ARM, (1.0,)))
-            return requests
-        if self._had_mode:  # the pilot has selected another mode
-            self._orders.spent = True
+                return [FlightOrder(ARM, (1.0,))]
             return []
-        return requests + self._select(autopilot.ours, now, autopilot)
+        if self._had_mode:
+            self._orders.cancel(f"the pilot has selected {self.heard.mode}")
+            return []
+        return self._select(autopilot.ours, now, autopilot)
 
     def _take_off(self, now: float) -> list[Request]:
         """Let ArduPilot take off by itself; a setpoint would abort that."""

@@ -48,6 +48,7 @@ def telemetry_requests(telemetry: Telemetry, throttle: Throttle, now: float) -> 
     late = not telemetry.airborne or "CURRENT_MODE" not in telemetry.names
     if autopilot.streamed and late and throttle.due("heartbeat", now, POLL_S):
         requests.append(FlightOrder(REQUEST_MESSAGE, (float(HEARTBEAT),)))
-    if autopilot.streamed and now - telemetry.refusal[1] < AGAIN_S and throttle.due("checks", now, REFRESH_S):
+    refuses = now - telemetry.refused < AGAIN_S or (telemetry.fails_checks and not telemetry.armed)
+    if autopilot.streamed and refuses and throttle.due("checks", now, REFRESH_S):
         requests.append(FlightOrder(RUN_CHECKS))  # PX4 lists failed checks only when they change, or on request
     return requests

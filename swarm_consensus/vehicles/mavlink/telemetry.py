@@ -3,7 +3,7 @@
 Messages are duck-typed: ``get_type()`` and these fields, named as in pymavlink.
 
 ==========================  ==========================================================================================
-HEARTBEAT                   type, autopilot, base_mode, custom_mode, system_status (5 during a failsafe)
+HEARTBEAT                   type, autopilot, base_mode, custom_mode, system_status (failsafe; PX4: checks)
 CURRENT_MODE (PX4)          custom_mode, intended_custom_mode (they differ during a failsafe)
 EXTENDED_SYS_STATE          landed_state
 ATTITUDE_QUATERNION         q1 to q4, rollspeed, pitchspeed, yawspeed
@@ -13,7 +13,8 @@ GPS_GLOBAL_ORIGIN           latitude, longitude, altitude; requested with comman
 HOME_POSITION               z
 EKF_STATUS_REPORT           flags, pos_horiz_variance (ArduPilot)
 ESTIMATOR_STATUS (PX4)      flags, pos_horiz_accuracy, pos_vert_accuracy
-SYS_STATUS                  battery_remaining, voltage_battery, current_battery
+SYS_STATUS                  battery_remaining, voltage_battery, current_battery, onboard_control_sensors_enabled and
+                            onboard_control_sensors_health
 AUTOPILOT_VERSION           flight_sw_version; requested with command 512
 COMMAND_ACK                 command, result
 STATUSTEXT (ArduPilot)      text
@@ -42,7 +43,8 @@ from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE
 AUTOPILOTS = {each.number: each for each in (ARDUPILOT, PX4)}
 MULTIROTORS = {2, 3, 4, 13, 14, 15, 29, 35}  # MAV_TYPE: rotorcraft with 1 to 12 rotors
 ARMED = 128  # MAV_MODE_FLAG
-CRITICAL = 5  # MAV_STATE
+STANDBY, CRITICAL, TERMINATED = 3, 5, 8  # MAV_STATE
+PREARM = 1 << 28  # MAV_SYS_STATUS_PREARM_CHECK
 ON_GROUND, IN_AIR, TAKING_OFF = 1, 2, 3  # MAV_LANDED_STATE
 FIX_3D = 3  # GPS_FIX_TYPE
 SILENT_S = 1.0  # time without any message after which contact is lost
@@ -98,10 +100,10 @@ class Telemetry:
         self.charge = math.nan  # fraction of the battery's capacity
         self.voltage = math.nan  # V
         self.current = math.nan  # A
-        self.refusal = ("", -math.inf)  # why arming was refused, and when
+        self.refused = -math.inf  # when the autopilot last refused to arm, or to change its mode on the ground
         self.accepted: dict[int, float] = {}  # when each command was last accepted
         self.restarts = 0
-        self._critical = False
+        self._status = 0  # MAV_STATE
         self._changed = self._alarmed = -math.inf  # when the mode changed, and when the last alarm was raised
         self._forget()
 
@@ -120,6 +122,8 @@ class Telemetry:
         self._attitude: tuple[Quaternion, Vector, float] | None = None
         self._located = self._fixed = self._glitched = self._current_mode = -math.inf  # time of the last report of each
         self._checks: list[str] = []  # failed pre-arm checks in PX4's last report
+        self._objection = ""  # ArduPilot's last text about a failed check
+        self._prearm_fails = True  # according to SYS_STATUS
         self._uptimes: dict[str, float] = {}
         self._clock = ClockSync()
 
@@ -157,6 +161,23 @@ class Telemetry:
         (north, east, down), offset = self.motion.position, self.resets.offset
         return north - offset[0], east - offset[1], down - offset[2]
 
+    @property
+    def fails_checks(self) -> bool:
+        """Whether the autopilot's own pre-arm checks are known to fail.
+
+        PX4 reports them for its present mode. They tell about OFFBOARD only in HOLD with GNSS: other modes need sticks
+        or setpoints. Its kill switch shows in every mode.
+        """
+        if self.autopilot is not PX4:
+            return self._prearm_fails
+        is_telling = self.mode == PX4.holding and self.origin is not None and self.has_fix
+        return self._status == TERMINATED or (is_telling and self._status != STANDBY)
+
+    @property
+    def refusal(self) -> str:
+        """Why the autopilot does not arm, if it does not."""
+        return f"arming refused: {', '.join(self._checks) or self._objection or UNEXPLAINED}"
+
     def silent(self, now: float) -> bool:
         """Return whether contact with the autopilot is lost."""
         return now - self.heard > SILENT_S
@@ -189,9 +210,9 @@ class Telemetry:
             self.resets.clear()
             self.origin = self._latest_origin
         critical = message.system_status == CRITICAL
-        if critical and not self._critical:
+        if critical and self._status != CRITICAL:
             self._alarmed = now
-        self._critical = critical
+        self._status = message.system_status
         autopilot = self.autopilot
         if autopilot is None or now - self._current_mode < CAUSE_S:
             return
@@ -273,7 +294,11 @@ class Telemetry:
         if _finite(*deviation):
             self.deviation = deviation
 
-    def _on_battery(self, message: Any, _: float) -> None:
+    def _on_system(self, message: Any, _: float) -> None:
+        fails = bool(message.onboard_control_sensors_enabled & ~message.onboard_control_sensors_health & PREARM)
+        if self._prearm_fails and not fails:
+            self._objection = ""
+        self._prearm_fails = fails
         self.charge = message.battery_remaining / 100.0 if 0 <= message.battery_remaining <= 100 else math.nan
         self.voltage = message.voltage_battery / 1000.0 if message.voltage_battery != 0xFFFF else math.nan
         self.current = message.current_battery / 100.0 if message.current_battery >= 0 else math.nan
@@ -285,12 +310,8 @@ class Telemetry:
     def _on_ack(self, message: Any, now: float) -> None:
         if not message.result:
             self.accepted[message.command] = now
-        if message.command not in (ARM, SET_MODE) or not message.result or self.armed:
-            return
-        if self._checks:
-            self.refusal = (", ".join(self._checks), now)
-        elif self.refusal[0] == UNEXPLAINED or now - self.refusal[1] > CAUSE_S:  # ArduPilot's reason follows as text
-            self.refusal = (UNEXPLAINED, now)
+        elif message.command in (ARM, SET_MODE) and not self.armed:
+            self.refused = now
 
     def _on_event(self, message: Any, now: float) -> None:
         if message.id == events.REPORT:
@@ -307,7 +328,7 @@ class Telemetry:
         text = " ".join(text.replace("\0", " ").split())
         low = text.lower()
         if low.startswith(REFUSALS):
-            self.refusal = (text, now)
+            self._objection = text
         elif any(word in low for word in ALARMS) and "cleared" not in low:
             self.cause, self._alarmed = text, now
 
@@ -323,7 +344,7 @@ _READERS: dict[str, Callable[[Telemetry, Any, float], None]] = {
     "HOME_POSITION": Telemetry._on_home,
     "EKF_STATUS_REPORT": Telemetry._on_ekf_status,
     "ESTIMATOR_STATUS": Telemetry._on_estimator_status,
-    "SYS_STATUS": Telemetry._on_battery,
+    "SYS_STATUS": Telemetry._on_system,
     "AUTOPILOT_VERSION": Telemetry._on_version,
     "COMMAND_ACK": Telemetry._on_ack,
     "EVENT": Telemetry._on_event,
