@@ -6,11 +6,14 @@ import math
 from collections.abc import Sequence
 from typing import Final
 
+import numpy as np
+
 from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.memory import ScanMemory
+from swarm_consensus.safety.sensing.near_zone import NearZone
 from swarm_consensus.safety.sensing.outline import FreeOutline
 from swarm_consensus.safety.sensing.people import PeopleLimit
 from swarm_consensus.safety.sensing.scan import Scan, ScanError, cleaned
@@ -49,6 +52,7 @@ class Perception:
         self._stopping: float = vehicle.stopping(speed)
         self._lookout = lookout + self._stopping + speed * self._age
         self._memory = ScanMemory(self._models, vehicle.radius + vehicle.reach if vehicle.dims == 3 else math.inf)
+        self._zones = [NearZone(model, speed * model.timeout) for model in self._models]
         self._sectors = Sectors()
         self._views: dict[int, ScanView] = {}  # the newest of each scanner
         self._times = [-math.inf] * count  # s, of each scanner's newest usable scan
@@ -104,6 +108,8 @@ class Perception:
         """Discard all scans, because the odometry that placed them has jumped or the vehicle was out of control."""
         self._views, self._is_traced = {}, False
         self._memory.clear()
+        for zone in self._zones:
+            zone.is_reset = True
 
     def update(self, scans: Sequence[Scan], own: RobotPlace, clearance: float, margin: float) -> None:
         """Add the result of `receive`.
@@ -111,12 +117,20 @@ class Perception:
         All space within the `clearance` of the robot's segment is free, and its body is within a further `margin`; m.
         """
         horizon, people = clearance + self._lookout, self.people
+        seen = self._sectors if self._is_traced else None
+        doubts: list[list[bool]] = [self._zones[scan.scanner].doubtful(scan, seen, clearance) for scan in scans]
+        for zone in self._zones:
+            horizon = max(horizon, float(zone.horizon) + self._stopping)
         radius = horizon
         if people is not None:
             radius = max(radius, clearance + margin + self._stopping + people.distance(self._age))
-        for scan in scans:
+        for scan, doubtful in zip(scans, doubts, strict=True):
+            if True in doubtful:
+                if np.count_nonzero(~(np.isnan(scan.ranges) | doubtful)) < 2:
+                    continue
+                scan.ranges[doubtful] = math.nan  # in place, so that the map keeps what is near
             explained = [] if people is None else people.explained(scan, radius + self._travel)
-            view = ScanView(scan, self._models[scan.scanner], radius + self._travel, explained)
+            view = ScanView(scan, self._models[scan.scanner], radius + self._travel, explained, doubtful)
             self._views[view.scanner] = view
             self._memory.add(view, horizon)
         if scans or not self._is_traced:

@@ -13,6 +13,7 @@ from swarm_consensus.arrays import Array
 
 MOST_BEAMS: Final = 8192
 _CONTACT: Final = 1e-3  # m
+_ROUNDED: Final = 0.005  # rad by which a beam may lie outside a field of view that is given to two decimals
 _OVERLAP: Final = 0.5  # rad by which a sweep may exceed a full turn; the excess is ignored
 
 
@@ -83,9 +84,10 @@ class ScanError(ValueError):
 
 
 def masked_beams(scan: Scan, model: ScannerModel) -> NDArray[np.bool_]:
-    """Return which beams hit the robot's own body, (k,)."""
+    """Return which beams lie outside the field of view or hit the robot's own body, (k,)."""
     angles = scan.angle_min + scan.angle_increment * np.arange(len(scan.ranges))
-    masked = np.zeros(len(angles), dtype=bool)
+    off_centre = np.abs((angles + math.pi) % math.tau - math.pi)
+    masked: NDArray[np.bool_] = off_centre > 0.5 * model.field_of_view + _ROUNDED
     for first, last in model.mask:
         masked |= (angles - first) % math.tau <= (last - first) % math.tau
     return masked
@@ -94,7 +96,7 @@ def masked_beams(scan: Scan, model: ScannerModel) -> NDArray[np.bool_]:
 def cleaned(scan: Scan, model: ScannerModel) -> Scan:
     """Return a copy of at most one turn, in which each range is a return, +inf or NaN. Raises `ScanError`.
 
-    Masked and invalid beams become NaN, and -inf becomes a return at the scanner itself.
+    Beams that are invalid or among the `masked_beams` become NaN. -inf becomes a return at the scanner itself.
     """
     _check(scan)
     ranges = np.array(scan.ranges[: math.ceil(math.tau / scan.step - 1e-6)], dtype=float)
@@ -119,7 +121,7 @@ def cleaned(scan: Scan, model: ScannerModel) -> Scan:
         velocity=(float(u), float(v)),
         yaw_rate=float(scan.yaw_rate),
     )
-    if model.mask:
+    if model.mask or model.field_of_view < math.tau:
         ranges[masked_beams(clean, model)] = math.nan
     if np.count_nonzero(np.isnan(ranges)) > len(ranges) - 2:
         raise ScanError(f"fewer than 2 of its {len(ranges)} ranges are valid; check that the scanner is not covered")

@@ -36,7 +36,8 @@ _WIDE_GAP: Final = 0.05  # rad of invalid beams, beyond which older scans must n
 class ScanView:
     """The free polygon of a `cleaned` scan, counter-clockwise, cut off at `radius`, m, from the scanner.
 
-    `explained` tells for each beam whether it ends on a wall of the map; it may be empty.
+    `explained` tells for each beam whether it ends on a wall of the map; `doubtful` tells whether it is NaN because
+    of the `NearZone`, so that older scans may fill its direction. Both may be empty.
 
     Attributes
     ----------
@@ -48,7 +49,9 @@ class ScanView:
         Returns of a single beam, m. Such an obstacle may fit between the beams of the next scan.
     """
 
-    def __init__(self, scan: Scan, model: ScannerModel, radius: float, explained: list[bool]) -> None:
+    def __init__(
+        self, scan: Scan, model: ScannerModel, radius: float, explained: list[bool], doubtful: list[bool]
+    ) -> None:
         self.scanner: int = scan.scanner
         self.time: float = scan.time
         self.heading: float = scan.heading
@@ -64,6 +67,9 @@ class ScanView:
             scan.velocity[0] * scan.time_increment,
             scan.velocity[1] * scan.time_increment,
         )
+        self._masked: list[bool] = doubtful
+        if model.mask or model.field_of_view < math.tau:
+            self._masked = (masked_beams(scan, model) | (doubtful or False)).tolist()
         ranges = vec[float](scan.ranges)
         valid = vec[i64]()
         for beam in range(i64(len(ranges))):
@@ -78,7 +84,7 @@ class ScanView:
         self, scan: Scan, model: ScannerModel, radius: float, ranges: vec[float], valid: vec[i64], explained: list[bool]
     ) -> tuple[vec[float], vec[i64]]:
         """Return the free range, m, and the kind of the sector that follows each valid beam."""
-        masked: list[bool] = masked_beams(scan, model).tolist() if model.mask else []
+        masked = self._masked
         error: float = model.error
         thinnest: float = model.thinnest
         most: float = scan.range_max
