@@ -15,7 +15,7 @@ import shapely
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.judge import Judge, Tell
-from swarm_consensus.robot.messages import LifeState
+from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.robots import SPARE
@@ -61,6 +61,7 @@ class AssumptionJudge(Judge):
         self._error = np.maximum(np.array([model.localisation for model in models]) + SPARE * tracking, tracking)
         self._parking = shapely.union_all([shapely.Polygon(corners) for corners in scenario.parking_m])
         self._first: dict[str, Breach] = {}
+        self._statuses: tuple[Status | None, ...] = (None,) * len(robots)  # of the last tick
         self._record: TickRecord | None = None  # of the coming period
         self._periods: list[tuple[TickRecord, Array]] = []  # not checked yet, with the true positions at their ends
         self._strayed: dict[str, float] = {}  # m, each robot's largest excess over the bound of A1
@@ -71,7 +72,10 @@ class AssumptionJudge(Judge):
         self._scripted = [*_scripted(scenario, robots)]
 
     def look(self, record: TickRecord) -> None:
-        self._record = record
+        before, self._statuses = self._statuses, record.status
+        # between two reports of a node, its last status is repeated
+        fresh = [None if new is old else new for new, old in zip(record.status, before, strict=True)]
+        self._record = msgspec.structs.replace(record, status=tuple(fresh))
         if self._off or False in record.alive.tolist():
             self._check_unpowered(record)
         for obstacle in self._scenario.obstacles:

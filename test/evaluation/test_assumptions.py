@@ -86,7 +86,7 @@ def test_a_body_near_its_segment_breaks_nothing(position: list[float]) -> None:
 
 
 def test_a_body_off_its_segment_is_counted_with_how_far() -> None:
-    scene = Scene().show([[1.0, 0.7, 6.0]], TRAILING).show([[1.0, 0.8, 6.0]], TRAILING)
+    scene = Scene().show([[1.0, 0.7, 6.0]], TRAILING).show([[1.0, 0.8, 6.0]], replace(TRAILING))
     assert scene.found == ["A1 at 0.05 s, a: tracking error in m is 0.7, bound 0.5"]
     assert scene.said == ["a exceeds its tracking error bound"]
     assert scene.judge.metrics()["strayed"] == {"robots": 1, "most_m": pytest.approx(0.3)}
@@ -103,6 +103,10 @@ def test_a_robot_that_is_off_silent_or_disarmed_has_no_tracking_error() -> None:
     assert (
         not Scene().show(away, TRAILING, off=0).show(away, None).show(away, replace(TRAILING, armed="disarmed")).found
     )
+
+
+def test_a_status_that_a_transport_repeats_is_not_compared_with_later_positions() -> None:
+    assert not Scene().show([[2.0, 0.0, 6.0]], TRAILING).show([[3.0, 0.0, 6.0]], TRAILING).found
 
 
 def test_only_wind_beyond_the_data_makes_a_run_with_strays() -> None:
@@ -149,7 +153,7 @@ def test_a_rover_that_rolls_on_without_power_breaks_a5() -> None:
 def test_a_position_error_within_the_bound_that_the_driver_reports_keeps_a6() -> None:
     warned = replace(TRAILING, vehicle=VehicleState(LifeState.IN_SWARM, horizontal=3.0))
     scene = Scene().show([[0, 0, 6]], TRAILING, error=0.4).show([[0, 0, 6]], warned, error=2.0)
-    assert scene.show([[0, 0, 6]], warned, error=4.0).found == [
+    assert scene.show([[0, 0, 6]], replace(warned), error=4.0).found == [
         "A6 at 0.10 s, a: horizontal position error in m is 4, bound 3"
     ]
 
