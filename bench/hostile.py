@@ -11,6 +11,7 @@ import math
 import sys
 from dataclasses import replace
 from functools import partial
+from typing import Any
 
 import numpy as np
 import shapely
@@ -38,8 +39,8 @@ GARBAGE = (math.nan, math.inf, -math.inf, 1e300, 1e5)
 class Hostile(Agent):
     """A robot with a hostile program on board, which knows what the robot knows."""
 
-    def __init__(self, config: AgentConfig, seed: int = 0) -> None:
-        super().__init__(config)
+    def __init__(self, config: AgentConfig, seed: int = 0, **parts: Any) -> None:
+        super().__init__(config, **parts)
         self._rng = np.random.default_rng([seed, config.index])
         self._tactic, self._until, self._excess = "silence", 0, 1.0
         outlines = [config.fence, *[wall.polygon for wall in config.obstacles]]
@@ -50,8 +51,11 @@ class Hostile(Agent):
             self._tactic, self._excess = str(self._rng.choice(TACTICS)), float(self._rng.choice([1.0, 1.0, 3.0]))
             self._until = tick_input.tick + int(self._rng.uniform(0.5, 8.0) * self.config.rate)
         if tick_input.odometry is not None:
-            tick_input.external = ExternalInput(self._command(tick_input.tick, tick_input.odometry))
+            tick_input.external = self._input(tick_input.tick, tick_input.odometry)
         return super().tick(tick_input, report=report)
+
+    def _input(self, tick: int, odometry: Odometry) -> ExternalInput | None:
+        return ExternalInput(self._command(tick, odometry))
 
     def _command(self, tick: int, odometry: Odometry) -> VelocityCommand | None:
         config, rng, tactic = self.config, self._rng, self._tactic
