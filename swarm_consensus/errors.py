@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from difflib import get_close_matches
+from typing import TypeVar
 
 import msgspec
 
 # What decoding arbitrary bytes may raise. The nesting that causes a RecursionError depends on the caller's stack.
 UNREADABLE = (msgspec.MsgspecError, ValueError, RecursionError, OverflowError)
+_Decoded = TypeVar("_Decoded")
 
 
 class SwarmError(Exception):
@@ -25,6 +27,14 @@ class InputError(SwarmError):
     def __reduce__(self) -> tuple[type[InputError], tuple[tuple[str, ...]]]:
         """Pickle the problems rather than the joined text: sweeps run in other processes."""
         return type(self), (self.problems,)
+
+
+def try_decode(decoder: msgspec.msgpack.Decoder[_Decoded], data: bytes | msgspec.Raw) -> _Decoded | None:
+    """Decode untrusted bytes; return None if they are malformed."""
+    try:
+        return decoder.decode(data)
+    except UNREADABLE:
+        return None
 
 
 def nearest(word: str, known: Iterable[str]) -> str:

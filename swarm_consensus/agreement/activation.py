@@ -16,7 +16,7 @@ from msgspec import Meta
 
 from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.renumbering import Renumbering
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.network.manifest import BundleFault, Manifest, check
 
@@ -96,9 +96,8 @@ class Activations:
 
     def apply(self, index: int, command: bytes) -> bytes:
         """Apply a request. A rejected one changes nothing and returns the reason."""
-        try:
-            request = _decoder.decode(command)
-        except UNREADABLE:
+        request = try_decode(_decoder, command)
+        if request is None:
             return _encoder.encode("bytes that are no request about bundles")
         if isinstance(request, Announce):
             return _encoder.encode(self._announce(index, request))
@@ -106,10 +105,7 @@ class Activations:
 
     def subject(self, command: bytes) -> bytes:
         """Return a command's deduplication key: of several commands with the same key, the first is enough."""
-        try:
-            request = _decoder.decode(command)
-        except UNREADABLE:
-            return command
+        request = try_decode(_decoder, command)
         return _encoder.encode((request.manifest, request.needed)) if isinstance(request, Announce) else command
 
     def hurries(self, command: bytes) -> bool:

@@ -23,7 +23,7 @@ from msgspec import Meta
 
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.raft.messages import Count, Member
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 
 NOBODY = 256
 MOST = 16  # slots per resource
@@ -137,15 +137,9 @@ def pack(said: Request | tuple[Held, ...]) -> bytes:
 
 def read_request(data: bytes | msgspec.Raw) -> Request | None:
     """Decode a request, or return None if it is malformed."""
-    try:
-        return _request_decoder.decode(data)
-    except UNREADABLE:
-        return None
+    return try_decode(_request_decoder, data)
 
 
 def read_state(data: bytes | msgspec.Raw) -> tuple[Held, ...] | None:
     """Decode a state, or return None if it is malformed."""
-    try:
-        return _state_decoder.decode(data)
-    except UNREADABLE:
-        return None
+    return try_decode(_state_decoder, data)

@@ -10,7 +10,7 @@ import msgspec
 from swarm_consensus.agreement.errors import AgreementError
 from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.renumbering import Renumbering
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 
 KEPT = 10_000  # the newest lines, which are always stored
 ROLLED = 1000  # lines by which a checkpoint advances
@@ -94,9 +94,8 @@ class LineLedger:
 
     def apply(self, index: int, command: bytes) -> bytes:
         """Append a line; return its number, counted from 1, or 0 if the command is rejected."""
-        try:
-            line = _line_decoder.decode(command)
-        except UNREADABLE:
+        line = try_decode(_line_decoder, command)
+        if line is None:
             return _encoder.encode(0)
         number = self.checkpoint.number + len(self.lines) + 1
         if isinstance(line.member, int) and number > self._kept:

@@ -13,7 +13,7 @@ from swarm_consensus.agreement.raft.messages import Count, Entry, Member
 from swarm_consensus.agreement.renumbering import Configured, Renumbered, Renumbering, is_prefix
 from swarm_consensus.agreement.roster_record import RosterRecord, pack_roster
 from swarm_consensus.agreement.sessions import Machine
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 
 # Names of the shipped state machines whose commands `swarm log` decodes. They are part of the stored format.
 REPORTS, LOCKS, PERMITS, JOBS = "reports", "locks", "permit", "job"
@@ -50,11 +50,8 @@ def pack(machine: str, data: bytes) -> bytes:
 
 def unpack(command: bytes) -> tuple[str, bytes] | None:
     """Decode a command into the state machine's name and the payload, or return None if it is malformed."""
-    try:
-        found = _decoder.decode(command)
-    except UNREADABLE:
-        return None
-    return found.machine, found.data
+    found = try_decode(_decoder, command)
+    return None if found is None else (found.machine, found.data)
 
 
 def pack_report(report: Report) -> bytes:
@@ -64,10 +61,7 @@ def pack_report(report: Report) -> bytes:
 
 def read_report(data: bytes) -> Report | None:
     """Decode a report, or return None if it is malformed."""
-    try:
-        return _report_decoder.decode(data)
-    except UNREADABLE:
-        return None
+    return try_decode(_report_decoder, data)
 
 
 @runtime_checkable

@@ -10,7 +10,7 @@ from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.lease_client import LockClient, Queues
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.agreement.semaphore import Ask, GiveBack, Place, Renew, Semaphores, pack, read
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 
 
 class Take(Ask, frozen=True, tag=16):
@@ -31,9 +31,8 @@ class NamedLocks(Semaphores):
 
     def apply(self, index: int, command: bytes) -> bytes:
         """Apply a request, and delete its lock if that is idle and not configured."""
-        try:
-            request = read(command) or _take_decoder.decode(command)
-        except UNREADABLE:
+        request = read(command) or try_decode(_take_decoder, command)
+        if request is None:
             return msgspec.msgpack.encode(0)
         name = request.place
         place = self.places.setdefault(name, Place(1))

@@ -19,7 +19,7 @@ from numpy.random import Generator
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.agreement.requests import Answer
 from swarm_consensus.agreement.sessions import Open, Outcome, Sessions, Verdict, pack
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import UNREADABLE, try_decode
 
 PENDING = 1024  # limit on commands without a result; further ones are rejected
 BATCH_HEADER, COMMAND_HEADER = 24, 3  # largest encoding overhead, bytes
@@ -48,9 +48,8 @@ class BatchSessions(Sessions):
     restores = 0  # number of snapshots restored
 
     def apply(self, index: int, data: bytes) -> Outcome:
-        try:
-            batch = _batch_decoder.decode(data)
-        except UNREADABLE:
+        batch = try_decode(_batch_decoder, data)
+        if batch is None:
             return super().apply(index, data)
         session = self._table.pop(batch.session, None)
         if session is None:

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 import msgspec
 
 from swarm_consensus.agreement.raft.messages import Count
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 
 AROUND = 24  # bytes of an entry besides the names
 _START = b"\x95\x03"  # how every encoded part begins
@@ -31,10 +31,7 @@ _decoder = msgspec.msgpack.Decoder(RosterPart)
 
 def read_part(data: bytes) -> RosterPart | None:
     """Decode the data of an entry, or return None if it is no part of a roster."""
-    try:
-        return _decoder.decode(data) if data.startswith(_START) else None
-    except UNREADABLE:
-        return None
+    return try_decode(_decoder, data) if data.startswith(_START) else None
 
 
 def pack_roster(names: Sequence[str], setup: int, most: int) -> Iterator[bytes]:

@@ -17,7 +17,7 @@ import msgspec
 from swarm_consensus.agreement.errors import SettingsError
 from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.renumbering import NOBODY, Renumbering
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 
 
 class Ask(msgspec.Struct, array_like=True, frozen=True, tag=0):
@@ -96,10 +96,7 @@ _state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State
 
 def read(data: bytes) -> Request | None:
     """Decode a request, or return None if it is malformed."""
-    try:
-        return _request_decoder.decode(data)
-    except UNREADABLE:
-        return None
+    return try_decode(_request_decoder, data)
 
 
 def pack(request: Request) -> bytes:

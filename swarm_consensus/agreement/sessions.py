@@ -12,7 +12,7 @@ import msgspec
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.raft.messages import Count
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import UNREADABLE, try_decode
 
 Verdict: TypeAlias = Literal["opened", "done", "superseded", "early", "expired", "unreadable"]
 
@@ -83,10 +83,7 @@ def pack(request: Open | Command) -> bytes:
 
 def unpack(data: bytes) -> Open | Command | None:
     """Decode the data of a log entry, or return None if it is malformed."""
-    try:
-        return _request_decoder.decode(data)
-    except UNREADABLE:
-        return None
+    return try_decode(_request_decoder, data)
 
 
 class Sessions:

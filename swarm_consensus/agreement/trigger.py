@@ -33,7 +33,7 @@ import msgspec
 
 from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.renumbering import Renumbering
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.kinds import RULING
 
 REMEMBERED = 16  # latest attempts retained per job
@@ -177,10 +177,7 @@ _state_decoder = msgspec.msgpack.Decoder(dict[str, _Stored])
 
 def read(data: bytes) -> Request | None:
     """Decode a request, or return None if it is malformed."""
-    try:
-        return _request_decoder.decode(data)
-    except UNREADABLE:
-        return None
+    return try_decode(_request_decoder, data)
 
 
 def pack(request: Request) -> bytes:
@@ -475,10 +472,7 @@ def pack_ruling(ruling: JobRuling) -> bytes:
 
 def read_ruling(data: bytes) -> JobRuling | None:
     """Decode a ruling, or return None if it is malformed."""
-    try:
-        return _ruling_decoder.decode(data[len(RULING) :])
-    except UNREADABLE:
-        return None
+    return try_decode(_ruling_decoder, data[len(RULING) :])
 
 
 class Executor:

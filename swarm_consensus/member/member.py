@@ -37,7 +37,7 @@ from swarm_consensus.agreement.pipeline import PENDING
 from swarm_consensus.agreement.raft.messages import Message
 from swarm_consensus.agreement.raft.quorum import has_majority
 from swarm_consensus.agreement.raft.settings import Settings
-from swarm_consensus.errors import UNREADABLE, InputError, nearest
+from swarm_consensus.errors import InputError, nearest, try_decode
 from swarm_consensus.member.datagrams import MemberWire
 from swarm_consensus.member.doorbell import Doorbell
 from swarm_consensus.member.jobs import JobRunner
@@ -513,10 +513,7 @@ class Member:
         datagram = self._datagrams.read(bytes(data))
         if datagram is None:
             return None
-        try:
-            message = _decoder.decode(datagram.payload)
-        except UNREADABLE:
-            message = None
+        message = try_decode(_decoder, datagram.payload)
         if message is None or (message.sender, message.to) != (datagram.sender, self._own):
             name = self.names[datagram.sender]
             self._datagrams.refuse(f"from '{name}' that are damaged or meant for another member; check the addresses")

@@ -12,7 +12,7 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta, Raw
 
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.frame import Bitmap, Count, Index, unpack_ids
 from swarm_consensus.network.keys import SIGNATURE
 
@@ -46,11 +46,8 @@ _decoder = msgspec.msgpack.Decoder(Parcel)
 
 def read(raw: Raw | bytes) -> Parcel | None:
     """Decode a parcel; return None if it is invalid."""
-    try:
-        parcel = _decoder.decode(raw)
-    except UNREADABLE:
-        return None
-    return parcel if parcel.part < parcel.parts else None
+    parcel = try_decode(_decoder, raw)
+    return parcel if parcel is not None and parcel.part < parcel.parts else None
 
 
 def write(parcel: Parcel) -> Raw:

@@ -9,7 +9,7 @@ import msgspec
 import numpy as np
 from sensor_msgs.msg import LaserScan
 
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.safety.sensing.scan import Scan
 
 LOCKSTEP_SCANS = "scans"  # topic of `pack_scans`
@@ -39,7 +39,4 @@ def pack_scans(tick: int, scans: Sequence[Scan]) -> bytes:
 
 def unpack_scans(data: bytes) -> tuple[int, tuple[Scan, ...]]:
     """Return the tick and the scans that `pack_scans` wrote. Invalid data gives the tick -1."""
-    try:
-        return _decoder.decode(data)
-    except UNREADABLE:
-        return -1, ()
+    return try_decode(_decoder, data) or (-1, ())

@@ -7,7 +7,7 @@ from hashlib import blake2b
 import msgspec
 
 from swarm_consensus.agreement.raft.messages import Chunk, Snapshot
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 
 _encoder = msgspec.msgpack.Encoder()
 _decoder = msgspec.msgpack.Decoder(Snapshot)
@@ -60,8 +60,5 @@ class Incoming:
         complete, self._identity, self._data = self._data, (0, b""), bytearray()
         if digest_of(complete) != chunk.digest:
             return None
-        try:
-            snapshot = _decoder.decode(complete)
-        except UNREADABLE:
-            return None
-        return snapshot if snapshot.index == chunk.index else None
+        snapshot = try_decode(_decoder, complete)
+        return snapshot if snapshot is not None and snapshot.index == chunk.index else None

@@ -40,7 +40,7 @@ import msgspec
 
 from swarm_consensus.agreement.raft.errors import AgreementError, SettingsError
 from swarm_consensus.agreement.raft.messages import MEMBERS, Config, Entry, Snapshot
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 
 _encoder = msgspec.msgpack.Encoder()
 _decoder = msgspec.msgpack.Decoder(Config)
@@ -88,9 +88,8 @@ def is_sound(entry: Entry) -> bool:
     """Return False for a configuration entry that is unreadable, has no voter or lists a member twice."""
     if entry.kind != MEMBERS:
         return True
-    try:
-        config = _decoder.decode(entry.data)
-    except UNREADABLE:
+    config = try_decode(_decoder, entry.data)
+    if config is None:
         return False
     return bool(config.voters) and len({*config.voters, *config.learners}) == len(config.voters) + len(config.learners)
 

@@ -28,7 +28,7 @@ import numpy as np
 from msgspec import Raw
 from numpy.typing import NDArray
 
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 
 _BASE = 512  # radix of the bid encoding; exceeds the number of robots
 _NO_BIDDER = 256  # bidder of a slot without a bid
@@ -118,9 +118,8 @@ class Auction:
 
     def merge(self, table: bytes | Raw) -> bool:
         """Merge a received table and return whether it differed from the local one. Malformed input is ignored."""
-        try:
-            message = _decoder.decode(table)
-        except UNREADABLE:
+        message = try_decode(_decoder, table)
+        if message is None:
             return False
         count, rest = divmod(len(message.bids), _WIDTH)
         if rest or message.first < 0 or message.first + count > len(self._bids):

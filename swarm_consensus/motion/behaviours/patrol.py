@@ -16,7 +16,7 @@ from msgspec import Meta, Raw
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.potential import attraction
 
@@ -84,11 +84,8 @@ class Patrol:
 
     def _receive(self, sender: int, payload: Raw, tick: int) -> None:
         """Merge another robot's note, ignoring one that is malformed or from the future."""
-        try:
-            message = _decoder.decode(payload)
-        except UNREADABLE:
-            return
-        if len(message.idle) == 2 * len(self._visited) and message.tick <= tick + AHEAD:
+        message = try_decode(_decoder, payload)
+        if message is not None and len(message.idle) == 2 * len(self._visited) and message.tick <= tick + AHEAD:
             visited = message.tick - np.rint(np.frombuffer(message.idle, "<u2") / self._period).astype(np.int64)
             self._visited = np.maximum(np.minimum(visited, tick), self._visited)
             self._going[sender] = (message.going, tick)

@@ -13,7 +13,7 @@ import msgspec
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import UNREADABLE, try_decode
 from swarm_consensus.network.frame import FASTEST, MTU
 from swarm_consensus.robot.messages import STOP, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.scenario.systems import read_reports
@@ -72,10 +72,7 @@ def pack_input(tick_input: TickInput) -> bytes:
 
 def unpack_input(data: bytes) -> TickInput | None:
     """Deserialise a tick input, or return None if the data is invalid."""
-    try:
-        return _inputs.decode(data)
-    except UNREADABLE:
-        return None
+    return try_decode(_inputs, data)
 
 
 def pack_output(tick: int, response: TickOutput, left: bool = False) -> bytes:

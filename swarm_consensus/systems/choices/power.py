@@ -14,7 +14,7 @@ import numpy as np
 from msgspec import Meta, Raw
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.optimization.charging import Charging
 from swarm_consensus.optimization.loans import LARGEST, Loans, Purse, potential
 from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettings, Offer
@@ -115,7 +115,4 @@ class RunningPower(Settling):
 
 def read_share(entry: Raw) -> Share | None:
     """Decode a power entry; return None if it is malformed."""
-    try:
-        return _decoder.decode(entry)
-    except UNREADABLE:
-        return None
+    return try_decode(_decoder, entry)

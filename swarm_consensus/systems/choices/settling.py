@@ -10,7 +10,7 @@ import msgspec
 from msgspec import Raw
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.optimization.negotiator import Negotiator, Offer, offers_in
 from swarm_consensus.robot.messages import Odometry
 
@@ -102,7 +102,4 @@ class Settling:
 
 def read_offer(entry: Raw) -> Offer | None:
     """Decode an offer; return None if it is malformed."""
-    try:
-        return _offer_decoder.decode(entry)
-    except UNREADABLE:
-        return None
+    return try_decode(_offer_decoder, entry)

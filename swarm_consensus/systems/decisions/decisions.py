@@ -17,7 +17,7 @@ from swarm_consensus.agreement.byzantine.decision import Timing
 from swarm_consensus.agreement.byzantine.votes import KeyRing, KeySigner
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.arrays import Array
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import UNREADABLE, try_decode
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.robot.disk import Disk
@@ -240,8 +240,5 @@ class Decisions:
 
 
 def _read(data: bytes) -> _DecisionMessage | None:
-    try:
-        message = _decoder.decode(data)
-    except UNREADABLE:
-        return None
-    return message if message.question >= 0 else None
+    message = try_decode(_decoder, data)
+    return message if message is not None and message.question >= 0 else None

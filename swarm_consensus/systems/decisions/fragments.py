@@ -12,7 +12,7 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.mesh_parts import LARGEST
 
 AROUND = 40  # maximum overhead of a fragment, bytes
@@ -51,11 +51,8 @@ def cut(letter: bytes) -> list[bytes]:
 
 def read(payload: bytes) -> Fragment | None:
     """Decode a fragment; return None if it is malformed."""
-    try:
-        fragment = _decoder.decode(payload)
-    except UNREADABLE:
-        return None
-    return fragment if fragment.part < fragment.parts else None
+    fragment = try_decode(_decoder, payload)
+    return fragment if fragment is not None and fragment.part < fragment.parts else None
 
 
 class FragmentInbox:

@@ -28,7 +28,7 @@ from swarm_consensus.agreement.trigger import (
     Triggers,
 )
 from swarm_consensus.arrays import Array
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.frame import Note, packed
 from swarm_consensus.robot.devices import EXECUTOR, Devices
 
@@ -277,7 +277,4 @@ class JobClient(LogClient):
 
 def read_effort(note: Note) -> Effort | None:
     """Decode a request to the executor; return None if it is malformed."""
-    try:
-        return _decoder.decode(note.words)
-    except UNREADABLE:
-        return None
+    return try_decode(_decoder, note.words)

@@ -10,7 +10,7 @@ from typing import Annotated, NamedTuple
 import msgspec
 from msgspec import Meta
 
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, simplified
 
 TOPIC = "plan"  # of the note
@@ -57,11 +57,8 @@ def encode(plan: MotionPlan, rate: int) -> bytes:
 @lru_cache(maxsize=512)  # the robots of one process receive the same messages
 def decode(payload: bytes, rate: int) -> MotionPlan | None:
     """Decode a plan; return None if it is malformed."""
-    try:
-        read = _decoder.decode(payload)
-    except UNREADABLE:
-        return None
-    if sum([math.hypot(x, y) for _, x, y in read.steps[1:]]) > _LONGEST:
+    read = try_decode(_decoder, payload)
+    if read is None or sum([math.hypot(x, y) for _, x, y in read.steps[1:]]) > _LONGEST:
         return None
     points = zip(*map(accumulate, zip(*read.steps, strict=True)), strict=True)
     trajectory = [(tick / rate, x / 100.0, y / 100.0) for tick, x, y in points]

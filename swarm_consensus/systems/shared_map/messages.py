@@ -10,7 +10,7 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta, Raw
 
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.mapping.merge import LONGEST_TILE
 from swarm_consensus.network.frame import Count, Index, Note, packed
 
@@ -61,7 +61,4 @@ def write(message: VersionSpan | Digest) -> Raw:
 
 def read(note: Note) -> VersionSpan | Digest | None:
     """Return the message in a note, or None if it is malformed."""
-    try:
-        return _decoder.decode(note.words)
-    except UNREADABLE:
-        return None
+    return try_decode(_decoder, note.words)

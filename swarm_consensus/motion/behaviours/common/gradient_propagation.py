@@ -13,7 +13,7 @@ import msgspec
 import numpy as np
 from msgspec import Meta
 
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.chase import Chase, is_near
 
@@ -38,10 +38,8 @@ class GradientPropagation:
         self._count, oldest = max(self._count, situation.count), situation.tick - self._kept
         self._hops = {robot: (tick, links) for robot, (tick, links) in self._hops.items() if tick > oldest}
         for robot, payload in situation.notes:
-            try:
-                self._hops[robot] = situation.tick, _decoder.decode(payload)
-            except UNREADABLE:
-                continue  # malformed, or from another version
+            if (links := try_decode(_decoder, payload)) is not None:
+                self._hops[robot] = situation.tick, links
 
     def note(self) -> bytes | None:
         """Return the note of an informed robot: hop count 0, if some neighbour is uninformed."""

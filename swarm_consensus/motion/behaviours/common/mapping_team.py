@@ -20,7 +20,7 @@ from numpy.typing import NDArray
 from scipy.sparse.csgraph import connected_components
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.escort import Escort, Teammate
 from swarm_consensus.motion.behaviours.common.frontiers import Frontiers
@@ -120,9 +120,8 @@ class SiteExplorer:
     def _receive(self, situation: Situation) -> None:
         """Store the teammates' notes, ignoring malformed ones, and drop those that are too old."""
         for sender, payload in situation.notes:
-            try:
-                note = _decoder.decode(payload)
-            except UNREADABLE:
+            note = try_decode(_decoder, payload)
+            if note is None:
                 continue
             x, y, left = note.target or (0, 0, 0)
             target = None if note.target is None else 0.1 * complex(x, y)

@@ -22,7 +22,7 @@ from msgspec import Raw
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.allocation.auction import Auction
 from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.motion.behaviours.common.leader_track import RELAY_TICKS, LeaderState, LeaderTrack
@@ -162,7 +162,7 @@ class Places:
 
     def _receive(self, situation: Situation) -> Iterator[Raw]:
         """Update the clock, the leader and the shape from the notes, and return the tables of the current shape."""
-        decoded = [*_read(payload for _, payload in situation.notes)]
+        decoded = [note for _, payload in situation.notes if (note := try_decode(_decoder, payload)) is not None]
         for each in decoded:
             self._clock.merge(each.begun, situation.tick)
             self.leader.receive(each.leader, situation.tick)
@@ -184,15 +184,6 @@ class Places:
         if table is None and leader is None:
             return None
         return _encoder.encode(_FormationNote(self._clock.begun(tick), self._shape, Raw(table or _NIL), leader))
-
-
-def _read(notes: Iterator[Raw]) -> Iterator[_FormationNote]:
-    """Decode notes, skipping malformed ones."""
-    for payload in notes:
-        try:
-            yield _decoder.decode(payload)
-        except UNREADABLE:
-            continue
 
 
 def _is_upright(slots: Array, apart: float) -> bool:
