@@ -19,7 +19,7 @@ from rich.table import Table
 from swarm_consensus.arrays import Array
 from swarm_consensus.compiled import RUNS
 from swarm_consensus.motion.batch import step
-from swarm_consensus.motion.batch.neighbours import Near, padded, pairs_within
+from swarm_consensus.motion.batch.step import Near, padded, pairs_within
 
 SIGHT, NEIGHBOURS, SETTLING = 2.0, 9, 20
 OURS = "compiled" if RUNS else "source"

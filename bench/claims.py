@@ -30,7 +30,7 @@ from swarm_consensus.network.keys import SIGNATURE
 from swarm_consensus.network.mesh import MeshSettings
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.robot.radio.link_security import FrameVerifier
-from swarm_consensus.systems.charging.arbiters import Station
+from swarm_consensus.systems.charging.device import Station
 from swarm_consensus.systems.charging.dock_claims import DockClaims
 from swarm_consensus.systems.charging.docks import DockConfig, DockModel, Rights
 from swarm_consensus.systems.charging.permits import DockPermits

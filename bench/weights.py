@@ -22,7 +22,7 @@ from swarm_consensus.graph.families import complete, cycle, path, petersen, rand
 from swarm_consensus.graph.robustness import robustness
 from swarm_consensus.graph.weights import fastest
 from swarm_consensus.graph.weights.links import connected_links
-from swarm_consensus.graph.weights.projection import Projection
+from swarm_consensus.graph.weights.splitting import Projection
 
 solver = importlib.import_module("swarm_consensus.graph.weights.fastest")  # the module, not its function
 SOLVER = importlib.util.find_spec("cvxpy") is not None

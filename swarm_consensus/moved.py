@@ -27,6 +27,8 @@ MOVED = {
     "simulation.placement": "scenario.placement",
     "graph.spectrum": "graph.weights.spectrum",
     "motion.laws": "motion.behaviours.loading",
+    "motion.batch.compiled": "motion.batch.step",
+    "motion.batch.neighbours": "motion.batch.step",
     "run.run": "runner",
     "run.worlds": "scenario.find",
     "scenario.worlds": "scenario.find",

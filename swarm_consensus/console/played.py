@@ -7,8 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from swarm_consensus.console.background import Background
-from swarm_consensus.console.server import ConsoleServer
-from swarm_consensus.console.server_thread import ServerThread
+from swarm_consensus.console.server import ConsoleServer, ServerThread
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.replay import replay
 from swarm_consensus.evaluation.report import read_run

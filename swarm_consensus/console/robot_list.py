@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import math
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from typing import Any, TypeAlias
+from typing import Any, Literal, TypeAlias
 
-from swarm_consensus.console import condition
 from swarm_consensus.console.alarms import Concern
 from swarm_consensus.console.picture import SILENT_S, SwarmPicture
 from swarm_consensus.robot.messages import Fix, LifeState, Status
@@ -18,6 +17,16 @@ Checks: TypeAlias = Sequence[tuple[bool, str]]
 _GONE = {"left": "shut down", "away": "away from the site", "retired": "retired"}
 _UNLINKED = (Reason.LEFT, Reason.NOT_ACKNOWLEDGED)
 _NO_FRAMES = "its status arrives, but no frames"
+Level: TypeAlias = Literal["ok", "idle", "warning", "error"]
+LOW = 0.15  # state of charge below which a warning is raised
+_STILL = 0.02  # m/s; a slower setpoint stands
+_NOISE = 0.25  # m/s, that a vehicle at rest may measure
+_PARKED = (LifeState.READY, LifeState.LANDED)
+_UNCONTROLLED = (LifeState.PILOT, LifeState.FAILSAFE)
+_UNREADY = (LifeState.BOOTING, LifeState.PREFLIGHT)
+_SERIOUS = (Reason.LOW_BATTERY, Reason.GNSS, Reason.FAULT)
+_ORDERED = (Reason.HALTED, Reason.DISARMED, Reason.ORDERED_DOWN, Reason.LEFT)
+_ROUTINE = (Reason.NONE, Reason.ARRIVED, Reason.WAITING, Reason.NO_INPUT, Reason.GIVING_WAY, *_ORDERED)
 
 
 class RobotList:
@@ -47,7 +56,7 @@ class RobotList:
             yield from (Concern(picture.names[robot], "silent", "error", self._silence(robot)) for robot in silent)
         for robot in expected:
             if (status := picture.fresh_status(robot, now)) is not None:
-                yield from condition.concerns(picture.names[robot], status)
+                yield from concerns(picture.names[robot], status)
         parts = {part for robot, part in enumerate(picture.parts(now)) if part >= 0 and self._keeps_links(robot)}
         if len(parts) > 1:
             yield Concern("", "partition", "warning", f"the maintained links form {len(parts)} separate groups")
@@ -82,7 +91,7 @@ class RobotList:
         elif status is None or picture.fresh_status(robot, now) is None:
             level, activity = "warning", "its status is not received"
         else:
-            level, activity = condition.level(name, status, speed), condition.activity(status, speed)
+            level, activity = level_of(name, status, speed), activity_of(status, speed)
         checks = self._checks.get(name, ())
         if all(passed for passed, _ in checks):  # otherwise they explain the robot's own result
             checks = [*_own_checks(status), *checks]
@@ -127,3 +136,55 @@ def _own_checks(status: Status | None) -> Checks:
 def _rounded(value: float | None, digits: int) -> float | None:
     """Round a number for JSON, which has no NaN or infinity."""
     return round(value, digits) if value is not None and math.isfinite(value) else None
+
+
+def activity_of(status: Status, speed: float) -> str:
+    """Return what a robot does, or why it stands. `speed` is that of its setpoint, m/s."""
+    if status.text != "moving":
+        return status.text
+    if status.state is not LifeState.IN_SWARM:
+        return str(status.state.value).replace("_", " ")
+    if status.errand:
+        return status.errand
+    doing = "moving" if _moves(status, speed) else "standing"
+    return f"{doing}, limited by {status.held_up_by}" if status.held_up_by else doing
+
+
+def concerns(name: str, status: Status) -> Iterator[Concern]:
+    """Yield what needs attention. A stop that an operator ordered does not."""
+    state, reason = status.state, status.reason
+    if status.recorder_fault:
+        yield Concern(name, "recorder", "warning", f"the flight recorder cannot write: {status.recorder_fault}")
+    if warnings := [text for report in status.reports for text in report.warnings()]:
+        yield Concern(name, "system", "warning", "; ".join(warnings))
+    if state in _UNCONTROLLED:
+        yield Concern(name, state.value, "error", f"{state.value}: {status.text}")
+    elif status.faulty or (reason in _SERIOUS and state not in _UNREADY):  # a receiver has no fix at power-on
+        yield Concern(name, reason.value, "error", status.text)
+    elif state in _UNREADY and reason is not Reason.LEFT:
+        yield Concern(name, "preflight", "warning", f"not ready: {status.text}", latches=False)
+        return
+    elif _is_held_up(status):
+        yield Concern(name, "stopped", "warning", status.text)
+    if status.vehicle is not None and status.vehicle.fix is not Fix.GOOD and reason is not Reason.GNSS:
+        yield Concern(name, "fix", "warning", f"GNSS: {status.vehicle.fix.value}")
+    if status.charge is not None and status.charge < LOW and reason is not Reason.LOW_BATTERY:
+        yield Concern(name, "battery", "warning", f"battery at {status.charge:.0%}")
+
+
+def level_of(name: str, status: Status, speed: float) -> Level:
+    levels = {concern.level for concern in concerns(name, status)}
+    if levels:
+        return "error" if "error" in levels else "warning"
+    is_active = _moves(status, speed) or status.state not in (LifeState.IN_SWARM, *_PARKED, *_UNREADY)
+    return "ok" if is_active else "idle"
+
+
+def _moves(status: Status, speed: float) -> bool:
+    return speed > _STILL or (status.speed or 0.0) > _NOISE
+
+
+def _is_held_up(status: Status) -> bool:
+    if status.state is not LifeState.IN_SWARM:  # the driver controls a take-off or landing
+        return status.reason not in (*_ROUTINE, Reason.VEHICLE)
+    return status.is_stopped if status.reason is Reason.NONE else status.reason not in _ROUTINE  # 0.2 has no reasons

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Container
+from collections.abc import Container, Sequence
+from dataclasses import dataclass
+from itertools import chain, count
 from typing import Any
 
 import numpy as np
+from msgspec import structs
 
 from swarm_consensus.console.actions import Action, ActionRequest
 from swarm_consensus.console.background import Background
@@ -14,23 +17,61 @@ from swarm_consensus.console.journal import journal_for_page
 from swarm_consensus.console.station import ConsoleStation
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.play.interventions import GROUP, Interventions
-from swarm_consensus.play.map_on_page import MapOnPage
-from swarm_consensus.play.playable import playable
-from swarm_consensus.play.preflight import SimulatedPreflight
+from swarm_consensus.preflight.checks import CHECKS
+from swarm_consensus.preflight.meter import WINDOW_S, OdometryMeter
+from swarm_consensus.preflight.readiness import Readiness
+from swarm_consensus.preflight.scan_meter import ScanMeter
+from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import TickInput, TickOutput
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import LARGEST, Agreement, Expect, Operator, Scenario, Security
+from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.identities import simulated_key, swarm_of, verifier_of
 from swarm_consensus.scenario.placement import as_placed
+from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.simulation.device import Device, Now
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.systems.operators.station import OperatorStation, desk
 from swarm_consensus.systems.shared_log import live
+from swarm_consensus.systems.shared_map.device import MapListener
+from swarm_consensus.systems.shared_map.overheard import OverheardMap
 
 STATUS_PER_S = 2  # as a robot's node publishes it
 _WITHOUT_GOALS = ("patrol", "coverage")  # behaviours that an order restores completely
+_MOST_CELLS = 1_000_000
+PLAYER = "player"
+
+
+@dataclass(frozen=True, slots=True)
+class Playable:
+    """An adapted world."""
+
+    scenario: Scenario
+    operator: str  # the user's name in the log; '' if the robots cannot take orders
+    problem: str = ""  # why they cannot
+
+
+def playable(scenario: Scenario) -> Playable:
+    """Add an administrator and, if the world lacks them, a log and keys.
+
+    The user is a new operator, so that scripted commands and revocations do not interfere. Frames stay unauthenticated
+    if they were; orders are always signed. Only expectations that no order can break are kept.
+    """
+    endless = structs.replace(scenario, duration_s=LARGEST, expect=Expect(contacts=0, inside_fence=True))
+    taken = {*robot_names(scenario), *(each.name for each in scenario.operators)}
+    name = next(each for each in chain([PLAYER], (f"{PLAYER}_{number}" for number in count(2))) if each not in taken)
+    commanded = structs.replace(
+        endless,
+        agreement=scenario.agreement or Agreement(),
+        security=scenario.security or Security("none"),
+        operators=[*scenario.operators, Operator(name, "administrator")],
+    )
+    problems = check(commanded)
+    return Playable(endless, "", problems[0]) if problems else Playable(commanded, name)
 
 
 class Session:
@@ -172,3 +213,64 @@ def _side(scenario: Scenario, operator: str) -> OperatorStation:
         return desk(scenario, operator, (), "simulated")
     swarm = swarm_of(scenario)
     return OperatorStation(simulated_key(swarm, "stranger", "console"), swarm, verifier_of(scenario), None)
+
+
+class MapOnPage(Device):
+    """Merges the tiles in the robots' frames, and shows the result once per second. It must be the last device."""
+
+    def __init__(self, engine: Engine, background: Background) -> None:
+        scenario = engine.scenario
+        self._engine, self._background, self._rate = engine, background, scenario.control.rate_hz
+        self._listener = next(each for each in engine.devices if isinstance(each, MapListener))
+        self._map = OverheardMap(scenario, len(engine.robots))
+
+    def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
+        notes = self._listener.seen()["observations"]
+        self._map.take(each for each in notes if each.robot not in self._engine.radio_cut)
+        if now.tick % self._rate == 0 and (grid := self._map.changed_grid(_MOST_CELLS)):
+            self._background.show(grid)
+
+
+class SimulatedPreflight:
+    """Measures the sensors of one robot, from its start at the time `now`, s.
+
+    The checks of keys, clock, topics, radio and disk concern a real computer and are left out.
+    """
+
+    def __init__(self, agent: Agent, now: float) -> None:
+        config = agent.config
+        self.agent = agent
+        self._ready = now + WINDOW_S
+        self._odometry = OdometryMeter(config.roster[config.index].speed)
+        self._scanners = [ScanMeter(model, config.vehicle.radius) for model in config.vehicle.scanners]
+        self._last = TickInput(0, None, ())
+
+    def take(self, given: TickInput, now: float) -> None:
+        self._last, config = given, self.agent.config
+        if given.odometry is not None:
+            self._odometry.take(now, now, given.odometry.position.tolist())
+        for scan in given.scans:
+            meter = self._scanners[scan.scanner]
+            meter.arrived(now, scan.time)
+            meter.take(now, scan, config.vehicle.scanners[scan.scanner].position)
+
+    def results(self, now: float) -> list[tuple[bool, str]]:
+        """Return whether each check passes, and its name or problem; none until enough has been measured."""
+        last, config = self._last, self.agent.config
+        measured = Readiness(
+            robot="",
+            version="",
+            text="",
+            world="",
+            odometer=self._odometry.measured(now),
+            blind=self.agent.blind,
+            charge=last.charge,
+            vehicle=last.away,
+            scanners=tuple([meter.measured(now) for meter in self._scanners]),
+        )
+        applies = {"odometry": True, "scanner": self._scanners, "vehicle": last.vehicle, "battery": last.charge}
+        results = []
+        for name in [name for name, given in applies.items() if given and now >= self._ready]:
+            problems = [(not each.red, f"{name}: {each.words}") for each in CHECKS[name](measured, config)]
+            results += problems or [(True, name)]
+        return results

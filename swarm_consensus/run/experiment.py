@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import logging
 import os
+import re
 import sys
 from collections.abc import Callable, Mapping
 from contextlib import closing, suppress
-from pathlib import Path
+from pathlib import Path, PurePath
+from typing import Any
 
+import msgspec
 import numpy as np
 from rich.console import Console
 from rich.markup import escape
@@ -24,13 +27,14 @@ from swarm_consensus.run.interrupts import deferred_interrupts, discard_output_t
 from swarm_consensus.run.options import Options, WorldSource
 from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.run.run_record import Run, RunRecord
-from swarm_consensus.run.world_values import SOURCE, parse_values
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.progress import progress_warnings
 from swarm_consensus.scenario.placement import PlacedRobot, place, require_starts
 from swarm_consensus.scenario.reading.find import find_world, load
+from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.overrides import with_duration, with_robots
 from swarm_consensus.scenario.reading.refit import with_vehicle
+from swarm_consensus.scenario.reading.text import write
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.world import World
@@ -38,6 +42,8 @@ from swarm_consensus.simulation.physics.world import World
 logger = logging.getLogger(__name__)
 
 Drive = Callable[[Options, Engine, Path], tuple[str, ...]]
+SOURCE = "world"  # what messages call such a world
+_LINE = re.compile(r" \(line \d+\)$")  # of a text that the user never sees
 
 
 def execute(
@@ -196,3 +202,31 @@ def _run(options: Options, simulation: Engine, folder: Path, console: Console, d
             console.print(f"Run folder: {folder}", highlight=False, soft_wrap=True)
         raise stopped
     return result
+
+
+def parse_values(world: Mapping[str, Any] | Scenario) -> Scenario:
+    """Validate the content of a world file, in which numpy values may stand for lists and numbers.
+
+    Raises `InputError` with one sentence per problem.
+    """
+    try:
+        return parse(write(_plain(world, "")), SOURCE)
+    except InputError as error:
+        raise InputError(_LINE.sub("", problem) for problem in error.problems) from None
+
+
+def _plain(value: Any, path: str) -> Any:
+    if isinstance(value, msgspec.Struct):
+        value = msgspec.to_builtins(value, enc_hook=lambda each: _plain(each, path))
+    elif isinstance(value, np.ndarray | np.generic):
+        value = value.tolist()
+    if isinstance(value, Mapping):
+        return {_plain(key, path): _plain(each, f"{path}.{key}".lstrip(".")) for key, each in value.items()}
+    if isinstance(value, list | tuple):
+        return [_plain(each, f"{path}[{index}]") for index, each in enumerate(value)]
+    if isinstance(value, PurePath):
+        return str(value)
+    if value is None or type(value) in (bool, int, float, str, bytes):
+        return value
+    kind = type(value).__name__
+    raise InputError([f"{SOURCE}: {path} is of type {kind}, must be a number, text, a list or a dictionary"])

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.cli import main
-from swarm_consensus.cli.graph_file import parse_edges, read_graph
+from swarm_consensus.cli.graph_report import parse_edges, read_graph
 from swarm_consensus.errors import InputError
 
 TRAP = "\n".join(

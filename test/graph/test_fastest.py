@@ -17,8 +17,7 @@ from swarm_consensus.graph.families import complete, cycle, grid, path, petersen
 from swarm_consensus.graph.weights import fastest, metropolis
 from swarm_consensus.graph.weights.interior import interior_point
 from swarm_consensus.graph.weights.links import Links, connected_links
-from swarm_consensus.graph.weights.projection import Projection
-from swarm_consensus.graph.weights.splitting import Anderson, split
+from swarm_consensus.graph.weights.splitting import Anderson, Projection, split
 
 FASTEST = import_module("swarm_consensus.graph.weights.fastest")  # the module, not its function
 Method = Callable[[Links, np.ndarray], tuple[np.ndarray, np.ndarray]]

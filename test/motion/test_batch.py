@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.batch import compiled, step
-from swarm_consensus.motion.batch.neighbours import padded, pairs_within
+from swarm_consensus.motion.batch.step import padded, pairs_within
 from swarm_consensus.motion.behaviours.common.flock import FOLLOW, flock_acceleration
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.safety.constraints import Constraints

@@ -19,7 +19,7 @@ aiohttp = pytest.importorskip("aiohttp")
 
 from swarm_consensus.cli.program import main  # noqa: E402
 from swarm_consensus.play import serving  # noqa: E402
-from swarm_consensus.play.pace import REST_S, RealTimePace  # noqa: E402
+from swarm_consensus.play.serving import REST_S, RealTimePace  # noqa: E402
 from swarm_consensus.play.session import Session  # noqa: E402
 from swarm_consensus.run.options import Options  # noqa: E402
 from swarm_consensus.run.run_record import load_run  # noqa: E402

@@ -14,8 +14,7 @@ pytest.importorskip("aiohttp")
 
 from swarm_consensus.console.actions import ActionRequest
 from swarm_consensus.errors import InputError
-from swarm_consensus.play.playable import playable
-from swarm_consensus.play.session import Session
+from swarm_consensus.play.session import Session, playable
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario.reading.find import load
 

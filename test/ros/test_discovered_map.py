@@ -18,7 +18,7 @@ from swarm_consensus.ros.discovered_map import MapOutput, grid_from_ros, grid_me
 from swarm_consensus.ros.executor import EventLoop
 from swarm_consensus.ros.qos import LATCHED
 from swarm_consensus.ros.scenery import WorldView
-from swarm_consensus.ros.station.map_feed import BUDGET, MapFeed
+from swarm_consensus.ros.station.console_node import BUDGET, MapFeed
 
 GRID = Grid((-3.2, 6.4), 0.1, np.arange(64 * 32, dtype=np.uint8).reshape(64, 32) % 3)
 

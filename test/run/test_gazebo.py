@@ -23,8 +23,8 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.run.gazebo import transport
 from swarm_consensus.run.gazebo.export import export
 from swarm_consensus.run.gazebo.messages import read_clock, read_odometry, read_scan, write_twist
-from swarm_consensus.run.gazebo.relay import TopicRelay
 from swarm_consensus.run.gazebo.sdf import world_sdf
+from swarm_consensus.run.gazebo.transport import TopicRelay
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import parse

@@ -11,7 +11,7 @@ from small_world import small_world
 
 from swarm_consensus.api.simulation import Simulation
 from swarm_consensus.errors import InputError
-from swarm_consensus.run.world_values import parse_values
+from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.progress import progress_warnings
 from swarm_consensus.scenario.configuration import agent_configs

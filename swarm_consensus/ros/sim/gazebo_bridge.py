@@ -33,9 +33,8 @@ from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.run.gazebo.messages import TWIST, read_clock, read_odometry, read_scan, write_twist
-from swarm_consensus.run.gazebo.relay import TopicRelay
 from swarm_consensus.run.gazebo.sdf import scan_topics
-from swarm_consensus.run.gazebo.transport import GazeboNode
+from swarm_consensus.run.gazebo.transport import GazeboNode, TopicRelay
 from swarm_consensus.scenario.placement import PlacedRobot, place
 from swarm_consensus.scenario.reading.find import load
 

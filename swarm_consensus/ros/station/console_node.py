@@ -22,40 +22,129 @@ from typing import Any
 
 from diagnostic_msgs.msg import DiagnosticArray
 from geometry_msgs.msg import PoseStamped
+from nav_msgs.msg import OccupancyGrid
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
-from std_msgs.msg import String
+from std_msgs.msg import String, UInt8MultiArray
 
 from swarm_consensus.console.background import Background
+from swarm_consensus.console.journal import journal_for_page
 from swarm_consensus.console.picture import SILENT_S
-from swarm_consensus.console.server import ConsoleServer, new_code
-from swarm_consensus.console.server_thread import ServerThread
+from swarm_consensus.console.server import ConsoleServer, ServerThread, new_code
 from swarm_consensus.console.station import ConsoleStation
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.motion.mapping.grid import Grid
 from swarm_consensus.network import key_files
 from swarm_consensus.preflight.live import LivePreflight
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.ros.conversions import status_from_ros
+from swarm_consensus.ros.discovered_map import PERIOD_S, TOPIC, grid_from_ros
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.parameter_services import offer_parameters
-from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.qos import CLOCK, LATCHED, QUERIES
 from swarm_consensus.ros.scenery import publish_map
 from swarm_consensus.ros.station.console_files import Additions, ConsoleFiles, ConsoleOptions, read_files
 from swarm_consensus.ros.station.fleet_actions import FleetActions, fleet_of
 from swarm_consensus.ros.station.ground_station import PARAMETERS, RadioTopics
-from swarm_consensus.ros.station.journal_reader import JournalReader
-from swarm_consensus.ros.station.map_feed import MapFeed
 from swarm_consensus.ros.station.preflight import PreflightFeed
-from swarm_consensus.ros.wire import WORLD_FRAME
+from swarm_consensus.ros.wire import WORLD_FRAME, frame_from_ros, frame_to_ros
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.operators.station import listener, said
-from swarm_consensus.systems.shared_log.live import Call
+from swarm_consensus.systems.shared_log.live import Call, believed
 from swarm_consensus.systems.shared_log.live import call as journal_call
 
 POLL_S = 0.02  # s, polling period for orders, which bounds the latency of a halt
 EVALUATE_S = 0.1  # s between the preflight evaluations of two robots
 REVIEW_S = 0.5  # s, period with which the subscriptions follow the roster and the running robots
+BUDGET = 50_000  # bytes/s; the map shares the radio with the robots' frames
+WAIT_S = 5.0  # s without progress after which a query is abandoned
+PAUSE_S = 1.0  # s between two queries: any viewer of the page can request them, and orders have priority
+
+
+class JournalReader:
+    """Queries one journal at a time. Call all methods from the thread that spins the node.
+
+    `call` creates the query for a robot, or raises `SwarmError`.
+    """
+
+    def __init__(self, node: Node, call: Callable[[str], Call]) -> None:
+        self.latest: dict[str, Any] | None = None  # the last journal, formatted for the page
+        self._node, self._call = node, call
+        self._under_way: Call | None = None
+        self._free = 0.0  # s, earliest time of the next query
+        self._topics: dict[str, Any] = {}  # publishers, by robot
+
+    def ask(self, robot: str) -> None:
+        """Start a query, unless one is in progress or was started less than `PAUSE_S` ago."""
+        now = time.monotonic()
+        if self._under_way is not None or now < self._free:
+            return
+        self._free = now + PAUSE_S
+        try:
+            self._under_way = call = self._call(robot)
+        except SwarmError as error:
+            self._end(robot, str(error))
+            return
+        if robot not in self._topics:
+            queries, replies = call.topics
+            self._topics[robot] = self._node.create_publisher(UInt8MultiArray, queries, QUERIES)
+            self._node.create_subscription(UInt8MultiArray, replies, self._on_page, QUERIES, raw=True)
+
+    def _on_page(self, data: bytes) -> None:
+        if self._under_way is not None:
+            self._under_way.asker.take_page(frame_from_ros(data), time.monotonic())
+
+    def poll(self) -> None:
+        """Send the request that is due, and store the journal once it is complete."""
+        call = self._under_way
+        if call is None:
+            return
+        now = time.monotonic()
+        question = call.asker.due(now)
+        if question is not None:
+            self._topics[call.robot].publish(frame_to_ros(question))
+        if call.asker.done:
+            try:
+                with believed(call):
+                    self.latest = journal_for_page(call)
+                self._under_way = None
+            except SwarmError as error:
+                self._end(call.robot, str(error))
+        elif call.asker.fault or call.asker.silence(now) >= WAIT_S:
+            self._end(call.robot, call.asker.fault or f"no answer within {WAIT_S:g} s")
+
+    def _end(self, robot: str, wrong: str) -> None:
+        self.latest, self._under_way = {"robot": robot, "wrong": wrong, "lines": []}, None
+
+
+class MapFeed:
+    """Subscribes to the map of one running robot, and passes each to `show`. It pauses after a large map."""
+
+    def __init__(self, node: Node, show: Callable[[Grid], None]) -> None:
+        self._node, self._show = node, show
+        self._robot = ""
+        self._subscription: Any = None
+        self._received = 0  # bytes since the last `update`
+        self._resumes = 0.0  # s
+
+    def update(self, running: Sequence[str], now: float) -> None:
+        """Choose among the running robots; `now` is monotonic time, s."""
+        if self._received > BUDGET * PERIOD_S:
+            self._resumes = now + self._received / BUDGET
+        self._received = 0
+        if self._subscription is not None and (self._robot not in running or now < self._resumes):
+            self._node.destroy_subscription(self._subscription)
+            self._subscription = None
+        if self._subscription is None and running and now >= self._resumes:
+            self._robot = running[0]
+            topic = f"/{self._robot}/{TOPIC}"
+            self._subscription = self._node.create_subscription(OccupancyGrid, topic, self._on_map, LATCHED)
+
+    def _on_map(self, message: OccupancyGrid) -> None:
+        self._received += len(message.data)
+        if (grid := grid_from_ros(message)) is not None:
+            self._show(grid)
 
 
 class ConsoleNode(Node):

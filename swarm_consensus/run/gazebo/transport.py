@@ -10,10 +10,12 @@ import os
 import shutil
 from collections.abc import Callable
 from pathlib import Path
+from threading import Condition, Thread
 
 VARIABLE = "SWARM_GAZEBO"  # Gazebo's installation prefix, such as a conda environment
 LIBRARY = "libgz-transport13.so.13"
 _CALLBACK = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_size_t, ctypes.c_char_p, ctypes.c_void_p)
+Handler = Callable[[bytes], None]
 
 
 def prefix() -> Path:
@@ -82,3 +84,39 @@ class GazeboNode:
     def close(self) -> None:
         """End all subscriptions."""
         self._library.gzTransportNodeDestroy(ctypes.byref(self._node))
+
+
+class TopicRelay:
+    """Keeps slow handlers from building up a queue in Gazebo Transport.
+
+    In such a queue the clock ages together with the odometry, so a robot could not tell that both are stale.
+    """
+
+    def __init__(self) -> None:
+        self._waiting: dict[Handler, bytes] = {}  # the handler that has waited longest is first
+        self._changed, self._closed = Condition(), False
+        self._thread = Thread(target=self._serve, name="relay", daemon=True)
+        self._thread.start()
+
+    def put(self, handler: Handler, data: bytes) -> None:
+        """Have `handler` called with `data`, unless newer data for it arrives first. Returns at once."""
+        with self._changed:
+            self._waiting[handler] = data
+            self._changed.notify()
+
+    def _serve(self) -> None:
+        while True:
+            with self._changed:
+                self._changed.wait_for(lambda: self._waiting or self._closed)
+                if not self._waiting:
+                    return
+                handler = next(iter(self._waiting))
+                data = self._waiting.pop(handler)
+            handler(data)
+
+    def close(self) -> None:
+        """Deliver the waiting messages, and end the thread."""
+        with self._changed:
+            self._closed = True
+            self._changed.notify()
+        self._thread.join()

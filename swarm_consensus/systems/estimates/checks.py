@@ -1,4 +1,4 @@
-"""World-file validation of quantities: the fields that their algorithm and source need, and stability of the gains."""
+"""World-file validation of quantities and of lies about them: required fields, stable gains and the fault model."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from collections.abc import Iterator, Sequence
 import msgspec
 
 from swarm_consensus.consensus.integral import objection
-from swarm_consensus.scenario import Quantity, Scenario
+from swarm_consensus.errors import nearest
+from swarm_consensus.scenario import Lie, Quantity, Scenario
 from swarm_consensus.scenario.checks.references import label_problems
 from swarm_consensus.scenario.roster import members, robot_names
-from swarm_consensus.systems.estimates.configuration import EXTREMES, gains_of
-from swarm_consensus.systems.estimates.lie_checks import lie_problems, named_problems
+from swarm_consensus.systems.estimates.configuration import EXTREMES, gains_of, size
 from swarm_consensus.systems.estimates.quantities import MOST
 
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
@@ -27,6 +27,74 @@ _READERS = {  # algorithms and sources that use each field; all use the fields t
     "integral_1_s2": ("integral",),
     "leak_1_s": ("proportional", "integral", "tracking"),
 }
+SAME_TO_ALL = ("constant", "ramp", "oscillating", "silent")  # kinds that send all receivers the same value
+_NEEDS = {
+    "constant": ("value",),
+    "ramp": ("value", "rate_per_s"),
+    "oscillating": ("value", "amplitude", "period_s"),
+    "two_faced": ("value", "amplitude"),
+    "divider": ("value", "other"),
+    "silent": (),
+}
+
+
+def lie_problems(scenario: Scenario) -> Iterator[str]:
+    """Check the lies, and that no quantity has more Byzantine robots than it tolerates."""
+    names = robot_names(scenario)
+    quantities = {quantity.name: quantity for quantity in scenario.quantities}
+    seen: dict[tuple[str, str], int] = {}
+    for index, lie in enumerate(scenario.lies):
+        path = f"lies[{index}]"
+        if lie.robot not in names:
+            yield f"{path}.robot is {lie.robot!r}, there is no such robot{nearest(lie.robot, names)}"
+        yield from named_problems(f"{path}.quantity", lie.quantity, scenario)
+        first = seen.setdefault((lie.robot, lie.quantity), index)
+        if first != index:
+            yield (
+                f"{path} repeats robot '{lie.robot}' and quantity '{lie.quantity}' of lies[{first}]; remove one of them"
+            )
+        if lie.quantity in quantities:
+            yield from _lie_problems(path, lie, quantities[lie.quantity])
+    for index, quantity in enumerate(scenario.quantities):
+        liars = [lie.robot for lie in scenario.lies if lie.quantity == quantity.name]
+        if quantity.liars is not None and len(liars) > quantity.liars:
+            yield (
+                f"quantities[{index}].liars is {quantity.liars}, but {len(liars)} robots lie about "
+                f"'{quantity.name}'; increase liars or remove entries of lies"
+            )
+
+
+def _lie_problems(path: str, lie: Lie, quantity: Quantity) -> Iterator[str]:
+    needs, length = _NEEDS[lie.kind], size(quantity)
+    for field in msgspec.structs.fields(Lie):
+        if field.name in ("robot", "quantity", "kind"):
+            continue
+        given = getattr(lie, field.name)
+        if field.name in needs and not given:
+            yield f"{path}.{field.name} is missing: kind {lie.kind} needs it"
+        elif field.name not in needs and given:
+            yield f"{path}.{field.name} is given, but kind {lie.kind} does not use it; remove it"
+        elif isinstance(given, list) and given and len(given) != length:
+            yield (
+                f"{path}.{field.name} has {len(given)} numbers, must have {length}, the dimension of '{quantity.name}'"
+            )
+    if quantity.law == "mean":
+        yield (
+            f"{path}.quantity is '{lie.quantity}', whose law is mean, which ignores the values that a lie changes; "
+            "choose another law"
+        )
+    if quantity.law == "resilient" and quantity.among == "all" and lie.kind not in SAME_TO_ALL:
+        yield (
+            f"{path}.kind is {lie.kind}, which sends each robot a different value: the F-total model covers "
+            f"only liars that broadcast one value; set among to neighbours for '{quantity.name}'"
+        )
+
+
+def named_problems(path: str, name: str, scenario: Scenario) -> Iterator[str]:
+    """Check that a name refers to a quantity."""
+    known = [quantity.name for quantity in scenario.quantities]
+    if name not in known:
+        yield f"{path} has {name!r}, there is no such quantity{nearest(name, known)}"
 
 
 def problems(scenario: Scenario) -> Iterator[str]:

@@ -16,8 +16,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.decisions.configuration import named
 from swarm_consensus.systems.files.component import FilesComponent
-from swarm_consensus.systems.files.corrupting import Corrupter
-from swarm_consensus.systems.files.distribution import FileConfig
+from swarm_consensus.systems.files.distribution import Corrupter, FileConfig
 
 AROUND = 150  # approximate bytes of overhead per chunk
 SIGNING = ("commander", "administrator")  # roles that may sign a bundle

@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from hashlib import blake2b
 
+import msgspec
 from msgspec import Raw
 
 from swarm_consensus.agreement.activation import Activations, Announce, Whole, pack
@@ -219,3 +220,18 @@ class FileDistribution:
 def digest_of(data: bytes) -> str:
     """Return the hexadecimal BLAKE2b digest by which the evaluator compares bundles."""
     return blake2b(data, digest_size=16).hexdigest()
+
+
+class Corrupter(Transfer):
+    """Distributes a bundle with one bit of each chunk flipped."""
+
+    def tick(self, serves: bool = True) -> list[Message]:
+        """Advance one tick; return the messages to send."""
+        return [_altered(message) if isinstance(message, FileChunk) else message for message in super().tick(serves)]
+
+
+def _altered(chunk: FileChunk) -> FileChunk:
+    place = chunk.index % len(chunk.data)
+    data = bytearray(chunk.data)
+    data[place] ^= 1
+    return msgspec.structs.replace(chunk, data=bytes(data))

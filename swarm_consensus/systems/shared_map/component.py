@@ -7,23 +7,33 @@ from collections.abc import Mapping
 from itertools import product
 from typing import Any
 
+import numpy as np
 from msgspec import Raw
 
 from swarm_consensus.motion.mapping.grid import MOST_CELLS, Grid, grid_of
-from swarm_consensus.motion.mapping.merge import SharedLayers
-from swarm_consensus.motion.mapping.tiles import SIDE, Key
+from swarm_consensus.motion.mapping.merge import SharedLayers, grown, pack
+from swarm_consensus.motion.mapping.site_map import SiteMap
+from swarm_consensus.motion.mapping.tiles import FREE, OCCUPIED, SIDE, UNKNOWN, Key
 from swarm_consensus.network.frame import Message, Note
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.systems.shared_map.gossip import Gossip
-from swarm_consensus.systems.shared_map.jumps import JumpDetector
 from swarm_consensus.systems.shared_map.messages import TOPIC
-from swarm_consensus.systems.shared_map.publisher import Publisher
 from swarm_consensus.systems.shared_map.replica import MapReplica
 from swarm_consensus.systems.shared_map.status import MapStatus
 
 _REVIEW_S = 0.5  # period of reviewing the tiles within the scanners' range
+JUMP_M, JUMP_RAD = 0.5, 0.15  # smaller corrections are left to newer scans
+_SETTLES_S = 1.0  # in which an outlier may return, and scans from before the jump arrive
+_SPARE = 1.5  # factor by which a vehicle may exceed its limits
+_AGAIN_S = 1.5  # shortest time between two assessments of one tile
+_CHANGED = 20  # worth of a cell that contradicts the shared map; one that is new to it is worth 1
+_CONFIRMS = 128  # unpublished cells that are worth sending as a vote, although the shared map has them
+_CONFIRMS_WALL = 10  # the same for occupied cells, which the vote counts, and which are mapped later if they are far
 
 
 class SharedMapComponent(SystemComponent):
@@ -101,3 +111,88 @@ class SharedMapComponent(SystemComponent):
             range(math.floor((at - self._range) / SIDE), math.floor((at + self._range) / SIDE) + 1) for at in (x, y)
         ]
         return set(product(columns, rows))
+
+
+class JumpDetector:
+    """Detects lasting jumps of the localisation, after which what a robot has mapped does not fit what it sees."""
+
+    def __init__(self, config: AgentConfig) -> None:
+        self._rate = config.rate
+        self._speed, self._yaw_rate = _SPARE * config.vehicle.speed, _SPARE * config.vehicle.yaw_rate
+        self._jump = JUMP_M + 2.0 * config.vehicle.localisation[0]  # m; a position may vary within its error bound
+        self._last: tuple[int, complex, float] | None = None  # tick, position and heading
+        self._shift, self._turn = 0j, 0.0  # sum of the recent jumps: m, rad
+        self.settles: int | None = None  # tick at which they are judged; None: there are none
+
+    def has_jumped(self, odometry: Odometry | None, tick: int) -> bool:
+        """Take a tick's odometry; return True once, when a jump has lasted."""
+        if odometry is not None:
+            now = (odometry.tick, complex(*odometry.position[:2].tolist()), heading_of(odometry.orientation))
+            last, self._last = self._last or now, now
+            time = (abs(now[0] - last[0]) + 1) / self._rate
+            shift, turn = now[1] - last[1], math.remainder(now[2] - last[2], math.tau)
+            if (
+                abs(shift) > self._speed * time + self._jump - JUMP_M / 2
+                or abs(turn) > self._yaw_rate * time + JUMP_RAD / 2
+            ):
+                self._shift, self._turn = self._shift + shift, self._turn + turn
+                self.settles = self.settles or tick + round(_SETTLES_S * self._rate)
+        if self.settles is None or tick < self.settles:
+            return False
+        lasts = abs(self._shift) > self._jump or abs(self._turn) > JUMP_RAD
+        self._shift, self._turn, self.settles = 0j, 0.0, None
+        return lasts
+
+
+class Publisher:
+    """Publishes the tile that adds most to the shared map, and with spare budget those that only confirm it."""
+
+    def __init__(self, site: SiteMap, gossip: Gossip, rate: int) -> None:
+        self._site, self._gossip, self._rate = site, gossip, rate
+        self._due: dict[Key, int] = {}  # tiles to assess, by the earliest tick for it, which ascends
+        self._worth: dict[Key, float] = {}  # tiles to publish
+
+    def review(self, keys: set[Key], tick: int) -> None:
+        """Have tiles assessed again, because the robot looks at them or teammates have changed them."""
+        for key in sorted(keys):
+            if key in self._site.own.changes and key not in self._due:
+                self._due[key] = tick + round(_AGAIN_S * self._rate)
+                if key not in self._worth and self._gossip.replica.layers.tile(self._gossip.own, key) is None:
+                    self._assess(key)
+
+    def act(self, tick: int) -> None:
+        while self._due and self._due[key := next(iter(self._due))] <= tick:
+            del self._due[key]
+            self._assess(key)
+        if self._worth and self._gossip.may_publish:
+            key = max(self._worth, key=self._worth.__getitem__)
+            if self._worth[key] >= 1.0 or self._gossip.is_idle:
+                del self._worth[key]
+                cells, seen = self._site.own.states(key), self._site.own.seen(key)
+                if cells is not None and seen is not None and self._gossip.replica.has_room(self._gossip.own, key):
+                    ages = np.where(cells == UNKNOWN, 0.0, tick - self._rate * seen).round().clip(0).astype(np.int64)
+                    self._gossip.publish(key, pack(cells, ages))
+
+    def _assess(self, key: Key) -> None:
+        own, times, layers = self._site.own.states(key), self._site.own.seen(key), self._gossip.replica.layers
+        self._worth.pop(key, None)
+        if own is None or times is None:
+            return
+        known, shared = own != UNKNOWN, layers.newest(key)
+        worth = float(np.count_nonzero(known if shared is None else known & (shared[0] == UNKNOWN)))
+        if shared is not None:
+            (cells, seen), tile = shared, layers.tile(self._gossip.own, key)
+            sent = np.zeros_like(own) if tile is None else tile.cells
+            put, gone = (own == OCCUPIED) & (cells == FREE), (own != OCCUPIED) & (cells == OCCUPIED)
+            if put.any() or gone.any():  # a wall that is off by one cell is noise
+                changed = (put & ~grown(cells == OCCUPIED, 1)) | (gone & ~grown(own == OCCUPIED, 1))
+                used = self._site.sensed(key)
+                if used is not None and (used != layers.merged(key, own, times)).any():
+                    self._site.touch(key)  # its own view has not changed, but is the newer again
+                knows_better = (sent == cells) | (known & (self._rate * times > seen))
+                worth += _CHANGED * np.count_nonzero(changed & knows_better)
+            walls = np.count_nonzero((own == OCCUPIED) & (sent == UNKNOWN))
+            if walls >= _CONFIRMS_WALL or np.count_nonzero(known) - np.count_nonzero(sent) >= _CONFIRMS:
+                worth += 0.5
+        if worth:
+            self._worth[key] = worth

@@ -16,9 +16,8 @@ from msgspec import Raw
 from swarm_consensus.motion.mapping.merge import Layer
 from swarm_consensus.motion.mapping.tiles import Key
 from swarm_consensus.network.frame import Note
-from swarm_consensus.systems.shared_map.intervals import Intervals
 from swarm_consensus.systems.shared_map.messages import RUNS, Digest, LayerSummary, VersionSpan, write
-from swarm_consensus.systems.shared_map.replica import MOST_GAPS, MapReplica
+from swarm_consensus.systems.shared_map.replica import MOST_GAPS, Intervals, MapReplica
 
 BURST = 400  # bytes that may be saved up; the longest message fits
 DIGEST_SHARE = 0.2  # of the budget

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import math
-from bisect import bisect_left, insort
+from bisect import bisect_left, bisect_right, insort
 from collections import Counter
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 import numpy as np
@@ -13,11 +14,34 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.merge import Layer, SharedLayers, Tile, unpack
 from swarm_consensus.motion.mapping.tiles import SIDE, Key
 from swarm_consensus.network.frame import Note
-from swarm_consensus.systems.shared_map.intervals import Intervals
 from swarm_consensus.systems.shared_map.messages import LIVES, Digest, VersionSpan, read
 
 MOST_TILES = 300_000  # of all layers together, divided evenly; one takes at most 1 kB
 MOST_GAPS = 512  # per layer; what is not recorded as received is sent again
+
+
+class Intervals:
+    """A union of half-open intervals [start, end). `bounds` holds their starts and ends in ascending order."""
+
+    def __init__(self, bounds: Iterable[int] = ()) -> None:
+        self.bounds = list(bounds)
+
+    def __len__(self) -> int:
+        return len(self.bounds) // 2
+
+    def pairs(self) -> list[tuple[int, int]]:
+        return list(zip(self.bounds[::2], self.bounds[1::2], strict=True))
+
+    def add(self, start: int, end: int) -> None:
+        self._set(start, end, 0)
+
+    def remove(self, start: int, end: int) -> None:
+        self._set(start, end, 1)
+
+    def _set(self, start: int, end: int, parity: int) -> None:
+        if start < end:
+            low, high = bisect_left(self.bounds, start), bisect_right(self.bounds, end)
+            self.bounds[low:high] = [start] * (low % 2 == parity) + [end] * (high % 2 == parity)
 
 
 @dataclass(slots=True)

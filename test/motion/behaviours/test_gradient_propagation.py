@@ -14,7 +14,7 @@ from situations import SQUARE, brief, seen
 
 from swarm_consensus.motion.behaviour import Law, PreferredVelocity, Situation, Task
 from swarm_consensus.motion.behaviours import BEHAVIOURS
-from swarm_consensus.motion.behaviours.common.gradient_propagation import Links
+from swarm_consensus.motion.behaviours.go_to import Links
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.robot.guidance.yield_requests import YieldRequests
 from swarm_consensus.robot.planning.navigation import PathPlanner

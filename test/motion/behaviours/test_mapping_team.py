@@ -16,8 +16,7 @@ from situations import SQUARE, brief, seen
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Task
 from swarm_consensus.motion.behaviours.common import escort, mapping_team
 from swarm_consensus.motion.behaviours.common.escort import Escort, Teammate
-from swarm_consensus.motion.behaviours.common.frontiers import Frontiers
-from swarm_consensus.motion.behaviours.common.mapping_team import ScoutNote
+from swarm_consensus.motion.behaviours.common.mapping_team import Frontiers, ScoutNote
 from swarm_consensus.motion.behaviours.explore import Explore, explore
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.planning.path_planner import ShortestPaths

@@ -26,8 +26,8 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import STOP, Goal
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.ros.qos import LOCKSTEP
+from swarm_consensus.ros.robot.external_inputs import MOST_POSES, PlanInput, path_from_ros
 from swarm_consensus.ros.robot.goal_input import REPLACED, goal_from_ros
-from swarm_consensus.ros.robot.plan_input import MOST_POSES, PlanInput, path_from_ros
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.transforms import Pose, WorldFrames
 from swarm_consensus.ros.robot.velocity_input import VelocityInput

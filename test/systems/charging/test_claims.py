@@ -18,8 +18,7 @@ from swarm_consensus.network.seal import Identity
 from swarm_consensus.robot.devices import Devices, dock_device, voice
 from swarm_consensus.robot.identity import Trust
 from swarm_consensus.robot.radio.link_security import FrameVerifier
-from swarm_consensus.systems.charging import arbiters
-from swarm_consensus.systems.charging.arbiters import Station
+from swarm_consensus.systems.charging.device import DockDisk, Station
 from swarm_consensus.systems.charging.dock_claims import CLAIM, DockClaims, pack_answer, read_note
 from swarm_consensus.systems.charging.docks import DockConfig, DockModel
 
@@ -414,7 +413,7 @@ MUTANTS: dict[str, tuple[object, str, Callable[..., object]]] = {
     "a release without tick": (Arbiter, "fits", no_tick),
     "a robot that ignores its own clock": (DockClaims, "left", no_clock),
     "a robot that goes on after a crash with what it had": (Holder, "may_use", no_doubt_after_a_crash),
-    "a dock that forgets": (arbiters.DockDisk, "save", lambda self, state: None),
+    "a dock that forgets": (DockDisk, "save", lambda self, state: None),
 }
 
 

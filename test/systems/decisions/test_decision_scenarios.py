@@ -20,8 +20,7 @@ from swarm_consensus.systems.decisions.configuration import decisions_of, timing
 from swarm_consensus.systems.decisions.replicas import VotingReplica
 from swarm_consensus.systems.files.checks import announcement
 from swarm_consensus.systems.files.configuration import bundle_of, data_of, manifest_of
-from swarm_consensus.systems.files.corrupting import Corrupter
-from swarm_consensus.systems.files.distribution import digest_of
+from swarm_consensus.systems.files.distribution import Corrupter, digest_of
 
 MEETING = {"name": "meeting", "about": "meeting_point"}
 CAPTURED = {**MEETING, "captured": ["r_1", "r_4"], "lures_m": [[5, 5], [-5, -5]]}

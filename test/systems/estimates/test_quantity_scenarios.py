@@ -18,8 +18,7 @@ from swarm_consensus.scenario.placement import place, start_links
 from swarm_consensus.scenario.reading.form import form_problems
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.systems.estimates.configuration import inputs, quantities_of, strength
-from swarm_consensus.systems.estimates.device import QuantitySensors
-from swarm_consensus.systems.estimates.liars import Liars
+from swarm_consensus.systems.estimates.device import Liars, QuantitySensors
 from swarm_consensus.systems.estimates.quantities import ValueEntry, values_in, write
 
 FIELD = {"base": 10, "peaks": [{"at_m": [1, 0], "width_m": 2, "weight": 6}]}

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 from follower import path_through
 
-from swarm_consensus.systems.external.plan import UserPlan
+from swarm_consensus.systems.external.component import UserPlan
 
 SQUARE = path_through([[0, 0], [4, 0], [4, 4], [0, 4], [0, 0]])
 THERE_AND_BACK = path_through([[0, 0], [5, 0], [0, 0]])

@@ -22,8 +22,7 @@ from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.manifest import Manifest, sign
 from swarm_consensus.robot.disk import MemoryChunks, MemoryDisk
 from swarm_consensus.safety.ledger import Ledger, Seat, Stage
-from swarm_consensus.systems.files.corrupting import Corrupter
-from swarm_consensus.systems.files.distribution import OUTBOX, TOPIC, FileConfig, FileDistribution, digest_of
+from swarm_consensus.systems.files.distribution import OUTBOX, TOPIC, Corrupter, FileConfig, FileDistribution, digest_of
 
 KEY = PrivateKey(bytes(range(32)))
 OTHER = PrivateKey(bytes(32))

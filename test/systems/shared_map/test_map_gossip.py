@@ -17,9 +17,8 @@ from swarm_consensus.motion.mapping.tiles import FREE, OCCUPIED, TILE, Cells, Ke
 from swarm_consensus.network.frame import Note, message_in
 from swarm_consensus.systems.shared_map import replica as limits
 from swarm_consensus.systems.shared_map.gossip import BURST, DIGEST_SHARE, Gossip
-from swarm_consensus.systems.shared_map.intervals import Intervals
 from swarm_consensus.systems.shared_map.messages import LIVES, TOPIC, Digest, LayerSummary, VersionSpan, read, write
-from swarm_consensus.systems.shared_map.replica import MapReplica
+from swarm_consensus.systems.shared_map.replica import Intervals, MapReplica
 
 RATE, BUDGET, ROOM = 20, 1000, 800
 FENCE = np.array([[0.0, 0.0], [200.0, 200.0]])
