@@ -71,11 +71,6 @@ def renew(edges: Array, offers: Array, mask: NDArray[np.bool_], relaxation: floa
     return np.where(mask[..., None], edges + relaxation * (offers - edges), edges)
 
 
-def reweigh(edges: Array, point: Array, factor: float) -> Array:
-    """Rescale u for a penalty multiplied by `factor`, preserving the subgradients rho (u_ij - x_i)."""
-    return point[..., None, :] + (edges - point[..., None, :]) / factor
-
-
 def run(
     adjacency: ArrayLike,
     prox: Callable[[Array, Array], Array],

@@ -8,23 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, Protocol
+from typing import Any
 
 import numpy as np
 from numpy.typing import ArrayLike
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError, checked_links
-
-
-class ExchangeNode(Protocol):
-    """One robot's state machine in a protocol."""
-
-    def step(self, sender: int, message: Any) -> None:
-        """Process a message from a neighbour."""
-
-    def tick(self, tick: int, neighbours: Any) -> Any:
-        """Run one round with the given neighbours, and return the message to broadcast."""
 
 
 @dataclass(slots=True)
@@ -34,7 +24,8 @@ class Exchange:
     Parameters
     ----------
     nodes
-        By robot index. Remove a node to simulate a crash, and add one to simulate a join.
+        By robot index. Remove a node to simulate a crash, and add one to simulate a join. A node processes a message in
+        ``step(sender, message)``, and returns the one to broadcast from ``tick(tick, neighbours)``.
     adjacency
         Shape (n, n); entry [i, j] means that i receives from j. It may change between rounds.
     loss

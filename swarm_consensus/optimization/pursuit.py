@@ -41,7 +41,6 @@ from swarm_consensus.optimization.checks import checked_above, checked_vector
 from swarm_consensus.optimization.descent import checked_step
 
 LARGEST = 1e9  # largest valid number in a message
-_NUMBER = 8  # bytes
 
 
 class SmoothTerm(Protocol):

@@ -11,6 +11,7 @@ from typing import Any
 
 import numpy as np
 import pytest
+from recorded_swarm import RecordedSwarm
 from rosbags.highlevel import AnyReader
 
 from swarm_consensus.cli import main
@@ -20,7 +21,6 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.replay import replay
 from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.flight_record.reader import read_sessions
-from swarm_consensus.flight_record.simulated import RecordedSwarm
 from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop

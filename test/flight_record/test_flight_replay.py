@@ -13,6 +13,7 @@ from typing import Any
 import msgspec
 import numpy as np
 import pytest
+from recorded_swarm import RecordedSwarm
 from small_world import small_world
 
 from swarm_consensus.block_file import BlockReader, BlockWriter
@@ -20,7 +21,6 @@ from swarm_consensus.cli import main
 from swarm_consensus.flight_record.events import KIND, VERSION, GoalChecked
 from swarm_consensus.flight_record.reader import FlightSession, read_sessions
 from swarm_consensus.flight_record.replay import replay
-from swarm_consensus.flight_record.simulated import RecordedSwarm
 from swarm_consensus.network import key_files
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import ExternalInput, Goal, TickInput, TickOutput, VelocityCommand

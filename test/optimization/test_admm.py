@@ -60,12 +60,6 @@ def test_the_error_falls_no_slower_than_the_bound(seed: int) -> None:
     assert (errors[1] / errors[0]) ** 0.01 <= bound
 
 
-def test_a_larger_penalty_preserves_the_subgradients() -> None:
-    rng = np.random.default_rng(0)
-    edges, point = rng.normal(size=(3, 2)), rng.normal(size=2)
-    np.testing.assert_allclose(4.0 * (admm.reweigh(edges, point, 4.0) - point), edges - point)
-
-
 @pytest.mark.parametrize(
     ("links", "penalty", "relaxation", "sentence"),
     [

@@ -15,7 +15,6 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.observations import Observations
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, OCCUPIED, SIDE, TILE, Cells, Key, Points, assemble
-from swarm_consensus.motion.mapping.travel import travel_costs
 
 DOUBT: Final = 30.0  # s after its last observation, at the earliest, from which an obstacle may have gone
 _SURE: Final = 300.0  # s, the same at the latest
@@ -115,13 +114,6 @@ class SiteMap:
     def window(self, i: int, j: int, nx: int, ny: int) -> Cells:
         """Return the (nx, ny) cells of all layers from cell (i, j) on."""
         return assemble(self.tile, i, j, nx, ny)
-
-    def travel_costs(self, x: float, y: float, i: int, j: int, nx: int, ny: int, unknown: bool = False) -> Array:
-        """Return the path length from (x, y) to each cell of a `window`, m; infinite if there is no path within it.
-
-        Paths lead through free cells, and optionally through `unknown` ones.
-        """
-        return travel_costs(self.window(i, j, nx, ny), x - CELL * i, y - CELL * j, self.clearance, unknown)
 
     def advance(self, now: float, x: float, y: float) -> list[Key]:
         """Update `obstacles` for a robot at (x, y), m, and return the tiles in which they changed."""

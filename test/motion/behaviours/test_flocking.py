@@ -13,8 +13,8 @@ from swarm_consensus.motion.behaviours.common.flock import (
     bump,
     flock_acceleration,
     navigation_acceleration,
-    phi_alpha,
-    sigma_norm,
+    pair_weights,
+    sigma_length,
 )
 from swarm_consensus.motion.behaviours.flocking import Flocking
 
@@ -39,7 +39,7 @@ def test_a_hexagon_with_centre_is_an_equilibrium_and_one_of_another_size_is_not(
 
 def test_the_sigma_norm_of_a_known_vector() -> None:
     # |z|^2 = 80, eps = 0.1: (sqrt(1 + 8) - 1) / 0.1 = 20
-    assert sigma_norm(np.array([4.0, 8.0])) == pytest.approx(20.0)
+    assert sigma_length(np.hypot(4.0, 8.0)) == pytest.approx(20.0)
 
 
 def test_bump_function_values() -> None:
@@ -48,8 +48,8 @@ def test_bump_function_values() -> None:
 
 
 def test_no_pull_at_the_spacing_nor_beyond_the_range() -> None:
-    reach = sigma_norm(np.array([[7.0], [8.4], [20.0]]))
-    np.testing.assert_allclose(phi_alpha(reach, 7.0), 0.0, atol=1e-12)
+    pull, _ = pair_weights(np.array([7.0, 8.4, 20.0]) ** 2, 7.0)
+    np.testing.assert_allclose(pull, 0.0, atol=1e-12)
 
 
 def test_no_force_without_neighbours_or_between_coincident_robots() -> None:

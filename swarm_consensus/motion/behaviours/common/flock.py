@@ -28,13 +28,8 @@ FOLLOW = 1.0  # 1/s, c_2: gain of the velocity feedback
 STRENGTH = 5.0  # m/s^2, a = b: maximum attraction and repulsion
 
 
-def sigma_norm(offset: Array) -> Array:
-    r"""Smooth length, (sqrt(1 + eps ``|z|``^2) - 1) / eps, of vectors (..., d); shape (...), eq. (8)."""
-    return np.asarray((np.sqrt(1.0 + EPSILON * inner(offset, offset)) - 1.0) / EPSILON)
-
-
 def sigma_length(distance: float) -> float:
-    """Return the sigma-norm of a vector of the given length."""
+    """Return the sigma-norm, (sqrt(1 + eps ``|z|``^2) - 1) / eps, of a vector z of the given length, eq. (8)."""
     return (math.sqrt(1.0 + EPSILON * distance * distance) - 1.0) / EPSILON
 
 
@@ -53,19 +48,14 @@ def adjacency(reach: Array, spacing: float) -> Array:
     return bump(reach / sigma_length(SIGHT * spacing))
 
 
-def phi_alpha(reach: Array, spacing: float) -> Array:
-    r"""Return the action function, m/s^2, eq. (15): positive (attracting) beyond the spacing d, m.
+def _action(reach: Array, spacing: float) -> Array:
+    r"""Return phi(z - d_alpha) of the action function, m/s^2, eq. (15): positive (attracting) beyond the spacing d, m.
 
     .. math:: \phi_\alpha(z) = \rho_h(z / r_\alpha) \phi(z - d_\alpha), \quad
               \phi(z) = \tfrac12 ((a + b) \sigma_1(z + c) + (a - b)), \quad \sigma_1(z) = z / \sqrt{1 + z^2}
 
     z = `reach` is the sigma-norm of the offset between two robots. Here a = b, so c = 0.
     """
-    return np.asarray(adjacency(reach, spacing) * _action(reach, spacing))
-
-
-def _action(reach: Array, spacing: float) -> Array:
-    """Return phi(z - d_alpha) = a sigma_1(z - d_alpha), without the range cut-off."""
     beyond = reach - sigma_length(spacing)
     return np.asarray(STRENGTH * beyond / np.sqrt(1.0 + beyond * beyond))
 
