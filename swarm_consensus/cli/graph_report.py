@@ -11,14 +11,16 @@ import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.collections import LineCollection
 from matplotlib.figure import Figure
+from numpy.typing import ArrayLike
 from rich.console import Console
 from rich.table import Table
+from scipy.sparse.csgraph import shortest_path
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.plots import BLUE, GREY, ORANGE, RED
 from swarm_consensus.graph import Robustness, components, robustness
-from swarm_consensus.graph.layout import layout
+from swarm_consensus.graph.topology import checked
 from swarm_consensus.graph.weights.spectrum import Spectrum, spectrum
 from swarm_consensus.scenario.placement import place, require_starts, start_links
 from swarm_consensus.scenario.reading.find import find_world, load
@@ -27,6 +29,7 @@ from swarm_consensus.scenario.text_file import read_text
 FORMATS = (".svg", ".png", ".pdf")
 _NAMED = 40  # largest number of nodes that the plot labels
 MOST_NODES = 2000  # bounds memory on a misread file; averaging weights for 2000 nodes take minutes
+_ROUNDS = 200
 
 
 @dataclass(frozen=True, slots=True)
@@ -229,3 +232,32 @@ def _ends(values: Array) -> str:
 
 def _some(names: list[str]) -> str:
     return ", ".join(names if len(names) <= 8 else [*names[:7], f"and {len(names) - 7} more"])
+
+
+def layout(adjacency: ArrayLike) -> Array:
+    """Return 2-D positions, shape (n, 2), whose distances approximate the hop distances of a connected graph.
+
+    Minimises the stress, sum (|x_i - x_j| - d_ij)^2 / d_ij^2, by majorisation from a circle. The result is
+    deterministic.
+
+    References
+    ----------
+    E. Gansner, Y. Koren and S. North, "Graph drawing by stress majorization", GD 2004.
+    """
+    matrix = checked(adjacency)
+    count = len(matrix)
+    if count < 2:
+        return np.zeros((count, 2))
+    hops = np.asarray(shortest_path(matrix > 0.0, unweighted=True))
+    np.fill_diagonal(hops, 1.0)
+    angle = 2.0 * np.pi * np.arange(count) / count
+    position = hops.max() / 2.0 * np.stack([np.cos(angle), np.sin(angle)], axis=1)
+    weight = 1.0 / hops**2
+    np.fill_diagonal(weight, 0.0)
+    inverse = np.linalg.pinv(np.diag(weight.sum(axis=1)) - weight)
+    for _ in range(_ROUNDS):
+        offset = position[:, None] - position[None]
+        pull = weight * hops / np.maximum(np.sqrt((offset**2).sum(axis=-1)), 1e-9)
+        np.fill_diagonal(pull, 0.0)
+        position = inverse @ (np.diag(pull.sum(axis=1)) - pull) @ position
+    return np.asarray(position)

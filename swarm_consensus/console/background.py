@@ -4,20 +4,23 @@ from __future__ import annotations
 
 import asyncio
 import html
+import io
 import math
 import re
 import secrets
 import sqlite3
 from contextlib import closing
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 from aiohttp import web
+from PIL import Image
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.discovered import digits_of, tiles_of
-from swarm_consensus.maps.floor_image import FloorImage, floor_image
+from swarm_consensus.maps.formats import read_map
+from swarm_consensus.maps.occupancy import read_shades
 from swarm_consensus.motion.mapping.grid import Grid
 from swarm_consensus.motion.mapping.tiles import SIDE, Key
 from swarm_consensus.safety.obstacles import fence_corners
@@ -30,6 +33,32 @@ _SIGNATURES = {b"\x89PNG": "image/png", b"\xff\xd8\xff": "image/jpeg", b"RIFF": 
 _SERVER = re.compile(r"(https?://[A-Za-z0-9.-]+(?::\d{1,5})?)/(?:[^\s{}]|\{[zxy]\})*")
 _TILE = "SELECT tile_data FROM tiles WHERE zoom_level = ? AND tile_column BETWEEN ? AND ? AND tile_row BETWEEN ? AND ?"
 _EQUATOR = 40_075_017.0  # m
+LONGEST = 4096  # pixels along a side, which the browser of a tablet still draws
+
+
+class FloorImage(NamedTuple):
+    png: bytes  # black; opaque where occupied, faint where unknown, transparent where free
+    transform: list[float]  # a to f: column u and row v lie at x = a u + c v + e and y = b u + d v + f, m
+
+
+def floor_image(path: Path) -> FloorImage:
+    """Return the picture of a Nav2 map, given its YAML file; else raise `InputError`."""
+    if not path.is_file():
+        raise InputError([f"{path}: no such file"])
+    try:
+        content = read_map(path)
+    except InputError:
+        content = None
+    except OSError as error:
+        raise InputError([f"{path}: can't be read: {error.strerror}"]) from None
+    if not isinstance(content, dict):
+        raise InputError([f"{path}: a floor plan must be the YAML file of a Nav2 map, with image and resolution"])
+    opacity, axes, corner = read_shades(content, path)
+    factor = math.ceil(max(opacity.size) / LONGEST)
+    opacity = opacity.reduce(factor)
+    png = io.BytesIO()
+    Image.merge("LA", [Image.new("L", opacity.size), opacity]).save(png, "PNG", compress_level=3)
+    return FloorImage(png.getvalue(), [*(factor * axes).ravel().tolist(), *corner.tolist()])
 
 
 def server_of(template: str) -> str:

@@ -38,7 +38,7 @@ from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.systems.operators.station import OperatorStation, desk
 from swarm_consensus.systems.shared_log import live
 from swarm_consensus.systems.shared_map.device import MapListener
-from swarm_consensus.systems.shared_map.overheard import OverheardMap
+from swarm_consensus.systems.shared_map.replica import OverheardMap
 
 STATUS_PER_S = 2  # as a robot's node publishes it
 _WITHOUT_GOALS = ("patrol", "coverage")  # behaviours that an order restores completely

@@ -20,7 +20,7 @@ from swarm_consensus.ros.wire import WORLD_FRAME
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.shared_map.component import SharedMapComponent
 from swarm_consensus.systems.shared_map.messages import MapNote
-from swarm_consensus.systems.shared_map.overheard import OverheardMap
+from swarm_consensus.systems.shared_map.replica import OverheardMap
 
 if TYPE_CHECKING:  # a robot does not import the simulator
     from swarm_consensus.simulation.record import TickRecord

@@ -22,7 +22,6 @@ from swarm_consensus.cli import main
 from swarm_consensus.console.background import Background
 from swarm_consensus.console.server import ConsoleServer
 from swarm_consensus.errors import InputError
-from swarm_consensus.maps import floor_image
 from swarm_consensus.motion.mapping.grid import grid_of
 from swarm_consensus.preflight.checks import settings_digest
 from swarm_consensus.scenario import Origin
@@ -65,7 +64,7 @@ def test_robots_and_consoles_do_without_the_floor_plan(tmp_path: Path) -> None:
 
 
 def test_a_large_floor_plan_is_reduced_in_place(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(floor_image, "LONGEST", 50)
+    monkeypatch.setattr("swarm_consensus.console.background.LONGEST", 50)
     found = floor_image.floor_image(floor_plan(tmp_path, yaw=0.0))
     assert Image.open(io.BytesIO(found.png)).size == (50, 30)
     assert found.transform == pytest.approx([0.2, 0, 0, -0.2, -3, -2 + 6])  # the upper left corner

@@ -1,4 +1,4 @@
-"""Evaluators for batteries, docks and patrols: true charge and occupancy, accepted fencing tokens, and recovery of leases.
+"""Evaluators for batteries, docks and patrols: true charge and occupancy, fencing tokens, and recovery of leases.
 
 The time at which a permit is reclaimed comes from the running robots' copies of the log. All other dock results,
 including reclaimed claims, come from the docks themselves.

@@ -11,10 +11,13 @@ from dataclasses import dataclass, field
 import numpy as np
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.mapping.grid import Grid, grid_of
 from swarm_consensus.motion.mapping.merge import Layer, SharedLayers, Tile, unpack
-from swarm_consensus.motion.mapping.tiles import SIDE, Key
+from swarm_consensus.motion.mapping.tiles import SIDE, Cells, Key
 from swarm_consensus.network.frame import Note
-from swarm_consensus.systems.shared_map.messages import LIVES, Digest, VersionSpan, read
+from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.systems.shared_map.messages import LIVES, Digest, MapNote, VersionSpan, read
 
 MOST_TILES = 300_000  # of all layers together, divided evenly; one takes at most 1 kB
 MOST_GAPS = 512  # per layer; what is not recorded as received is sent again
@@ -176,3 +179,23 @@ class MapReplica:
             except ValueError:
                 return "garbage"
         return ""
+
+
+class OverheardMap:
+    """Merges the tiles that `count` robots send."""
+
+    def __init__(self, scenario: Scenario, count: int) -> None:
+        self._replica = MapReplica(SharedLayers(scenario.control.rate_hz), count, fence_corners(scenario.bounds_m))
+        self._tiles: dict[Key, Cells] = {}
+
+    def take(self, notes: Iterable[MapNote]) -> None:
+        for each in notes:
+            self._replica.take(each.note, each.tick)
+
+    def changed_grid(self, most_cells: int) -> Grid | None:
+        """Return the whole map, or None if it has not changed since the last call."""
+        layers = self._replica.layers
+        if not (changed := layers.drain()):
+            return None
+        self._tiles |= {key: layers.merged(key) for key in changed}
+        return grid_of(self._tiles, most_cells)

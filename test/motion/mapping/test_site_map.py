@@ -12,7 +12,6 @@ from scanned import MODEL, NO_FENCE, look, scan_of, state_at
 from shapely import affinity
 
 from swarm_consensus.motion.mapping import observations
-from swarm_consensus.motion.mapping.grid import CELL
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, UNKNOWN
 from swarm_consensus.motion.mapping.travel import travel_costs
