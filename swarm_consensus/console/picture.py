@@ -102,7 +102,7 @@ class SwarmPicture:
         return x, y, status.altitude if is_current and status is not None and status.altitude is not None else z
 
     def speed(self, robot: int, now: float) -> float:
-        """Return a robot's measured speed or, from robots of version 0.2, that of its setpoint, m/s."""
+        """Return a robot's measured speed or, without a status that has one, that of its setpoint, m/s."""
         frame, status = self.frames.get(robot), self.fresh_status(robot, now)
         if status is not None and status.speed is not None:
             return status.speed

@@ -187,4 +187,4 @@ def _moves(status: Status, speed: float) -> bool:
 def _is_held_up(status: Status) -> bool:
     if status.state is not LifeState.IN_SWARM:  # the driver controls a take-off or landing
         return status.reason not in (*_ROUTINE, Reason.VEHICLE)
-    return status.is_stopped if status.reason is Reason.NONE else status.reason not in _ROUTINE  # 0.2 has no reasons
+    return status.is_stopped if status.reason is Reason.NONE else status.reason not in _ROUTINE

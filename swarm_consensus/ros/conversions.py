@@ -214,9 +214,9 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
         values = {pair.key: pair.value for pair in entry.values}
         return Status(
             mode=values.get("mode", entry.message),
-            state=LifeState(values.get("state", LifeState.IN_SWARM)),  # robots of 0.2.0 report none of the three
-            reason=Reason(values.get("reason", Reason.NONE)),
-            detail=values.get("reason_detail", ""),
+            state=LifeState(values["state"]),
+            reason=Reason(values["reason"]),
+            detail=values["reason_detail"],
             reference=_vector(values["reference_m"]),
             desired=_vector(values["desired_m_s"]),
             velocity=_vector(values["velocity_m_s"]),
@@ -289,12 +289,9 @@ def _orders(values: Mapping[str, str]) -> OrdersStatus | None:
     if "orders_denied" not in values:
         return None
     texts = [text for text in values["orders_obeyed"].split("; ") if text]
-    # robots of 0.2.0 report no details
-    details: Sequence[Any] = (
-        _DETAILS.decode(values["orders_details"]) if "orders_details" in values else [()] * len(texts)
-    )
+    details = _DETAILS.decode(values["orders_details"])
     obeyed = tuple(_obeyed(text, rest) for text, rest in zip(texts, details, strict=True))
-    lines, goal = int(values["journal_lines"]), values.get("ordered_goal_m")  # robots of 0.1.0 report no goal
+    lines, goal = int(values["journal_lines"]), values.get("ordered_goal_m")
     place = None if goal is None else (float(goal.split()[0]), float(goal.split()[1]))
     return OrdersStatus(values["orders_denied"], obeyed, lines, values["armed"], values["fence"], place)
 

@@ -101,7 +101,7 @@ def test_a_row_has_altitude_speed_battery_gnss_and_link_quality() -> None:
         ({"mode": "halted by bob", "reason": Reason.HALTED}, "halted by bob", "idle"),
         ({"mode": "takes off", "state": LifeState.TAKING_OFF, "reason": Reason.VEHICLE}, "takes off", "ok"),
         ({"reason": Reason.BLOCKED, "detail": "a wall"}, "blocked by a wall", "warning"),
-        ({"mode": "alone"}, "alone", "warning"),  # version 0.2 reports no reason
+        ({"mode": "alone"}, "alone", "warning"),  # a stop without a reason
         ({"charge": 0.1}, "standing", "warning"),
         ({"mode": "no fix", "state": LifeState.PREFLIGHT}, "no fix", "warning"),
         ({"mode": "retired", "state": LifeState.PREFLIGHT, "reason": Reason.LEFT}, "retired", "idle"),

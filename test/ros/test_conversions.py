@@ -328,6 +328,9 @@ def test_only_a_robot_that_moves_is_well() -> None:
 
 
 GOOD = {
+    "state": "in_swarm",
+    "reason": "",
+    "reason_detail": "",
     "reference_m": "1.0 2.0 3.0",
     "desired_m_s": "0.0 0.0 0.0",
     "velocity_m_s": "0.0 0.0 0.0",
@@ -337,7 +340,7 @@ GOOD = {
     "frames_dropped": "0",
     "lambda2": "unknown",
 }
-ORDERS_0_2_0 = {
+ORDERS = {
     "orders_denied": "",
     "orders_obeyed": "4 ada fence 80",
     "journal_lines": "1",
@@ -356,8 +359,9 @@ LIES = [{key: None} for key in GOOD] + [
     {"value heat": "warm", "spread heat": "0.0"},
     {"lambda2": "large"},
     {"system deep": "[" * 5000},
+    ORDERS,  # without details
     *(
-        ORDERS_0_2_0 | {"orders_details": text}
+        ORDERS | {"orders_details": text}
         for text in ("[]", "{", *(f'[[true,[{point}],null,""]]' for point in ("[NaN,0]", "[1e999,0]", "[1]")))
     ),
     {"decision q": "abort"},
@@ -377,13 +381,6 @@ def told(values: dict[str, str]) -> DiagnosticArray:
 def test_a_status_that_we_did_not_write_is_none(lie: dict[str, str | None]) -> None:
     assert status_from_ros(told(GOOD)) is not None
     assert status_from_ros(told({key: value for key, value in (GOOD | lie).items() if value is not None})) is None
-
-
-def test_a_status_of_version_0_2_0_has_orders_without_details() -> None:
-    status = status_from_ros(told(GOOD | ORDERS_0_2_0))
-    assert status is not None
-    assert status.orders is not None
-    assert (status.orders.obeyed, status.vehicle, status.reception) == ((Obeyed(4, "ada", "fence", 80),), None, None)
 
 
 @pytest.mark.parametrize("number", ["nan", "inf", "-inf"])
