@@ -26,7 +26,8 @@ _UNCONTROLLED = (LifeState.PILOT, LifeState.FAILSAFE)
 _UNREADY = (LifeState.BOOTING, LifeState.PREFLIGHT)
 _SERIOUS = (Reason.LOW_BATTERY, Reason.GNSS, Reason.FAULT)
 _ORDERED = (Reason.HALTED, Reason.DISARMED, Reason.ORDERED_DOWN, Reason.LEFT)
-_ROUTINE = (Reason.NONE, Reason.ARRIVED, Reason.WAITING, Reason.NO_INPUT, Reason.GIVING_WAY, *_ORDERED)
+_IDLE = (Reason.ARRIVED, Reason.WAITING, Reason.NO_INPUT)
+_ROUTINE = (Reason.NONE, Reason.GIVING_WAY, *_IDLE, *_ORDERED)
 
 
 class RobotList:
@@ -140,7 +141,7 @@ def _rounded(value: float | None, digits: int) -> float | None:
 
 def activity_of(status: Status, speed: float) -> str:
     """Return what a robot does, or why it stands. `speed` is that of its setpoint, m/s."""
-    if status.text != "moving":
+    if status.is_stopped or status.reason in _IDLE:
         return status.text
     if status.state is not LifeState.IN_SWARM:
         return str(status.state.value).replace("_", " ")

@@ -139,7 +139,7 @@ class StateJudge(Judge):
 def _change(before: LifeState | None, status: Status, reason: Reason) -> str:
     why = ""
     if reason is not Reason.NONE or status.state in _EXPLAINED or status.reason is Reason.ORDERED_DOWN:
-        why = f": {status.reason.value if status.text == 'moving' else status.text}"
+        why = f": {status.text if status.is_stopped else status.reason.value}"
     if before is not status.state:
         return f"{'enters' if before else 'has the state'} {status.state.value}{why}"
     if status.state in _UNDER_WAY:

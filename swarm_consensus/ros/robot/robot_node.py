@@ -65,7 +65,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import STOP, LifeState, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, UNUSED
+from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.conversions import status_to_ros
 from swarm_consensus.ros.environment import multicast_warning, robot_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session
@@ -344,7 +344,7 @@ class RobotNode(Node):
 
     def _report(self, status: Status, tick: int) -> None:
         self._due = next_report(tick, self._rate)
-        unused = status.mode.startswith(UNUSED) or status.reason is Reason.NO_SCAN
+        unused = status.reason in (Reason.NO_ODOMETRY, Reason.NO_SCAN)
         mode = without_numbers(status.mode) if unused else status.mode
         if mode != self._mode:
             if status.faulty or unused:  # two calls: rclpy forbids changing the severity of a call site
