@@ -19,7 +19,7 @@ from msgspec import structs
 from PIL import Image
 
 from swarm_consensus.cli import main
-from swarm_consensus.console.background import Background
+from swarm_consensus.console.background import Background, floor_image
 from swarm_consensus.console.server import ConsoleServer
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.mapping.grid import grid_of
@@ -65,7 +65,7 @@ def test_robots_and_consoles_do_without_the_floor_plan(tmp_path: Path) -> None:
 
 def test_a_large_floor_plan_is_reduced_in_place(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarm_consensus.console.background.LONGEST", 50)
-    found = floor_image.floor_image(floor_plan(tmp_path, yaw=0.0))
+    found = floor_image(floor_plan(tmp_path, yaw=0.0))
     assert Image.open(io.BytesIO(found.png)).size == (50, 30)
     assert found.transform == pytest.approx([0.2, 0, 0, -0.2, -3, -2 + 6])  # the upper left corner
 
