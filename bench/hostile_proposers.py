@@ -32,8 +32,8 @@ from swarm_consensus.network.frame import Note, Sighting, Sightings, packed
 from swarm_consensus.rl.unshielded import NoShield
 from swarm_consensus.robot.messages import ExternalInput, Goal, VelocityCommand
 from swarm_consensus.robot.plugins.component import Closed, Override, SystemComponent, VelocityConstraint
+from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.run.world_values import parse_values
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.shield import Shield
 
@@ -172,7 +172,8 @@ def proposers_run(seed: int, shield: type[Shield] = Shield) -> Verdict:
     values = msgspec.to_builtins(structs.replace(hostile_world(seed), duration_s=10.0))
     values["mission"] = {"behaviour": "hostile_proposers:Behaviour", "options": {"seed": seed}}
     values["systems"] = [{"use": "hostile_proposers:Saboteur", "options": {"seed": seed}}]
-    values["external"] = {} if seed // 4 % 2 else None
+    if seed // 4 % 2:
+        values["external"] = {"release_s": 0.5}
     return judged_run(parse_values(values), seed, make_agent=partial(Program, seed=seed, shield=shield))
 
 

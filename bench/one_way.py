@@ -35,10 +35,9 @@ from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.network.channel import Outage
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.run.experiment import make_engine
+from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.world_values import parse_values
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import distances
 

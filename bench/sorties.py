@@ -265,9 +265,9 @@ class StaysAlone(Agent):
 class IgnoresColumns(Agent):
     """Lands in place and never leaves another drone's landing column, as in version 0.2.0."""
 
-    def __init__(self, config: AgentConfig, **parts: Any) -> None:
-        super().__init__(config, **parts)
-        self.parts.guidance._airspace.give_way = lambda *_: None  # needs the source
+    def act(self, *, report: bool = True) -> TickOutput:
+        self.parts.guidance._way_out = None
+        return super().act(report=report)
 
 
 class Released(ArmsAtBoot, StaysAlone, IgnoresColumns):

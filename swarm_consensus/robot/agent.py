@@ -94,6 +94,7 @@ class Agent:
         shield.supervise(admission.started and admission.out, admission.hold)
         robot.guidance.observe(now, admission.started)
         sortie.observe(now, admission.unfit, robot.radio.world.stop(shield.cut_off), admission.unacknowledged())
+        robot.guidance.look_out()
 
     def act(self, *, report: bool = True) -> TickOutput:
         """Run the second half of `tick`: propose, enforce and act."""
@@ -103,7 +104,6 @@ class Agent:
             self.decision = TickDecision(no_odometry(robot) or robot.admission.leaves)
         else:
             # Propose. Nothing here can break a guarantee.
-            guidance.look_out()
             stop = first_stop(robot)
             request = guidance.request(now, stop)
 

@@ -14,8 +14,8 @@ from swarm_consensus.evaluation.assumptions import AssumptionJudge
 from swarm_consensus.evaluation.verdict import Verdict, from_json, to_json
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import LifeState, Odometry, Status, TickInput, TickOutput, VehicleState
+from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.run.world_values import parse_values
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.physics.world import Truth

@@ -9,6 +9,7 @@ import numpy as np
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
+from peer_frames import echo, roll_call
 
 from swarm_consensus.network.frame import Frame, Sighting, Sightings, decode, encode, pack_ids, packed, unpack_ids
 from swarm_consensus.robot.agent import Agent
@@ -24,8 +25,15 @@ At = Callable[..., TickInput]
 
 
 def news(
-    sender: int, tick: int, place: tuple[float, float, float], held: tuple[int, ...] = (0,), messages: tuple = ()
+    sender: int,
+    tick: int,
+    place: tuple[float, float, float],
+    held: tuple[int, ...] = (0,),
+    messages: tuple = (),
+    count: int = 2,
+    silent: dict[int, int] | None = None,
 ) -> bytes:
+    messages = (packed(echo(count, silent, tick)), packed(roll_call(count)), *messages)
     return encode(Frame(sender, tick, tick, place, (0.0, 0.0, 0.0), pack_ids(held), False, messages))
 
 
@@ -49,18 +57,20 @@ def test_robot_steers_around_a_concave_geofence_corner(orders: Orders, at: At) -
 def test_robot_waits_until_it_has_the_state_of_every_other_robot(orders: Orders, at: At) -> None:
     agent = Agent(orders(count=3))
     assert agent.tick(at(0)).status.mode == "waiting for r1"
-    response = agent.tick(at(1, frames=(news(1, 1, (1.5, 1.0, 1.0)),)))
+    response = agent.tick(at(1, frames=(news(1, 1, (1.5, 1.0, 1.0), count=3),)))
     assert response.status.mode == "waiting for r2"
     assert still(response)
     second_hand = packed(Sightings((Sighting(2, 1, 0.0, 3.0, 1.0),)))
-    response = agent.tick(at(2, frames=(news(1, 2, (1.5, 1.0, 1.0), messages=(second_hand,)),)))
+    for tick in (2, 3):  # the roll call needs a report that matches its complete view
+        response = agent.tick(at(tick, frames=(news(1, tick, (1.5, 1.0, 1.0), messages=(second_hand,), count=3),)))
     assert response.status.mode == "moving"
 
 
 def test_silent_linked_neighbour_stops_the_robot_until_it_is_declared_lost(orders: Orders, at: At) -> None:
     agent = Agent(orders())
-    agent.tick(at(0, frames=(news(1, 0, (0.0, 2.0, 1.0)),)))
-    modes = [agent.tick(at(tick)).status.mode for tick in range(1, 110)]
+    for tick in (0, 1):
+        agent.tick(at(tick, frames=(news(1, tick, (0.0, 2.0, 1.0)),)))
+    modes = [agent.tick(at(tick)).status.mode for tick in range(2, 110)]
     assert modes[19] == "moving"  # the state is 20 ticks old, exactly max_age
     assert modes[20] == "r1 not heard"
     assert modes[99] == "r1 not heard"
@@ -99,9 +109,9 @@ def test_lost_robot_remains_an_obstacle_at_its_last_known_position(orders: Order
     place = np.array([0.0, 0.0, 1.0])
     nearest = np.inf
     for tick in range(900):
-        frames = [news(2, tick, (3.0, 8.0, 1.0))]
+        frames = [news(2, tick, (3.0, 8.0, 1.0), count=3, silent={1: 1} if tick > 60 else None)]
         if tick < 2:
-            frames.append(news(1, tick, (3.0, 0.0, 1.0)))
+            frames.append(news(1, tick, (3.0, 0.0, 1.0), count=3))
         response = agent.tick(at(tick, tuple(place), tuple(frames)))
         place = place + 0.05 * response.command.linear
         nearest = min(nearest, float(np.linalg.norm(place - [3.0, 0.0, 1.0])))
@@ -205,7 +215,7 @@ def test_frames_of_a_restarted_robot_are_accepted(orders: Orders, at: At) -> Non
         status = listener.tick(at(tick, (0.0, 2.0, 1.0), (again.tick(at(tick)).frame,))).status
     assert status is not None
     assert status.dropped == 0
-    assert status.mode == "moving"
+    assert listener.neighbours.newest(0) == 64
 
 
 @settings(max_examples=200, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])

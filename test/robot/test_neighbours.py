@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import numpy as np
 import pytest
+from peer_frames import echo
 from robot.conftest import Orders
 
 from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement, from_decoded
@@ -18,8 +19,10 @@ from swarm_consensus.robot.peers.neighbours import Neighbours
 HERE = (0.0, 0.0, 1.0)
 
 
-def said(sender: int, tick: int, held: tuple[int, ...] = (0,), sightings: tuple[Sighting, ...] = ()) -> DecodedFrame:
-    told, links = (Sightings(sightings),) if sightings else (), pack_ids(held)
+def said(
+    sender: int, tick: int, held: tuple[int, ...] = (0,), sightings: tuple[Sighting, ...] = (), *more
+) -> DecodedFrame:
+    told, links = (Sightings(sightings), *more), pack_ids(held)
     return from_decoded(Heard(sender, tick, tick, (0.0, 3.0, 1.0), (0.0, 0.0, 0.0), links, False, told, (0, 0, 0)))
 
 
@@ -39,12 +42,14 @@ def test_late_updates_about_a_lost_robot_are_used(orders: Orders) -> None:
     table.update(said(4, 10, (3,)))
     walks = []
     for tick in range(300):
-        table.update(said(1, tick, (0, 3)))
-        table.update(said(2, tick))
+        silent = echo(5, {3: 10, 4: 10} if tick > 60 else None, tick)
+        table.update(said(1, tick, (0, 3), (), silent))
+        table.update(said(2, tick, (0,), (), silent))
         if tick == 200:  # robot 3 had dropped the link that would have stopped it early
-            table.update(said(2, tick, sightings=(Sighting(3, 60, 5.0, 5.0, 1.0),)))
-            table.learn(tick, [LinkAdvertisement(3, 2, pack_ids((4,)), None)])
-        walks.append(table.view_from(HERE, tick).rho[3])
+            table.update(said(2, tick, (0,), (Sighting(3, 60, 5.0, 5.0, 1.0),), silent))
+            table.note_advertisement(LinkAdvertisement(3, 2, pack_ids((4,)), None))
+        table.view_from(HERE, tick)
+        walks.append(table.view.rho[3])
     assert walks[150] < walks[250] == pytest.approx(102 * 0.05)  # m: for `lost_after` and two ticks, at 1 m/s
 
 
@@ -56,11 +61,12 @@ def test_uncertainty_grows_for_a_robot_that_was_alive_after_its_last_position_up
         table.update(said(1, tick))
         table.update(said(2, tick))
         if tick <= 200 and tick % 20 == 1:
-            table.learn(tick, [LinkAdvertisement(3, tick // 20, b"", None)])
+            table.note_advertisement(LinkAdvertisement(3, tick // 20, b"", None))
             table.update(
                 said(2, tick, sightings=(Sighting(3, 11, 0.0, 3.0, 1.0),))
             )  # older than the advertisement, so robot 3 stays alive
-        rho.append(table.view_from(HERE, tick).rho[3])
+        table.view_from(HERE, tick)
+        rho.append(table.view.rho[3])
         assert (3 in table.lost) == (tick > 280)
     assert rho[-1] >= 0.05 * (180 - 11)
 

@@ -9,8 +9,8 @@ import pytest
 import shapely
 from yard_rig import EPOCH, RATE, Yard, yard
 
-from swarm_consensus.arrays import Point
 from swarm_consensus.robot.admission.notices import Word, pack_notice
+from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
@@ -19,6 +19,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import parking_clearance, wall_clearance
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.shield import Shield
 
 CONTROL = {"starts": "anywhere", "max_age_s": 0.5, "lost_after_s": 1.5, "absent_after_s": 2, "redundancy": 0}
 BAY = [[3, -1.5], [5, -1.5], [5, 1.5], [3, 1.5], [3, 1], [4.5, 1], [4.5, -1], [3, -1]]  # open to the west: a trap
@@ -81,11 +82,11 @@ def test_a_drone_neither_crosses_nor_lands_in_a_closed_area(orders):
     planner.reconfigure(config.task, config.fence, config.altitude[1])
     site, kept = LandingSite(config, Geofence(config, planner.clearance), planner), planner.lasting_guidance
     here, goal = np.array([0.0, 0.0, 1.0]), np.array([6.0, 0.0, 1.0])
+    shield = Shield(config, neighbours)
+    shield.reset((0.0, 0.0, 1.0), None, None)
     for is_closed in (False, True, False):
         neighbours.parking_closed = is_closed
-        planner.update(
-            TickContext(1, Point(0.0, 0.0, 1.0), (0.0, 0.0, 0.0), neighbours, neighbours.view, None, (), (), None, ())
-        )
+        planner.update(TickContext(TickInput(1, None, ()), shield, neighbours, None))
         site.aim(3.0, 0.0)
         site.review(neighbours, here, False)
         assert (

@@ -37,7 +37,7 @@ duration_s: 60
 
 @dataclass
 class Known:
-    """A stand-in for the neighbour table, with its liveness and its links."""
+    """A stand-in for the neighbour table, with its links."""
 
     heard: set[int] = field(default_factory=set)
     lost: tuple[int, ...] = ()
@@ -51,13 +51,10 @@ class Known:
     def lost_bits(self) -> int:
         return bits_of(self.lost)
 
-    def quorate(self, _: int) -> bool:
-        return True
-
     def leave_out(self) -> None:
         self.left_out = True
 
-    liveness = links = property(lambda self: self)
+    links = property(lambda self: self)
 
     def drop_all(self) -> None:
         pass
@@ -164,14 +161,6 @@ def drive(agents: list[Agent], ticks: int):
 def test_a_robot_whose_frames_the_others_refuse_stays_at_its_start():
     *others, fifth = drive([*map(Agent, row(4)), Agent(replace(row(5)[4], fingerprint=None))], 300)
     assert min(status.reference[0] for status in others) > 10.0
-    assert fifth.reference[0] <= 0.5  # the first steps: 0.5 s at 1 m/s
+    assert fifth.reference[0] == 0.0
     assert fifth.reason.value == "not_acknowledged"
     assert "the world files or the keys may differ" in fifth.mode
-
-
-@pytest.mark.source
-def test_swarm_starts_with_a_version_0_1_robot_that_reports_no_view(monkeypatch):
-    agents = [*map(Agent, row(3))]
-    agents[0]._roll_call.out = True
-    monkeypatch.setattr(agents[0]._roll_call, "words", lambda _: None)
-    assert min(status.reference[0] for status in drive(agents, 300)) > 5.0

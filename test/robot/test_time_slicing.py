@@ -54,6 +54,9 @@ def test_announced_stop_suspends_the_growth_of_position_uncertainty(orders: Call
     table, here = Neighbours(orders(), boot=0), (0.0, 0.0, 1.0)
     frame = Frame(1, 5, 6, (2.0, 0.0, 1.0), (0.0, 0.0, 0.0), b"\x01", pushing=False, stays=4)
     table.update(from_decoded(read(encode(frame))))
-    rho = [float(table.view_from(here, tick).rho[1]) for tick in range(6, 13)]
+    rho = []
+    for tick in range(6, 13):
+        table.view_from(here, tick)
+        rho.append(table.places.rho[1])
     assert rho[:4] == [0.0] * 4  # the announced stop lasts through tick 10
     assert np.allclose(rho[4:], [0.05 * ticks for ticks in (5, 6, 7)])

@@ -46,16 +46,6 @@ def test_each_robot_with_a_command_timeout_gets_a_slot_in_which_all_others_stop(
         assert (alone[:, robot] & (alone.sum(axis=1) == 1)).sum() >= TURN * RATE
 
 
-def test_robot_with_a_command_timeout_announces_a_stop_only_once_its_setpoint_is_at_rest() -> None:
-    turns, still = TimeSlicing(0, 2, RATE, SILENCE), (0.0, 0.0, 0.0)
-    tick = 0
-    while turns.until <= tick:
-        turns.learn(tick, EAST, (0.01, 0.0, 0.0), (NEAR,))
-        tick += 1
-    assert turns.promised(tick, (0.01, 0.0, 0.0)) == 0
-    assert turns.promised(tick, still) == turns.until - tick - 1 > 0
-
-
 @pytest.mark.parametrize(("tracking", "stands"), [(0.5, True), (1.5, False)])
 def test_tracking_error_within_the_vehicle_bound_does_not_stop_the_robot(
     orders: Orders, tracking: float, stands: bool

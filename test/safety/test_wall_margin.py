@@ -15,10 +15,9 @@ from hypothesis import strategies as st
 from swarm_consensus.arrays import spatial
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.tracking.following import Traits, VehiclePose, admitted_share
+from swarm_consensus.robot.tracking.following import Traits, admitted_share
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.filter import CLEARANCE, SafetyFilter, wall_clearance
@@ -66,8 +65,7 @@ def least_gap(model: VehicleModel, believed: VehicleModel, seed: int) -> float:
     for tick in range(200):
         if tick % 50 == 0:
             course = rng.uniform(-math.pi, math.pi)
-        still = np.zeros(3)
-        safety.observe(VehiclePose(Odometry(tick, tail, np.array([0, 0, 0, 1.0]), still, still)), spatial(head), tail)
+        safety.observe(spatial(tail), spatial(head), spatial(tail))
         neighbours.view_from(spatial(head), tick, spatial(tail))
         result = safety.limits(neighbours).nearest(model.speed * math.cos(course), model.speed * math.sin(course), 0.0)
         assert result.feasible

@@ -14,7 +14,7 @@ from swarm_consensus.evaluation.report import summary
 from swarm_consensus.evaluation.weaker import weaker
 from swarm_consensus.network.channel import Outage
 from swarm_consensus.robot.messages import STOP, TickOutput
-from swarm_consensus.run.world_values import parse_values
+from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.fingerprint import fingerprint_of
 from swarm_consensus.scenario.placement import place

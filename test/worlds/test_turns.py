@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+from unittest import mock
+
 import numpy as np
 import pytest
 
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
-from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.guidance.arbiter import TickContext
+from swarm_consensus.robot.guidance import guidance
+from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter, TickContext
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -33,26 +35,29 @@ duration_s: 60
 """
 
 
-class Torn(Agent):
+class Torn(BehaviourArbiter):
     """Stretches its link at first: the northern robot moves east, the southern one west."""
 
-    def _preferred_velocity(self, context: TickContext) -> PreferredVelocity:
-        preferred = super()._preferred_velocity(context)
-        east = 0.5 if self.config.index == 0 else -0.5
+    def preferred(self, context: TickContext) -> PreferredVelocity:
+        preferred = super().preferred(context)
+        east = 0.5 if self._config.index == 0 else -0.5
         return PreferredVelocity(np.array([east, 0.0]), arrived=False) if context.tick < APART else preferred
 
 
 def ran() -> Verdict:
-    return judged_run(parse(WORLD, "doors"), 0, make_agent=Torn)
+    with mock.patch.object(guidance, "BehaviourArbiter", Torn):
+        return judged_run(parse(WORLD, "doors"), 0)
 
 
 @pytest.mark.slow
+@pytest.mark.source
 def test_time_slicing_resolves_a_line_of_sight_deadlock() -> None:
     verdict = ran()
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
 @pytest.mark.slow
+@pytest.mark.source
 def test_robots_stay_deadlocked_without_time_slicing(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(TimeSlicing, "learn", lambda *_: None)
     assert [each.name for each in ran().expectations if not each.held] == ["arrived_within_m"]

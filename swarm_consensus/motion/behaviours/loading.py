@@ -176,11 +176,8 @@ class _GuardedLaw:
 
 def topic_of(name: str) -> str:
     """Return the topic of the notes of a behaviour or system: its name, or a hash of a long or reserved name."""
-    return (
-        name
-        if len(name) <= SHORT and name not in RESERVED
-        else blake2b(name.encode(), digest_size=SHORT // 2).hexdigest()
-    )
+    is_usable = len(name) <= SHORT and name not in RESERVED
+    return name if is_usable else blake2b(name.encode(), digest_size=SHORT // 2).hexdigest()
 
 
 def _load_factory(path: str) -> Maker:

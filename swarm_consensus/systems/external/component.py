@@ -133,7 +133,8 @@ class ExternalControl(SystemComponent):
     def _take(self, received: ExternalInput, context: TickContext) -> None:
         if received.path is not None:
             path = np.asarray(received.path, dtype=float)
-            self._plan = UserPlan(path, self._plan) if len(path) and np.abs(path).max() <= LARGEST else None
+            is_valid = path.shape[1:] == (2,) and len(path) > 0 and np.abs(path).max() <= LARGEST
+            self._plan = UserPlan(path, self._plan) if is_valid else None
         if received.cancel:
             self._end_trip(GoalState.CANCELED)
         if received.goal is not None:
@@ -200,6 +201,7 @@ class ExternalControl(SystemComponent):
 
 
 def _usable(command: VelocityCommand) -> VelocityCommand:
-    """Return a command in plain floats; `STOP` itself if it is zero, or if any of its numbers is out of range."""
-    numbers = np.array((*command.linear, command.yaw_rate), dtype=float)
-    return VelocityCommand(numbers[:3], float(numbers[3])) if 0.0 < np.abs(numbers).max() <= LARGEST else STOP
+    """Return a command in plain floats; `STOP` itself if it is zero, or if it is not four numbers in range."""
+    numbers = np.append(command.linear, command.yaw_rate).astype(float)
+    is_valid = len(numbers) == 4 and 0.0 < np.abs(numbers).max() <= LARGEST
+    return VelocityCommand(numbers[:3], float(numbers[3])) if is_valid else STOP
