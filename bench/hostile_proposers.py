@@ -21,7 +21,7 @@ import msgspec
 import numpy as np
 from hostile import JUDGED, Hostile, hostile_world
 from joblib import Parallel, delayed
-from msgspec import Raw, structs
+from msgspec import Raw
 from rich.console import Console
 from rich.table import Table
 
@@ -169,11 +169,11 @@ class Program(Hostile):
 
 def proposers_run(seed: int, shield: type[Shield] = Shield) -> Verdict:
     """Run one world. In every second one, the user's program drives the robots too."""
-    values = msgspec.to_builtins(structs.replace(hostile_world(seed), duration_s=10.0))
+    values = msgspec.to_builtins(hostile_world(seed))
     values["mission"] = {"behaviour": "hostile_proposers:Behaviour", "options": {"seed": seed}}
     values["systems"] = [{"use": "hostile_proposers:Saboteur", "options": {"seed": seed}}]
     if seed // 4 % 2:
-        values["external"] = {"release_s": 0.5}
+        values["external"] = {"takeover": [robot["name"] for robot in values["robots"]], "release_s": 0.5}
     return judged_run(parse_values(values), seed, make_agent=partial(Program, seed=seed, shield=shield))
 
 

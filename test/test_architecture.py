@@ -94,12 +94,12 @@ def folder_cycle(imports: Mapping[Path, Iterable[Path]], parent: Path) -> list[s
     """Return an import cycle among the subfolders of `parent` and its own files, which count as one node; or [].
 
     A subfolder includes everything below it. The files at the top of the package are separate nodes, as in `LAYERS`.
-    So are those of `robot`, whose folders lie between its configuration and its tick.
+    So are those of `robot` and `safety`, whose folders lie between their configuration and their entry point.
     """
 
     def node(path: Path) -> str:
         first, *rest = path.relative_to(parent).parts
-        return first if rest or parent in (ROOT, ROOT / "robot") else "."
+        return first if rest or parent in (ROOT, ROOT / "robot", ROOT / "safety") else "."
 
     graph: dict[str, set[str]] = {}
     for path, targets in imports.items():

@@ -15,7 +15,7 @@ from swarm_consensus.motion.behaviours.common.partition import free_samples
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.sensing.scan import ScannerModel
+from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, prisms, solids
 from swarm_consensus.simulation.rays import Fan, Outlines

@@ -31,7 +31,7 @@ from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.planning.guidance import PathGuide
 from swarm_consensus.motion.potential import repelled
 from swarm_consensus.safety.obstacles import Prism
-from swarm_consensus.safety.sensing.scan import ScannerModel
+from swarm_consensus.safety.vehicle import ScannerModel
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.site_map import SiteMap

@@ -16,7 +16,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, UNUSED, astray
-from swarm_consensus.safety.sensing.scan import ScannerModel
+from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.vehicles.scanners import scan_topic

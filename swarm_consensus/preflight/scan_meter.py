@@ -11,7 +11,8 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.preflight.meter import WINDOW_S
 from swarm_consensus.preflight.readiness import ScanStats
-from swarm_consensus.safety.sensing.scan import Scan, ScanError, ScannerModel, cleaned, masked_beams
+from swarm_consensus.safety.sensing.scan import Scan, ScanError, cleaned, masked_beams
+from swarm_consensus.safety.vehicle import ScannerModel
 
 
 class ScanMeter:

@@ -1,5 +1,6 @@
-"""The safety filter: discrete-time control barrier function (CBF) constraints, enforced by a quadratic program (QP).
+"""The audited core: the shield, and everything that its guarantees rest on. It imports nothing that proposes motion.
 
-Each constraint keeps a safe set forward invariant, and zero velocity satisfies all of them. Read `separation`
-(collision avoidance) and `links` (connectivity) first, then `constraints` (the QP).
+The safety filter is a quadratic program (QP) over discrete-time control barrier function (CBF) constraints. Each keeps
+a safe set forward invariant, and zero velocity satisfies all of them. Read `shield` first, then `separation` (collision
+avoidance), `links` (connectivity), `constraints` (the QP) and `lease` (why a lost robot stands).
 """

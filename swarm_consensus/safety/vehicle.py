@@ -1,13 +1,9 @@
-"""The vehicle model: rovers and multirotors."""
+"""The vehicle model: rovers and multirotors, and their scanners."""
 
 from __future__ import annotations
 
 import math
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from swarm_consensus.safety.sensing.scan import ScannerModel
 
 FOLLOW_GAIN = 2.5  # 1/s, gain of the tracking controller
 LEASH = 0.6  # share of the tracking bound by which the setpoint may lead; the rest covers noise and overshoot
@@ -16,6 +12,29 @@ LIFT = 0.5  # m, least height of a take-off: autopilots do not detect a lower on
 CREEP = 0.25  # creeping speed as a share of the top speed
 LEAST_CREEP = 0.05  # m, least default bound at creeping speed: odometry noise does not shrink with speed
 RESERVE = 1.3  # factor by which a command may exceed the speed limit, so that a vehicle can catch up
+
+
+@dataclass(frozen=True, slots=True)
+class ScannerModel:
+    """The properties of a scanner that the guarantees rest on, and its mounting pose."""
+
+    range: float = 12.0  # m; space beyond it never counts as free
+    field_of_view: float = math.tau  # rad, centred on its heading
+    beams: int = 360
+    rate: float = 10.0  # scans per second
+    min_range: float = 0.05  # m
+    position: tuple[float, float] = (0.0, 0.0)  # m, forward and left of the body's centre
+    heading: float = 0.0  # rad, counter-clockwise from the body's
+    mask: tuple[tuple[float, float], ...] = ()  # rad from its heading, counter-clockwise: beams that hit the robot
+    error: float = 0.05  # m, bound on the error of a return, including that of the odometry which places it
+    thinnest: float = 0.07  # m, width of the thinnest obstacle
+    wide_beams: bool = False  # each range is the least of its whole sector, so nothing fits between two beams
+    timeout: float = 0.5  # s, age at which a scan is stale
+    memory: float = 10.0  # s for which free space and thin returns are remembered
+    # The fields below describe the driver's messages; only the ROS node reads them.
+    no_return: str = "inf"  # the range that means "nothing within range"
+    last_beam_first: bool = False  # beams are listed in reverse order of measurement
+    cloud_heights: tuple[float, float] | None = None  # m, body frame: the topic is a PointCloud2, cut to this band
 
 
 @dataclass(frozen=True, slots=True)

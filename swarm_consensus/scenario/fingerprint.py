@@ -16,7 +16,7 @@ import msgspec
 
 from swarm_consensus.robot.fingerprint import ROSTER, Fingerprint
 from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.safety.sensing.scan import ScannerModel
+from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import (
     Agreement,
     Choice,

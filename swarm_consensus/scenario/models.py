@@ -10,8 +10,8 @@ import numpy as np
 
 from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import pace
-from swarm_consensus.safety.sensing.scan import Scan, ScannerModel
-from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
 from swarm_consensus.scenario import Control, Robot, Scanner, Scenario, Vehicle
 from swarm_consensus.scenario.partly import Unread
 

@@ -19,7 +19,7 @@ from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
 from swarm_consensus.ros.station.preflight import PreflightNode
 from swarm_consensus.ros.station.queries import QueryNode
-from swarm_consensus.safety.sensing.scan import ScannerModel
+from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.systems.shared_log.live import Call
 
 POLICY = Path(__file__).parents[2] / "config" / "security" / "policy.xml"

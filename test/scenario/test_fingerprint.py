@@ -12,7 +12,7 @@ import pytest
 
 from swarm_consensus import scenario as schema
 from swarm_consensus.robot.fingerprint import Fingerprint, code_of
-from swarm_consensus.safety.sensing.scan import ScannerModel
+from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.fingerprint import IGNORED, fingerprint_of
 from swarm_consensus.scenario.placement import as_placed, place

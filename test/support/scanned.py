@@ -9,7 +9,8 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.mapping.site_map import SiteMap
-from swarm_consensus.safety.sensing.scan import Scan, ScannerModel
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.simulation.rays import Fan
 
 MODEL = ScannerModel(error=0.02)

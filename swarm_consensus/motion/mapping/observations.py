@@ -10,7 +10,8 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, TILE, UNKNOWN, Cells, Key, Points, assemble
-from swarm_consensus.safety.sensing.scan import Scan, ScannerModel
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.vehicle import ScannerModel
 
 MOST_TILES: Final = 2048  # 21,000 m2 in 70 MB; beyond that the tile that was seen longest ago is dropped
 RANGE: Final = 15.0  # m, up to which returns are mapped

@@ -29,7 +29,7 @@ from swarm_consensus.ros.drivers.driver_node import vehicle_to_ros
 from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.ticks import read_stamp
 from swarm_consensus.ros.wire import WORLD_FRAME, frame_from_ros, frame_to_ros, pack_texts
-from swarm_consensus.safety.sensing.scan import ScannerModel
+from swarm_consensus.safety.vehicle import ScannerModel
 
 if TYPE_CHECKING:
     from swarm_consensus.ros.sim.scan_topics import ScanTopics

@@ -15,7 +15,8 @@ from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.scan_messages import LOCKSTEP_SCANS, pack_scans, scan_to_ros
 from swarm_consensus.ros.wire import frame_to_ros
-from swarm_consensus.safety.sensing.scan import Scan, ScannerModel
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.vehicles.scanners import scan_topic
 
 _BACKGROUND = 1.1  # distance of the point for a beam without a return, as a multiple of the range

@@ -21,8 +21,7 @@ from xml.etree.ElementTree import Element, SubElement, indent, tostring
 import numpy as np
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.safety.sensing.scan import ScannerModel
-from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
 from swarm_consensus.scenario import Pedestrian, Scenario
 from swarm_consensus.scenario.models import scanners_of
 from swarm_consensus.scenario.placement import PlacedRobot

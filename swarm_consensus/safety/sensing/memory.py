@@ -9,9 +9,9 @@ import math
 from collections.abc import Sequence
 from typing import Final
 
-from swarm_consensus.safety.sensing.scan import ScannerModel
 from swarm_consensus.safety.sensing.sectors import Sectors
 from swarm_consensus.safety.sensing.view import ScanView
+from swarm_consensus.safety.vehicle import ScannerModel
 
 _SPACING: Final = 0.25  # m between remembered views that face the same way
 _TURN: Final = 0.25  # share of the field of view between remembered views from the same place

@@ -11,8 +11,9 @@ import math
 import numpy as np
 import shapely
 
-from swarm_consensus.safety.sensing.scan import Scan, ScannerModel
+from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.sensing.sectors import Sectors
+from swarm_consensus.safety.vehicle import ScannerModel
 
 _STRIDE = 0.1  # m, within which a scanner counts as being at the same place
 

@@ -10,34 +10,12 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.safety.vehicle import ScannerModel
 
 MOST_BEAMS: Final = 8192
 _CONTACT: Final = 1e-3  # m
 _ROUNDED: Final = 0.005  # rad by which a beam may lie outside a field of view that is given to two decimals
 _OVERLAP: Final = 0.5  # rad by which a sweep may exceed a full turn; the excess is ignored
-
-
-@dataclass(frozen=True, slots=True)
-class ScannerModel:
-    """The properties of a scanner that the guarantees rest on, and its mounting pose."""
-
-    range: float = 12.0  # m; space beyond it never counts as free
-    field_of_view: float = math.tau  # rad, centred on its heading
-    beams: int = 360
-    rate: float = 10.0  # scans per second
-    min_range: float = 0.05  # m
-    position: tuple[float, float] = (0.0, 0.0)  # m, forward and left of the body's centre
-    heading: float = 0.0  # rad, counter-clockwise from the body's
-    mask: tuple[tuple[float, float], ...] = ()  # rad from its heading, counter-clockwise: beams that hit the robot
-    error: float = 0.05  # m, bound on the error of a return, including that of the odometry which places it
-    thinnest: float = 0.07  # m, width of the thinnest obstacle
-    wide_beams: bool = False  # each range is the least of its whole sector, so nothing fits between two beams
-    timeout: float = 0.5  # s, age at which a scan is stale
-    memory: float = 10.0  # s for which free space and thin returns are remembered
-    # The fields below describe the driver's messages; only the ROS node reads them.
-    no_return: str = "inf"  # the range that means "nothing within range"
-    last_beam_first: bool = False  # beams are listed in reverse order of measurement
-    cloud_heights: tuple[float, float] | None = None  # m, body frame: the topic is a PointCloud2, cut to this band
 
 
 @dataclass(slots=True)  # not frozen: construction would take three times as long

@@ -17,7 +17,8 @@ from typing import Final
 from librt.vecs import append, vec
 from mypy_extensions import i64
 
-from swarm_consensus.safety.sensing.scan import Scan, ScannerModel, masked_beams
+from swarm_consensus.safety.sensing.scan import Scan, masked_beams
+from swarm_consensus.safety.vehicle import ScannerModel
 
 # What lies beyond an edge:
 BLIND: Final = 0  # space that the scanner does not cover

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 import numpy as np
 import shapely
 
-from swarm_consensus.safety.sensing.scan import ScannerModel, masked_beams
-from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.safety.sensing.scan import masked_beams
+from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
 from swarm_consensus.scenario import Robot, Scanner, Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY, angle_problems
 from swarm_consensus.scenario.checks.vehicles import rounded_down, rounded_up

@@ -8,7 +8,8 @@ from typing import Any
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.safety.sensing.scan import Scan, ScanError, ScannerModel
+from swarm_consensus.safety.sensing.scan import Scan, ScanError
+from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.vehicles.scanners.poses import RigidPose
 
 MOST_POINTS = 320_000  # 640 x 480; the conversion delays the tick

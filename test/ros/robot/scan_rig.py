@@ -20,7 +20,8 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot.inputs import FromClock
 from swarm_consensus.ros.robot.scan_input import ScanInput
 from swarm_consensus.ros.robot.transforms import Pose, Transforms, WorldFrames
-from swarm_consensus.safety.sensing.scan import Scan, ScannerModel
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.vehicle import ScannerModel
 
 START = 1.7e9  # s, a Unix time, so that rounding errors are as on a robot
 WALLS = np.array([[-2.0, -3.0], [4.0, 2.5]])  # m, opposite corners of the room

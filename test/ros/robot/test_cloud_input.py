@@ -12,7 +12,8 @@ from scan_rig import START, ScanRig, stamped
 from scipy.spatial.transform import Rotation
 from sensor_msgs.msg import PointCloud2, PointField
 
-from swarm_consensus.safety.sensing.scan import Scan, ScannerModel
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.vehicle import ScannerModel
 
 CAMERA = ScannerModel(range=6.0, field_of_view=0.8, beams=8, cloud_heights=(0.05, 0.5))
 MOUNT = np.array([0.1, 0.0, 0.25])

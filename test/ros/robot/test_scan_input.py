@@ -23,7 +23,8 @@ from swarm_consensus.ros.robot.transforms import Pose
 from swarm_consensus.ros.scan_messages import pack_scans, scan_to_ros
 from swarm_consensus.ros.wire import frame_to_ros, pack_texts
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.sensing.scan import Scan, ScannerModel, cleaned
+from swarm_consensus.safety.sensing.scan import Scan, cleaned
+from swarm_consensus.safety.vehicle import ScannerModel
 
 ANGLES = np.radians(np.arange(360.0))
 MODEL = ScannerModel()

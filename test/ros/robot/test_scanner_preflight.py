@@ -23,7 +23,7 @@ from swarm_consensus.preflight.report import page
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.ros.robot.preflight_probe import PreflightProbe
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
-from swarm_consensus.safety.sensing.scan import ScannerModel
+from swarm_consensus.safety.vehicle import ScannerModel
 
 MODEL = ScannerModel()
 

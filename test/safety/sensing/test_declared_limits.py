@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 from seen_space import CLEARANCE, ScannedSetpoint, scan_of
 
-from swarm_consensus.safety.sensing.scan import ScannerModel
+from swarm_consensus.safety.vehicle import ScannerModel
 
 NEAR = 0.9  # m
 VELODYNE = {"min_range_m": NEAR, "beams": 450, "error_m": 0.01}
