@@ -1,0 +1,178 @@
+"""The motion lease: on any radio, a robot that others take to be stationary does not move."""
+
+from __future__ import annotations
+
+import math
+from functools import partial
+
+import numpy as np
+import pytest
+from one_way import random_run, travel
+from peer_frames import roll_call
+from small_world import small_world
+
+import swarm_consensus as sc
+from swarm_consensus.network.decoded_frame import from_decoded
+from swarm_consensus.network.frame import Frame, Heard, Sighting, Sightings, encode, message_in, pack_ids, packed
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.messages import Odometry, TickInput
+from swarm_consensus.run.experiment import parse_values
+from swarm_consensus.safety.lease import Lease
+from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.shield import Follower, Request, Shield
+from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.placement import place
+
+CONTROL = {"rate_hz": 10, "max_age_s": 0.3, "lost_after_s": 1.2, "redundancy": 0}
+
+
+def row(count, **control):
+    robots = [{"name": f"r{i}", "vehicle": "rover", "position_m": [0, 2 * i]} for i in range(count)]
+    world = small_world(robots=robots, bounds_m=[[-99, -9], [99, 299]], control=CONTROL | control)
+    scenario = parse_values(world | {"radio": {"range_m": 300}})
+    return agent_configs(scenario, place(scenario, np.random.default_rng(0)))
+
+
+def frame_of(shield, tick, rng, relays):
+    """Return a robot's frame, which relays one state at random or none: the proof assumes no relaying."""
+    peers, places = shield.peers, shield.peers.places
+    relayed = [int(rng.choice(peers.heard))] if relays and len(peers.heard) else []
+    states = Sightings(tuple(Sighting(each, places.ticks[each], *peers.positions([each])[0]) for each in relayed))
+    messages = (*map(message_in, peers.lease.echo(tick + 1)), states)
+    beacon = (shield.config.index, tick, tick + 1, shield.setpoint, shield.velocity, peers.links.bitmap, False)
+    return from_decoded(Heard(*beacon, messages, peers.links.anchor))
+
+
+def farthest_out(seed):
+    """Drive shields east on a radio whose directed links come and go at random.
+
+    Return how far a robot ever was outside the region in which a moving robot assumed it, m, and how often a moving
+    robot assumed that a lost one had stopped.
+    """
+    rng = np.random.default_rng(seed)
+    count = int(rng.integers(2, 7))
+    shields = [Shield(config, PeerTable(config, 0)) for config in row(count, redundancy=seed % 2)]
+    for shield in shields:
+        shield.reset(tuple(shield.config.start.tolist()), None, None)
+    works, arriving, out, assumed = np.ones((count, count), bool), {}, -math.inf, 0
+    for tick in range(400):
+        if tick > 3 and rng.random() < 0.05:
+            works = rng.random((count, count)) < rng.choice([0.3, 0.6, 1.0, 1.0])
+            works[rng.random(count) < 0.15] = False  # mute
+            works[:, rng.random(count) < 0.1] = False  # deaf
+        for to, frame in arriving.pop(tick, ()):
+            shields[to].peers.update(frame)
+        for shield in shields:
+            shield.observe(tick, shield.setpoint)
+            shield.supervise(tick > 3, None)
+            shield.step(Request((0.5, 0.0, 0.0)), None, Follower())
+        for sender, shield in enumerate(shields):
+            frame, peers = frame_of(shield, tick, rng, relays=seed % 3 > 0), shield.peers
+            for to in np.flatnonzero(works[sender]).tolist():
+                if to != sender:
+                    arriving.setdefault(tick + 1 + (tick > 3) * (sender + to) % 3, []).append((to, frame))
+            for other in peers.heard if shield.admitted and shield.cut_off is None else ():
+                out = max(
+                    out, math.dist(shields[other].setpoint, peers.positions([other])[0]) - peers.places.rho[other]
+                )
+                assumed += peers.is_stationary(other)
+    return out, assumed
+
+
+@pytest.mark.parametrize("seeds", [range(10), pytest.param(range(10, 300), marks=pytest.mark.slow)])
+def test_every_robot_stays_in_the_region_that_a_moving_robot_assumes(seeds):
+    out, assumed = zip(*map(farthest_out, seeds), strict=True)
+    assert max(out) <= 1e-9
+    assert sum(assumed) > 20 * len(seeds)
+
+
+MUTANTS = {
+    "moves without a lease": ("is_granted", lambda *_: True),
+    "moves on a link without an echo": ("is_granted_by", lambda *_: True),
+    "needs no reports of silence": ("is_stationary", lambda *_: True),
+}
+
+
+@pytest.mark.source
+@pytest.mark.parametrize("mutant", MUTANTS)
+def test_each_rule_of_the_lease_is_needed(mutant, monkeypatch):
+    monkeypatch.setattr(Lease, *MUTANTS[mutant])
+    assert any(farthest_out(seed)[0] > 0.01 for seed in range(100))
+
+
+class Unheard(Shield):
+    """The mutant that stops only when it receives too little."""
+
+    def supervise(self, admitted, barred):
+        for robot in range(len(self.config.roster)):
+            self.peers.lease.granted[robot] = 2**60
+        super().supervise(admitted, barred)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(14))
+def test_one_way_outages_cause_no_contact(seed):
+    verdict = random_run(seed)
+    assert verdict.held
+    assert travel(verdict) > 0.5
+
+
+@pytest.mark.slow
+@pytest.mark.source
+def test_one_way_outages_cause_contacts_without_the_lease():
+    assert not all(random_run(seed, partial(Agent, shield=Unheard)).held for seed in range(14))
+
+
+def crossing(fault):
+    """Return a world in which `b` parks on the way of `a`."""
+    robots = {"a": [6, -14], "b": [0, 0], "c": [-8, -8]}
+    return small_world(
+        bounds_m=[[-12, -16], [14, 8]],
+        radio={"range_m": 40},
+        control={"rate_hz": 10},
+        robots=[{"name": name, "vehicle": "jackal", "position_m": place} for name, place in robots.items()],
+        mission={"behaviour": "go_to", "goals_m": {"a": [6, 5], "b": [6, 0], "c": [-8, -8]}},
+        faults=[{"robot": "b", **fault}],
+        duration_s=32,
+    )
+
+
+def test_a_mute_robot_stops_says_who_does_not_hear_it_and_goes_on_afterwards():
+    simulation = sc.Simulation(crossing({"mute_s": 1, "until_s": 15}))
+    while simulation.state.time < 14:
+        state = simulation.step()
+    assert (state.status[1].reason, state.status[1].text) == (Reason.NOT_ACKNOWLEDGED, "not heard by a")
+    assert state.positions[1, 0] < 3.0  # twice max_age_s after 1 s, at 1 m/s
+    assert state.positions[0, 1] > -8.0  # the others go on
+    assert simulation.run().held
+    assert simulation.state.positions[1, 0] > 5.0
+
+
+def test_a_robot_of_an_older_release_grants_nothing():
+    """Its frames have no echo, so it may mark this robot as lost without saying so."""
+    config = row(2)[1]
+    agent, modes = Agent(config), []
+    for tick in range(30):
+        old = encode(
+            Frame(0, tick, tick, (0.0, 0.0, 0.0), (0.0, 0.0, 0.0), pack_ids([]), False, (packed(roll_call(2)),))
+        )
+        odometry = Odometry(tick, config.start, np.array([0.0, 0.0, 0.0, 1.0]), np.zeros(3), np.zeros(3))
+        modes.append(agent.tick(TickInput(tick, odometry, (old,))).status.mode)
+    assert set(modes[config.lost_after + 1 :]) == {"not heard by r0"}
+
+
+def test_the_echo_is_bounded_whatever_the_others_report():
+    rng, count = np.random.default_rng(0), 100
+    tables = [PeerTable(config, 0) for config in row(count)]
+    for tick in (1, 70_000):  # each robot hears most of the others, but not the same ones
+        frames = []
+        for index, table in enumerate(tables):
+            for robot in np.flatnonzero(rng.random(count) < 0.8).tolist():
+                table.lease.last[robot] = max(table.lease.last[robot], tick)
+            beacon = (index, tick, tick, (0.0, 0.0, 0.0), (0.0, 0.0, 0.0), b"", False)
+            frames.append(from_decoded(Heard(*beacon, tuple(map(message_in, table.lease.echo(tick))))))
+        for frame in frames[1:60]:
+            tables[0].update(frame)
+    # 10 bitmaps of 15 bytes, half of the robots with an age of 7 bytes, and 30 bytes around them
+    assert 100 < len(tables[0].lease.echo(70_000)[0]) <= 150 + 350 + 30
