@@ -8,7 +8,7 @@ from functools import partial
 import numpy as np
 import pytest
 from one_way import random_run, travel
-from peer_frames import roll_call
+from peer_frames import echo, roll_call
 from small_world import small_world
 
 import swarm_consensus as sc
@@ -90,7 +90,6 @@ def test_every_robot_stays_in_the_region_that_a_moving_robot_assumes(seeds):
 MUTANTS = {
     "moves without a lease": ("is_granted", lambda *_: True),
     "moves on a link without an echo": ("is_granted_by", lambda *_: True),
-    "needs no reports of silence": ("is_stationary", lambda *_: True),
 }
 
 
@@ -99,6 +98,19 @@ MUTANTS = {
 def test_each_rule_of_the_lease_is_needed(mutant, monkeypatch):
     monkeypatch.setattr(Lease, *MUTANTS[mutant])
     assert any(farthest_out(seed)[0] > 0.01 for seed in range(100))
+
+
+@pytest.mark.parametrize("reported", [False, True])
+def test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent(reported):
+    config = row(3)[0]
+    table, still = PeerTable(config, 0), (0.0, 0.0, 0.0)
+    table.update(from_decoded(Heard(2, 1, 1, (0.0, 4.0, 0.0), still, b"", False)))
+    for tick in range(1, 101):
+        said = echo(3, {2: 1} if reported and tick > 10 else None, tick)
+        table.update(from_decoded(Heard(1, tick, tick, (0.0, 2.0, 0.0), still, b"", False, (said,))))
+        table.view_from(still, tick)
+    assert (table.lost, table.is_stationary(2)) == ((2,), reported)
+    assert table.places.rho[2] == pytest.approx(0.06 * (config.lost_after + 2 if reported else 100))  # 0.06 m per tick
 
 
 class Unheard(Shield):
