@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from statistics import median
@@ -59,9 +58,7 @@ def _absence(name: str, statuses: Collection[Status]) -> Problem | None:
     if stage is None:
         return None
     waits = (Reason.WAITING_FOR_ROBOT, Reason.NO_QUORUM)
-    if any(
-        status.reason in waits and name in re.findall(r"\w+", f"{status.detail} {status.text}") for status in statuses
-    ):
+    if any(status.reason in waits and status.detail == name for status in statuses):
         return Problem(
             "node", f"the others wait for it: start it, or run 'swarm fleet away {name}' if it is off the site"
         )

@@ -93,7 +93,7 @@ class Agent:
         admission.observe(robot.neighbours, sortie, robot.systems, tick)
         shield.supervise(admission.started and admission.out, admission.hold)
         robot.guidance.observe(now, admission.started)
-        sortie.observe(now, admission.unfit, robot.radio.world.stop(shield.cut_off), admission.unacknowledged())
+        sortie.observe(now, admission.unfit, robot.radio.stop(shield.cut_off), admission.unacknowledged())
         robot.guidance.look_out()
 
     def act(self, *, report: bool = True) -> TickOutput:

@@ -24,6 +24,7 @@ class LinkSecurity:
     def __init__(self, own: int, trust: Trust | None, secrets: Secrets | None) -> None:
         self._sealer: Sealer | None = None
         self._opener: Opener | None = None
+        self.disk_fails = False  # the last authentic frame was refused, because its replay counter could not be stored
         if trust is None or trust.seal == "none":
             return
         if secrets is None:
@@ -66,8 +67,10 @@ class LinkSecurity:
         for packet in packets:
             try:
                 opened = self._opener.open(bytes(packet), now)
-            except SealError:
-                continue  # the opener counts it
+            except SealError as error:  # the opener counts it
+                self.disk_fails = self.disk_fails or error.reason == "unkept"
+                continue
+            self.disk_fails = False
             frames.append(opened.data)
             senders.append(opened.sender)
         return frames, senders

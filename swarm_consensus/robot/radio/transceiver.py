@@ -22,6 +22,7 @@ from swarm_consensus.robot.radio.world_check import WorldCheck
 from swarm_consensus.robot.tick_decision import TickDecision
 from swarm_consensus.robot.tracking.body import Body
 from swarm_consensus.safety.error_bounds import TOPIC as BOUNDS
+from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.safety.shield import Shield
 
 
@@ -130,6 +131,12 @@ class Transceiver:
         return self._security.seal(
             build(beacon, own, behaviour, neighbours, self._relay, self._components, self._room, spare)
         )
+
+    def stop(self, hold: Hold | None) -> Hold | None:
+        """Return why the robot must stop, given a stop for lack of frames, whose cause may not be the radio."""
+        if hold is not None and self._security.disk_fails:
+            return Hold(hold.reason, "stopped: its disk cannot store the replay counters of frames; free space on it")
+        return self.world.stop(hold)
 
     def refused(self) -> tuple[tuple[str, int], ...]:
         """Return the number of packets refused since the start, by cause."""
