@@ -87,7 +87,7 @@ class Agent:
         if not shield.is_placed:
             sortie.boot(tick)
             return
-        tracking.check(given, sortie.control(), admission.started)
+        tracking.check(given, sortie.control(), admission.started, sortie.orders.resumed)
         now = self._now = TickContext(given, shield, robot.neighbours, self.sensed, notes, self.decision.active)
 
         # Advance the state machines.
@@ -140,7 +140,7 @@ class Agent:
         self.order("halt")
 
     def resume(self) -> None:
-        """End a `halt`. A later operator's order to move does the same."""
+        """End a `halt`, and confirm a jump of the odometry. A later operator's order to move does the same."""
         self.order("resume")
 
     def order(self, order: LocalOrder) -> None:

@@ -94,6 +94,8 @@ def test_setpoint_goes_around_what_lies_between_it_and_the_new_position(vehicle:
     rig = Rig(world(vehicle, trips, post if between == "wall" else ()))
     rig.run(2.0)
     rig.errors[0, 1] = 2.1
+    rig.run(0.1)
+    rig.agents[0].resume()  # so large a jump needs a confirmation
     assert recovers(rig, 25.0)
     assert rig.statuses[-1][0].reference[:2] == pytest.approx((0.0, 2.1), abs=0.2)
     assert rig.places[0] == pytest.approx((0.0, 0.0), abs=0.2)

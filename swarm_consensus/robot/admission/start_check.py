@@ -11,24 +11,17 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
-import numpy as np
 import shapely
-from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, Vector
+from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import astray
+from swarm_consensus.robot.tracking.scan_match import CONTRADICTED, ScanMatch, is_evidence
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.sensing.scan import Scan
 
-CONTRADICTED: Final = 0.2  # share of the beams that reach a known wall; a few may pass through glass or an open door
-_FEWEST: Final = 0.04  # share of a full turn that these beams must cover
-_HEADING: Final = 0.05  # rad, heading error of a working localiser
-_MAP: Final = 0.05  # m, error of the map
-_FARTHEST: Final = 8.0  # m; beyond it, dark walls give no return
-_BEAMS: Final = 120  # at most this many of a scan are tested
 _NOISE: Final = 0.1  # m or rad
 _REPAIR: Final = "correct its localisation"
 
@@ -51,11 +44,8 @@ class StartCheck:
     """
 
     def __init__(self, config: AgentConfig) -> None:
-        self._config, vehicle = config, config.vehicle
-        # m; without a bound on the position error, the tracking error bound covers it
-        self._error: float = vehicle.localisation[0] or vehicle.tracking
+        self._config, self._match = config, ScanMatch(config)
         self._obstacles = shapely.STRtree([shapely.Polygon(each.polygon) for each in config.obstacles])
-        self._walls = shapely.STRtree([shapely.Polygon(each.polygon) for each in config.walls])
         self._fence = shapely.Polygon(config.fence) if len(config.fence) else None
         self._last: VehiclePose | None = None
         self._since = 0  # tick of the first pose, or of its last jump
@@ -83,7 +73,7 @@ class StartCheck:
         """Return the status text for a position outside the fence, inside an obstacle or too high; or ''."""
         config, vehicle, (x, y, z) = self._config, self._config.vehicle, pose.position
         # A robot that is parked against a wall has its centre at least half its bounding radius from it.
-        around = shapely.Point(x, y).buffer(max(self._error - 0.5 * vehicle.radius, 1e-3))
+        around = shapely.Point(x, y).buffer(max(self._match.error - 0.5 * vehicle.radius, 1e-3))
         if self._fence is not None and not self._fence.intersects(around):
             distance = self._fence.distance(shapely.Point(x, y))
             return f"{_says(x, y)}, {distance:.1f} m outside the fence: {_REPAIR}, or carry it inside"
@@ -147,42 +137,14 @@ class StartCheck:
 
         A short beam proves nothing, since something that is not on the map may have stopped it.
         """
-        reached, passed = self.crossings(scan)
+        reached, passed = self._match.crossings(scan)
         least = CONTRADICTED * (0.5 if self._scans.get(scan.scanner) else 1.0)  # so that noise clears no fault
-        if passed < least * reached or passed * _stride(scan) * scan.step < _FEWEST * math.tau:
+        if passed < least * reached or not is_evidence(passed, scan):
             return ""
         return (
             f"{_says(scan.position[0], scan.position[1])}, but {100 * passed / reached:.0f} % of the beams that reach "
             f"a known wall pass through it: {_REPAIR}, the scanner's mounting pose or the map"
         )
-
-    def crossings(self, scan: Scan) -> tuple[int, int]:
-        """Return how many of the tested beams reach a known wall, and how many of these certainly pass through it."""
-        vehicle, stride = self._config.vehicle, _stride(scan)
-        ranges, angles = scan.ranges[::stride], scan.angles()[::stride]
-        is_valid = ~np.isnan(ranges)
-        ranges, angles = np.minimum(ranges[is_valid], min(scan.range_max, _FARTHEST)), angles[is_valid]
-        error = self._error + vehicle.scanners[scan.scanner].error + _MAP
-        height = scan.position[2] + vehicle.headroom if vehicle.dims == 3 else vehicle.height
-        origin, ahead = complex(scan.position[0], scan.position[1]), np.exp(1j * angles)
-        passes = ranges > error
-        for side in (-1.0, -0.5, 0.0, 0.5, 1.0):  # all rays that the errors of the pose could make of the beam
-            start = origin + 1j * side * error * ahead
-            passes &= self._hit(start, start + (ranges - error) * ahead * np.exp(1j * side * _HEADING), height)
-        reaches = self._hit(np.full(len(ranges), origin), origin + (ranges + error) * ahead, height)
-        return int(reaches.sum()), int(passes.sum())
-
-    def _hit(self, starts: Array, ends: Array, height: float) -> NDArray[np.bool_]:
-        """Return which segments, between complex points in m, meet a known wall that is higher than `height`, m."""
-        points = np.stack((starts, ends), axis=1)
-        lines, walls = self._walls.query(shapely.linestrings(points.real, points.imag), predicate="intersects")
-        hit = np.zeros(len(starts), dtype=bool)
-        hit[lines[[self._config.walls[wall].height > height for wall in walls.tolist()]]] = True
-        return hit
-
-
-def _stride(scan: Scan) -> int:
-    return math.ceil(len(scan.ranges) / _BEAMS)
 
 
 def _says(x: float, y: float) -> str:

@@ -55,6 +55,12 @@ class LocalOrders:
             active_orders.disarmed, active_orders.arming_at = None if armed else _DISARMED, -1
         active_orders.descent = self._record.descent
         self._unchecked = bool(disk.load(UNCHECKED))
+        self._resumed = -1
+
+    @property
+    def resumed(self) -> int:
+        """The tick at which the last local `resume`, or an operator's order to move, took effect; -1 if none has."""
+        return max(self._resumed, self._active_orders.released)
 
     @property
     def flown(self) -> bool:
@@ -76,7 +82,7 @@ class LocalOrders:
                     tick - 1 if active_orders.disarmed else tick
                 )  # within one tick the later order counts
         else:
-            record.halted_at = None
+            record.halted_at, self._resumed = None, tick + 1 if order == "resume" else self._resumed
             record.descent = active_orders.descent = {"land": Descent.HERE, "home": Descent.HOME}.get(
                 order, Descent.NONE
             )

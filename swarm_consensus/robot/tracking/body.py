@@ -18,10 +18,12 @@ from swarm_consensus.robot.tracking.following import (
     followed_velocity,
     rests_at,
 )
+from swarm_consensus.robot.tracking.jump_check import JumpCheck
 from swarm_consensus.robot.tracking.jump_recovery import JumpRecovery
-from swarm_consensus.robot.tracking.odometry_checks import ASTRAY, Off, carried_off, first_reference
+from swarm_consensus.robot.tracking.odometry_checks import ASTRAY, Off, first_reference, responds_late
+from swarm_consensus.robot.tracking.response_monitor import ResponseMonitor
 from swarm_consensus.safety.shield import STILL, Shield
-from swarm_consensus.safety.tracking_monitor import TrackingMonitor, farthest
+from swarm_consensus.safety.tracking_monitor import TrackingMonitor
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.vehicle import LIFT
 
@@ -47,10 +49,9 @@ class Body:
     def __init__(self, config: AgentConfig, shield: Shield) -> None:
         self._config, self._shield, self.traits = config, shield, Traits(config.vehicle)
         self._stray = TrackingMonitor(config)
-        self.recovery = JumpRecovery(config)
+        self._jump, self.recovery, self.response = JumpCheck(config), JumpRecovery(config), ResponseMonitor(config)
         self._rate: int = config.rate
         self._period: float = config.period
-        self._farthest = farthest(config.vehicle.reach)  # m, largest tracking error that the vehicle corrects by itself
         self._obeyed = 0  # ticks for which the vehicle has been under control
         self.away = ""  # why it is not
         self.uncontrolled = False  # it has moved without the safety filter, or is misplaced
@@ -85,11 +86,15 @@ class Body:
         else:
             self._shield.reset(body, None, drift)
 
-    def check(self, tick: int, pose: VehiclePose | None, control: Control, started: bool) -> None:
-        """Check that the vehicle is under control and within its tracking error bound, and tell the other robots."""
+    def check(self, tick: int, pose: VehiclePose | None, control: Control, started: bool, resumed: int) -> None:
+        """Check that the vehicle is under control and within its tracking error bound, and tell the other robots.
+
+        `resumed` is the tick at which the last order to move took effect.
+        """
         adrift, peers, column = self.adrift, self._shield.peers, control.column
         self.away, self.uncontrolled = control.away, control.uncontrolled or not started
         self.is_parked = column is not None and column is not LifeState.TAKING_OFF
+        self.response.update(None if self.away or not started else pose, resumed)
         if pose is not None:
             self.rests = rests_at(self.traits, pose)
         if column is not None:
@@ -97,7 +102,7 @@ class Body:
         else:
             self._obeyed += not self.away
             if pose is not None:
-                self._follow(pose, control)
+                self._follow(tick, pose, control, resumed)
             elif self.away:  # nothing is known of its motion
                 self._shield.reset(self._shield.setpoint, self._shield.tail, STILL)
         claim, berth = self.recovery.claim, self._stray.room  # odometry jumps do not widen the berth from walls
@@ -121,7 +126,7 @@ class Body:
         ground = model.height if abs(ground - model.height) < LIFT else ground
         self._shield.occupy(column[0], column[1], ground, max(top, z), state is LifeState.TAKING_OFF)
 
-    def _follow(self, pose: VehiclePose, control: Control) -> None:
+    def _follow(self, tick: int, pose: VehiclePose, control: Control, resumed: int) -> None:
         """Measure the tracking error, or move the segment with a vehicle that is not under control."""
         column, self._column, z = self._column, None, pose.position[2]
         if self.away:
@@ -135,14 +140,18 @@ class Body:
         off = self._off_segment(pose.position, head, low)
         away_by = self._off_segment(pose.position, head, False) if low and z < -ASTRAY else off
         before = self.off
-        self.off = carried_off(away_by, self._config) if away_by > self._farthest else None
+        self.off = self._jump.update(tick, pose.position, away_by, self._shield.filter.perception.newest, resumed)
         if control.carried:
             return
         self._stray.update(off, self.recovery.active)
         if self._stray.jumped and not self.off:
             words = f"odometry jumped by {self._stray.jumped:.2f} m: stopped until the setpoint is back at the vehicle"
             self.off = Off(words, regains=True)
-        if not self.traits.flies:
+        if self._jump.waits or self.response.delay:  # the vehicle must not drive back to its setpoint
+            self.recovery.update(False, 0.0)
+            if self.response.delay and not self._jump.waits:
+                self.off = responds_late(self.response.delay)
+        elif not self.traits.flies:
             self.recovery.update(self.off is not None, math.hypot(self.rests[0] - head[0], self.rests[1] - head[1]))
             if self.recovery.active and self.off is None:
                 self.off = before

@@ -46,6 +46,7 @@ class VehiclePose:
         self.position = spatial(odometry.position)
         self.turn = _quaternion(odometry.orientation)
         self.heading = _heading(self.turn)  # rad, counter-clockwise from east
+        self.velocity = _turned(self.turn, spatial(odometry.velocity))  # m/s, world frame
 
     @property
     def is_known(self) -> bool:
@@ -119,7 +120,7 @@ def followed_velocity(traits: Traits, pose: VehiclePose) -> Array:
 
 
 def _followed_velocity(traits: Traits, pose: VehiclePose) -> Vector:
-    u, v, w = _turned(pose.turn, spatial(pose.odometry.velocity))
+    u, v, w = pose.velocity
     if traits.lookahead:
         turn = traits.lookahead * spatial(pose.odometry.angular_velocity)[2]
         u, v = u - turn * math.sin(pose.heading), v + turn * math.cos(pose.heading)
@@ -129,6 +130,12 @@ def _followed_velocity(traits: Traits, pose: VehiclePose) -> Vector:
 def in_world(orientation: Array, vector: Array) -> Array:
     """Rotate a vector from the body frame into the world frame, (3,)."""
     return np.array(_turned(_quaternion(orientation), spatial(vector)))
+
+
+def in_body(pose: VehiclePose, vector: Vector) -> Array:
+    """Rotate a vector from the world frame into the body frame, (3,)."""
+    x, y, z, w = pose.turn
+    return np.array(_turned((-x, -y, -z, w), vector))
 
 
 def _turned(turn: Turn, vector: Vector) -> Vector:

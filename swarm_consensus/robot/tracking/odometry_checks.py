@@ -79,6 +79,12 @@ def first_reference(position: Array, config: AgentConfig) -> Array:
     return reference
 
 
+def responds_late(delay: float) -> Off:
+    """Return why a vehicle that executes its commands `delay` s late must stop."""
+    words = f"the vehicle responds {delay:.1f} s later than its lag_s: check the link to its base, and odometry latency"
+    return Off(words, regains=True)
+
+
 def carried_off(away: float, config: AgentConfig) -> Off | None:
     """Return why a vehicle that is `away` m from its setpoint must stop, or None.
 

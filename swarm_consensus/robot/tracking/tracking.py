@@ -16,6 +16,7 @@ from swarm_consensus.robot.tracking.following import VehiclePose, admitted_share
 from swarm_consensus.robot.tracking.gaze import Gaze
 from swarm_consensus.robot.tracking.odometry_checks import UNUSED, twist_fault, usable
 from swarm_consensus.robot.tracking.stall_monitor import GENTLE, StallMonitor
+from swarm_consensus.robot.tracking.twist_check import TwistCheck
 from swarm_consensus.safety.reasons import ALONE, Hold, Reason, Stop
 from swarm_consensus.safety.shield import STILL, Follower, Shield, Step
 from swarm_consensus.safety.span import RobotPlace
@@ -40,7 +41,7 @@ class Tracking(Follower):
         self._period: float = config.period
         self._speed: float = config.roster[config.index].speed
         self.body, self.stall = Body(config, shield), StallMonitor(config)
-        self.gaze = Gaze(config.vehicle, config.period)
+        self.gaze, self._twist = Gaze(config.vehicle, config.period), TwistCheck(config)
         self.pose: VehiclePose | None = None
         self.blind = ""
         self.passes: VelocityCommand | None = None
@@ -50,14 +51,17 @@ class Tracking(Follower):
         pose, fault, traits = usable(given.odometry), given.fault, self.body.traits
         if pose is not None:  # the first setpoint is the stopping point; a drone may be falling or flown fast
             fault = twist_fault(pose, traits, math.inf if started or traits.flies else 2.0 * self._config.vehicle.speed)
-        self.pose, self.passes = None if fault else pose, None
+        was_wrong = self._twist.is_wrong
+        self.pose, self.passes = None if fault or pose is None else self._twist.checked(pose, given.tick), None
+        if self._twist.is_wrong != was_wrong:
+            self.body.response.forget()
         self.blind = "" if self.pose is not None else f"{UNUSED}: {fault}" if fault else "odometry stale"
         return self.pose
 
-    def check(self, given: TickInput, control: Control, started: bool) -> None:
+    def check(self, given: TickInput, control: Control, started: bool, resumed: int) -> None:
         """Tell the shield where the vehicle is, whether it is under control, and what its scanners show."""
         body, shield, pose = self.body, self._shield, self.pose
-        body.check(given.tick, pose, control, started)
+        body.check(given.tick, pose, control, started, resumed)
         if not body.traits.flies:
             self.stall.update(None if body.away else pose)
         shield.observe(given.tick, None if pose is None else pose.position)
@@ -105,6 +109,7 @@ class Tracking(Follower):
         command = command if command is STOP else turned
         if not self.body.traits.flies:
             self.stall.command(command)
+        self.body.response.command(command)
         return command
 
     def _follow(self, pose: VehiclePose, step: Step, stop: Stop | None, decision: TickDecision) -> VelocityCommand:
@@ -118,7 +123,8 @@ class Tracking(Follower):
         if self.passes is not None:
             return self.passes
         rests, speed = self._rests(step.start, body.off is not None), self._perception.tracking_limit(self.speed)
-        return self._track(pose, step.start, rests, step.velocity, step.share, speed, shield.filter.margin)
+        command = self._track(pose, step.start, rests, step.velocity, step.share, speed, shield.filter.margin)
+        return body.response.excited(command) if stop is None else command
 
     def _track(
         self,
@@ -137,6 +143,8 @@ class Tracking(Follower):
     def _recover(self, pose: VehiclePose) -> VelocityCommand:
         """Return the command of a vehicle that is away from its setpoint (`JumpRecovery`)."""
         body, recovery, perception = self.body, self.body.recovery, self._perception
+        if body.response.delay:
+            return body.response.probe
         if not recovery.active or self.stall.pauses or (recovery.returns and perception.fault is not None):
             return STOP
         if not recovery.returns:
