@@ -33,7 +33,7 @@ from swarm_consensus.scenario import (
 from swarm_consensus.scenario.checks.robots import SPARE
 from swarm_consensus.scenario.placement import NOISE
 from swarm_consensus.scenario.vehicles import Vehicle
-from swarm_consensus.simulation.localiser import FARTHEST
+from swarm_consensus.simulation.sensors import FARTHEST
 
 _SIDE = 24.0  # m, side length of the square world
 _ALTITUDE = (0.3, 6.0)  # m

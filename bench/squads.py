@@ -40,7 +40,7 @@ from swarm_consensus.evaluation.plots import BLUE, RED
 from swarm_consensus.network.frame import MTU, Parcels
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.systems.squads.formation import LEAST, form_squads
+from swarm_consensus.systems.squads.configuration import LEAST, form_squads
 from swarm_consensus.systems.squads.logs import log_config
 from swarm_consensus.systems.squads.member import SquadMember
 from swarm_consensus.systems.squads.orders import SquadConfig, SquadLogConfig

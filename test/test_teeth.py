@@ -9,7 +9,7 @@ from safety import failures, random_run
 
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.reading.overrides import with_duration
+from swarm_consensus.scenario.reading.refit import with_duration
 
 WORLDS = Path(__file__).parents[1] / "worlds"
 PROMISES = {"links_kept", "contacts", "inside_fence", "one_log", "over_places", "connected"}

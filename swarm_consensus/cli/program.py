@@ -268,9 +268,9 @@ def _worlds(_: argparse.Namespace) -> int:
 
 def _check(args: argparse.Namespace) -> int:
     from swarm_consensus.evaluation.weaker import weaker  # noqa: PLC0415
-    from swarm_consensus.scenario.checks.consequences import consequences  # noqa: PLC0415
     from swarm_consensus.scenario.checks.progress import progress_warnings  # noqa: PLC0415
-    from swarm_consensus.scenario.checks.takeoff import takeoff_warnings  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.sortie import takeoff_warnings  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.vehicles import consequences  # noqa: PLC0415
     from swarm_consensus.scenario.reading.find import find_world, load  # noqa: PLC0415
 
     problems: list[str] = []

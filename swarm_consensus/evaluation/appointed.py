@@ -8,8 +8,7 @@ from swarm_consensus.evaluation.assumptions import AssumptionJudge
 from swarm_consensus.evaluation.faults import FaultJudge
 from swarm_consensus.evaluation.fleet import HandlingJudge, SidesJudge
 from swarm_consensus.evaluation.judge import Judge, Tell
-from swarm_consensus.evaluation.motors import MotorJudge
-from swarm_consensus.evaluation.sorties import SortieJudge
+from swarm_consensus.evaluation.sorties import MotorJudge, SortieJudge
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.systems import systems_of
@@ -28,7 +27,7 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
 
         judges.append(CoverageJudge(scenario))
     if expect.explored_share is not None and any(robot.model.scanners for robot in robots):
-        from swarm_consensus.evaluation.scanned_area import ScannedArea  # noqa: PLC0415 - as above
+        from swarm_consensus.evaluation.exploration import ScannedArea  # noqa: PLC0415 - as above
 
         judges.append(ScannedArea(scenario, robots))
     elif expect.explored_share is not None:

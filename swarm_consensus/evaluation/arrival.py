@@ -7,7 +7,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.extremes import ROUND_OFF
+from swarm_consensus.evaluation.running import ROUND_OFF
 
 
 @dataclass(frozen=True, slots=True)

@@ -22,8 +22,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.block_file import BlockReader, BlockWriter
 from swarm_consensus.errors import InputError
-from swarm_consensus.evaluation.column import Column
-from swarm_consensus.evaluation.stored_array import PIECE, StoredArray
+from swarm_consensus.evaluation.column import PIECE, Column, StoredArray
 from swarm_consensus.evaluation.verdict import Verdict, from_json, to_json
 
 CHECKPOINTS = "checkpoints.bin"

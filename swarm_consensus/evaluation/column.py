@@ -1,14 +1,18 @@
-"""Arrays that grow during a run, and whose rows the run moves to its folder."""
+"""Arrays that grow during a run, whose rows move to its folder and are read in pieces: they may not fit into memory."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import Any
+import math
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from typing import IO, Any
 
 import numpy as np
 from numpy.typing import DTypeLike, NDArray
 
 from swarm_consensus.errors import SwarmError
+
+PIECE = 1 << 19  # bytes in memory at a time
 
 
 class Column:
@@ -62,3 +66,21 @@ class Column:
 
     def _array(self) -> NDArray[Any]:
         return np.array(self._rows, dtype=self._dtype).reshape(len(self._rows), *self._shape)
+
+
+@dataclass(frozen=True, slots=True)
+class StoredArray:
+    """An array in C order that begins at the position of `file`. It can be read once."""
+
+    file: IO[bytes]
+    dtype: np.dtype[Any]
+    shape: tuple[int, ...]
+
+    def pieces(self, multiple: int = 1) -> Iterator[NDArray[Any]]:
+        """Yield the rows in order, in pieces whose lengths, except the last, are multiples of a number."""
+        count, *row = self.shape
+        size = self.dtype.itemsize * math.prod(row)
+        most = multiple * max(1, PIECE // max(1, size * multiple))
+        for begin in range(0, count, most):
+            rows = min(most, count - begin)
+            yield np.frombuffer(self.file.read(rows * size), self.dtype).reshape(rows, *row)

@@ -1,48 +1,64 @@
-"""The fraction of the area that live robots have seen, on the ground truth."""
+"""The fraction of the area that live robots or their scanners have seen, on the ground truth."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import cmath
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
 
+import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.judge import Expectation, Judge
 from swarm_consensus.motion.behaviours.common.partition import free_samples
 from swarm_consensus.motion.behaviours.common.survey import SIGHT, in_sight
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.sensing.scan import ScannerModel
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.placement import prisms
+from swarm_consensus.scenario.placement import PlacedRobot, prisms, solids
+from swarm_consensus.simulation.rays import Fan, Outlines
 from swarm_consensus.simulation.record import TickRecord
 
 SAMPLES = 10_000  # finer than the robots' own grid
+EVERY_S = 0.2  # s between the poses that count
+RAYS = 720
+MOST = 0.95  # the share of the metric ``explored_95_s``
 
 
-class Exploration(Judge):
-    """Accumulates the free area that has been within a robot's sensor range and line of sight."""
+class _SeenArea(Judge):
+    """Checks ``explored_share``. Subclasses remove the `samples` of the free area that have been seen."""
 
-    def __init__(self, scenario: Scenario) -> None:
-        self._sight = scenario.mission.sight_m or SIGHT
+    def __init__(self, scenario: Scenario, samples: Array) -> None:
+        self._unseen, self._total = samples, len(samples)
         self._least = scenario.expect.explored_share
-        obstacles = prisms(scenario)
-        self._unseen = free_samples(fence_corners(scenario.bounds_m), obstacles, 0.0, SAMPLES)
-        self._total = len(self._unseen)
-        solid = [each for each in scenario.obstacles if not each.keep_out]
-        self._walls = [(each.height_m, shapely.Polygon(each.polygon_m)) for each in solid]
-        self._tall: dict[int, shapely.Geometry] = {}  # union of the walls taller than a robot, by their number
 
     @property
     def share(self) -> float:
         """Fraction of the free area that has been seen; 1.0 if there is no free area."""
         return 1.0 - len(self._unseen) / max(self._total, 1)
 
-    def look(self, record: TickRecord) -> None:
-        self.see(record.truth.position[record.alive])
-
     def findings(self) -> Iterator[Expectation]:
         least = self._least
         if least is not None:
             yield Expectation("explored_share", f"at least {least:g}", f"{self.share:.4f}", self.share >= least)
+
+
+class Exploration(_SeenArea):
+    """Accumulates the free area that has been within a robot's sensor range and line of sight."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self._sight = scenario.mission.sight_m or SIGHT
+        super().__init__(scenario, free_samples(fence_corners(scenario.bounds_m), prisms(scenario), 0.0, SAMPLES))
+        solid = [each for each in scenario.obstacles if not each.keep_out]
+        self._walls = [(each.height_m, shapely.Polygon(each.polygon_m)) for each in solid]
+        self._tall: dict[int, shapely.Geometry] = {}  # union of the walls taller than a robot, by their number
+
+    def look(self, record: TickRecord) -> None:
+        self.see(record.truth.position[record.alive])
 
     def see(self, position: Array) -> None:
         """Mark the area that is visible from the true positions of the live robots, (k, 3) m."""
@@ -57,3 +73,51 @@ class Exploration(Judge):
             self._tall[len(walls)] = taller = shapely.union_all(walls)
             shapely.prepare(taller)
         return self._tall[len(walls)]
+
+
+class ScannedArea(_SeenArea):
+    """Accumulates the free area that has been in a working scanner's range, field of view and line of sight.
+
+    It does not read the robots' maps. Only permanent walls occlude.
+    """
+
+    def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
+        walls = solids(scenario)
+        samples = free_samples(fence_corners(scenario.bounds_m), prisms(scenario, known_only=False), 0.0, SAMPLES)
+        super().__init__(scenario, samples @ np.array((1.0, 1.0j)))
+        self._walls = Outlines([wall.polygon.tolist() for wall in walls]) if walls else None
+        self._heights = np.array([wall.height for wall in walls])
+        self._scanners = [robot.model.scanners for robot in robots]
+        self._every = max(round(EVERY_S * scenario.control.rate_hz), 1)
+        self._most_at: float | None = None  # s
+
+    def look(self, record: TickRecord) -> None:
+        if record.tick % self._every:
+            return
+        for robot in np.flatnonzero(record.alive).tolist():
+            status = record.status[robot]
+            if status is None or status.reason != Reason.NO_SCAN:
+                x, y, z = record.truth.position[robot].tolist()
+                for scanner in self._scanners[robot]:
+                    self.see(scanner, complex(x, y), z, heading_of(record.truth.orientation[robot]))
+        if self._most_at is None and self.share >= MOST:
+            self._most_at = record.time
+
+    def see(self, scanner: ScannerModel, place: complex, altitude: float, heading: float) -> None:
+        """Mark the area that a scanner covers, given the body's position as x + iy, m, and its heading, rad."""
+        origin, forward = place + complex(*scanner.position) * cmath.rect(1.0, heading), heading + scanner.heading
+        fan, step = Fan(origin, forward, math.tau / RAYS, RAYS), math.tau / RAYS
+        if self._walls is not None:
+            self._walls.add_to(fan, scanner.range, self._heights > altitude)
+        away = (self._unseen - origin) * cmath.rect(1.0, -forward)
+        angles = np.angle(away)
+        reach = np.minimum(np.minimum(fan.ranges, np.roll(fan.ranges, -1)), scanner.range)  # between two rays
+        seen = (np.abs(away) <= reach[np.floor(angles / step).astype(int)]) & (
+            np.abs(angles) <= 0.5 * scanner.field_of_view
+        )
+        for first, last in scanner.mask:
+            seen &= (angles - first) % math.tau > (last - first) % math.tau
+        self._unseen = self._unseen[~seen]
+
+    def metrics(self) -> Mapping[str, Any]:
+        return {"explored_share": self.share, "explored_95_s": self._most_at}

@@ -9,16 +9,16 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
-from swarm_consensus.evaluation.extremes import Extreme
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.evaluation.running import Extreme
 from swarm_consensus.evaluation.stretch import Ends
 from swarm_consensus.graph import components
 from swarm_consensus.network.walls import cut_by_walls
 from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, blocking, distances
-from swarm_consensus.simulation.notices import SentNotice
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.simulation.script import SentNotice
 
 _NEVER = -(2**40)  # tick
 

@@ -8,7 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.spectra import spectra
+from swarm_consensus.evaluation.radio_graph import spectra
 from swarm_consensus.evaluation.stretch import Ends
 from swarm_consensus.simulation.record import TickRecord
 

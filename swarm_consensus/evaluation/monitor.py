@@ -19,16 +19,14 @@ from swarm_consensus.errors import SwarmError
 from swarm_consensus.evaluation.appointed import judges_of
 from swarm_consensus.evaluation.arrival import ArrivalRecord
 from swarm_consensus.evaluation.column import Column
-from swarm_consensus.evaluation.extremes import Extreme, PairBound
 from swarm_consensus.evaluation.fleet import LinkedGroups
 from swarm_consensus.evaluation.formation import FormationJudge, FormationRecord
 from swarm_consensus.evaluation.frame_network import FrameNetwork
 from swarm_consensus.evaluation.judge import Judge
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.evaluation.motion_record import MotionRecord
-from swarm_consensus.evaluation.radio_graph import RadioGraph
-from swarm_consensus.evaluation.running import TIME_TOLERANCE
-from swarm_consensus.evaluation.sight_lines import SightLines
+from swarm_consensus.evaluation.radio_graph import RadioGraph, SightLines
+from swarm_consensus.evaluation.running import TIME_TOLERANCE, Extreme, PairBound
 from swarm_consensus.evaluation.stretch import Ends, Stretch, all_pairs, moments, near_pairs, stretch
 from swarm_consensus.motion.metrics import relative_connectivity
 from swarm_consensus.robot.messages import Status
@@ -39,7 +37,7 @@ from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
 from swarm_consensus.scenario.roster import base_of
 from swarm_consensus.scenario.world import top_of
-from swarm_consensus.simulation.physics.takeoff import TakeOff
+from swarm_consensus.simulation.physics.ground import TakeOff
 from swarm_consensus.simulation.record import TickRecord
 
 KINDS: tuple[Kind, ...] = ("link", "sight", "near", "obstacle", "fence", "floor", "ceiling", "dock")  # of constraint

@@ -12,8 +12,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from swarm_consensus.evaluation.column import StoredArray
 from swarm_consensus.evaluation.series import SeriesFile
-from swarm_consensus.evaluation.stored_array import StoredArray
 
 SAMPLES = 30_000  # rows times robots, within these limits on the rows:
 FEWEST_ROWS, MOST_ROWS = 600, 6000

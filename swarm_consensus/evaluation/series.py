@@ -16,9 +16,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.evaluation.column import Column
+from swarm_consensus.evaluation.column import PIECE, Column, StoredArray
 from swarm_consensus.evaluation.monitor import KINDS, SENSED, Monitor
-from swarm_consensus.evaluation.stored_array import PIECE, StoredArray
 from swarm_consensus.evaluation.whole_file import replacing
 from swarm_consensus.simulation.physics.world import Contact
 

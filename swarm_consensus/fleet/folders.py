@@ -28,7 +28,7 @@ from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import ADDED, PRIVATE, PUBLIC
 from swarm_consensus.robot.admission.notices import FLEET, pack_notice
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.takeoff import takeoff_warnings
+from swarm_consensus.scenario.checks.sortie import takeoff_warnings
 from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.find import find_world, load

@@ -15,7 +15,7 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario.placement import room, separation
 from swarm_consensus.scenario.world import is_present
 from swarm_consensus.simulation.engine import Engine
-from swarm_consensus.simulation.notices import SentNotice
+from swarm_consensus.simulation.script import SentNotice
 
 GROUP = "Simulation"
 _SHOWN_S = 10.0  # for which the page reports a contact

@@ -17,7 +17,7 @@ from swarm_consensus.run.interrupts import deferred_interrupts, stop_signals
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.run_record import Run, RunRecord
 from swarm_consensus.scenario import LARGEST, Scenario
-from swarm_consensus.scenario.reading.overrides import with_duration
+from swarm_consensus.scenario.reading.refit import with_duration
 
 ADDRESS, PORT = "127.0.0.1", 8765
 REST_S = 0.002  # the least pause after a tick, in which the web server and the user's actions get their turn

@@ -32,8 +32,7 @@ from swarm_consensus.scenario.checks.progress import progress_warnings
 from swarm_consensus.scenario.placement import PlacedRobot, place, require_starts
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.scenario.reading.overrides import with_duration, with_robots
-from swarm_consensus.scenario.reading.refit import with_vehicle
+from swarm_consensus.scenario.reading.refit import with_duration, with_robots, with_vehicle
 from swarm_consensus.scenario.reading.text import write
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld

@@ -31,11 +31,10 @@ from swarm_consensus.scenario import NoticeSpec, Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.device import Now, Site
 from swarm_consensus.simulation.landings import Landings
-from swarm_consensus.simulation.notices import NoticeSender, SentNotice
 from swarm_consensus.simulation.physics.world import Airfield, Truth, World
 from swarm_consensus.simulation.radio import channel_model
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.simulation.script import ScriptedAction, depot_of, script_of
+from swarm_consensus.simulation.script import NoticeSender, ScriptedAction, SentNotice, depot_of, script_of
 from swarm_consensus.simulation.sensors import OdometrySensor
 from swarm_consensus.simulation.surroundings import Surroundings, record_fields
 

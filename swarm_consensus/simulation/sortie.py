@@ -1,4 +1,4 @@
-"""The multirotors of a world with a ``sortie`` section: their parking positions and simulated autopilots."""
+"""The multirotors of a world with a ``sortie`` section: their parking positions, drivers, autopilots and faults."""
 
 from __future__ import annotations
 
@@ -9,21 +9,149 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.geodesy import GeoPlace
-from swarm_consensus.robot.messages import Odometry, TickInput, TickOutput
+from swarm_consensus.robot.messages import LifeState, Odometry, TickInput, TickOutput, VehicleState
 from swarm_consensus.robot.vehicle import takeoff_altitude
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import Scenario, SortieFault
 from swarm_consensus.scenario.checks.sortie import has_autopilot
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.autopilots.ardupilot import SimulatedArduPilot
-from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth
+from swarm_consensus.simulation.autopilots.endpoint import MavlinkEndpoint
+from swarm_consensus.simulation.autopilots.estimator import ZERO
+from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth, Firmware
 from swarm_consensus.simulation.autopilots.px4 import SimulatedPx4
-from swarm_consensus.simulation.drone import SimulatedDrone
 from swarm_consensus.simulation.physics.world import Airfield, Truth
-from swarm_consensus.vehicles.mavlink.pilot import FlightTask
+from swarm_consensus.vehicles.mavlink.pilot import FlightTask, Pilot
+from swarm_consensus.vehicles.mavlink.place import Seen
 
+RESTART_S = 2.0  # default downtime of a driver or autopilot restart
+LOW_CHARGE = 0.2
+GLITCH = (5.0, 0.0)  # m
+_OFF = 1e18  # s, boot time of an autopilot without power; infinity marks one that has booted
+_NO_DRIVER = ("waits for the driver", VehicleState(LifeState.BOOTING))
 DEFAULT_ORIGIN = GeoPlace(52.0, 4.0, 0.0)  # for worlds without `origin`
 REPORTS_PER_S = 2  # status rate of a node; an in-memory run has a status in every tick, but must fly the same path
 _NOTHING = (math.nan,) * 13
+
+
+class SimulatedDrone:
+    """Passes messages between a `Pilot` and a `Firmware`, as the driver's ROS node does on a real vehicle.
+
+    The driver starts and the firmware boots at `power_on`, s. `faults` are those of this drone only.
+    """
+
+    def __init__(self, task: FlightTask, firmware: Firmware, power_on: float, faults: Sequence[SortieFault]) -> None:
+        self.firmware = firmware
+        self.pilot: Pilot | None = None  # None while the driver is not running
+        self._task = task
+        self._endpoint = MavlinkEndpoint(firmware)
+        self._driver_from = self._link_from = self._boot_at = power_on  # s
+        self._report = _NO_DRIVER
+        self._charge: float | None = None
+        changes = [(fault.at_s, True, fault) for fault in faults]
+        changes += [(fault.until_s, False, fault) for fault in faults if fault.until_s is not None]
+        self._changes = sorted(changes, key=lambda change: change[:2], reverse=True)
+
+    def switch_off(self) -> None:
+        """Cut the power of the driver and the autopilot."""
+        self.firmware.disarm()
+        self.pilot, self._report = None, _NO_DRIVER
+        self._driver_from = self._link_from = self._boot_at = _OFF
+
+    def switch_on(self, now: float) -> None:
+        """Boot the driver and the autopilot, if they have no power."""
+        if self._boot_at == _OFF:
+            self._driver_from = self._link_from = self._boot_at = now
+
+    def sense(self, now: float, state: Sequence[float], altitude: float, tick_input: TickInput) -> Seen | None:
+        """Run the autopilot's sensors and the driver's receiver, and add the driver's report to the robot's input.
+
+        `state` has 13 numbers: measured position (NaN during a dropout), orientation, world-frame velocity and
+        body-frame angular velocity. `altitude` is the true altitude, m. Returns the odometry that the driver publishes
+        in this tick, if any.
+        """
+        firmware = self.firmware
+        while self._changes and self._changes[-1][0] <= now:
+            _, begins, fault = self._changes.pop()
+            (self._begin if begins else self._end)(fault, now)
+        if now >= self._boot_at:
+            self._boot_at = math.inf
+            firmware.boot(now)
+            self._endpoint.reset()
+        if self.pilot is None and now >= self._driver_from:
+            self.pilot = Pilot(self._task)
+        if tick_input.charge is not None:  # the world has the section `battery`
+            firmware.charge = min(firmware.charge, tick_input.charge)
+        east, north, up, x, y, z, w, u, v, climb = state[:10]
+        heading = math.atan2(2.0 * (w * z + x * y), 1.0 - 2.0 * (y * y + z * z))
+        firmware.sense(now, None if math.isnan(east) else (east, north, up), (u, v, climb), heading, altitude)
+        seen = self._receive(now, state)
+        tick_input.charge, (tick_input.away, tick_input.vehicle) = self._charge, self._report
+        return seen
+
+    def _receive(self, now: float, state: Sequence[float]) -> Seen | None:
+        messages, pilot = self._endpoint.send(state) if self._boot_at == math.inf else [], self.pilot
+        if pilot is None:
+            return None
+        moved = False
+        if now >= self._link_from:
+            for message in messages:
+                pilot.take_message(message, now)
+                moved = moved or message.mavpackettype == "LOCAL_POSITION_NED"
+        report, charge = pilot.report(now), pilot.heard.charge
+        self._report, self._charge = (report.why, report.vehicle), None if math.isnan(charge) else charge
+        return pilot.see() if moved else None
+
+    def steer(self, now: float, response: TickOutput | None, reports: bool) -> tuple[float, float, float, float]:
+        """Pass a robot's output through driver and autopilot, and return the body's command for `World.step`.
+
+        The driver receives the status only if `reports` is true.
+        """
+        pilot = self.pilot
+        if pilot is not None:
+            requests = []
+            if response is not None:
+                if reports and response.status is not None:
+                    pilot.told(response.status.armed, now)
+                requests = pilot.steer(response.command, now)
+            requests += pilot.tick(now)
+            if now >= self._link_from:
+                for request in requests:
+                    self._endpoint.take(request)
+        east, north, up, turn = self.firmware.control()
+        cosine, sine = math.cos(self.firmware.heading), math.sin(self.firmware.heading)
+        return cosine * east + sine * north, cosine * north - sine * east, up, turn
+
+    def _begin(self, fault: SortieFault, now: float) -> None:
+        firmware = self.firmware
+        back = now + RESTART_S if fault.until_s is None else fault.until_s
+        match fault.kind:
+            case "low_battery":
+                firmware.charge = min(firmware.charge, LOW_CHARGE if fault.charge is None else fault.charge)
+                firmware.battery_critical |= fault.failsafe
+            case "gnss_glitch":
+                firmware.estimator.offset = complex(*fault.offset_m or GLITCH)
+            case "gnss_loss":
+                firmware.estimator.jammed = True
+            case "pilot_takeover":
+                firmware.take_over(fault.velocity_m_s or ZERO)
+                if fault.lands and fault.until_s is None:
+                    self._end(fault, now)
+            case "driver_restart":
+                self.pilot, self._driver_from = None, max(back, self._driver_from)
+            case "autopilot_restart":
+                self._link_from = max(back, self._link_from)
+                if not firmware.airborne:  # a reboot in flight is a crash, which the driver cannot handle
+                    firmware.disarm()
+                    self._boot_at = self._link_from
+
+    def _end(self, fault: SortieFault, _: float) -> None:
+        firmware = self.firmware
+        if fault.kind == "gnss_glitch":
+            firmware.estimator.offset = 0j
+        elif fault.kind == "gnss_loss":
+            firmware.estimator.jammed = False
+        elif fault.kind == "pilot_takeover":
+            firmware.hand_back(fault.lands)
 
 
 class SortieDrones:

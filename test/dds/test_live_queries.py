@@ -30,7 +30,7 @@ from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.reading.overrides import with_duration
+from swarm_consensus.scenario.reading.refit import with_duration
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord

@@ -14,8 +14,7 @@ import pytest
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation import plots
 from swarm_consensus.evaluation.drawing import svg
-from swarm_consensus.evaluation.panels import connectivity
-from swarm_consensus.evaluation.report import summary, write_report
+from swarm_consensus.evaluation.report import connectivity, summary, write_report
 from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.evaluation.verdict import from_json, to_json
 from swarm_consensus.run.options import Options

@@ -11,9 +11,9 @@ from msgspec import structs
 from swarm_consensus.evaluation import plots
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.drawing import svg
-from swarm_consensus.evaluation.measures import measures
 from swarm_consensus.evaluation.monitor import Monitor
-from swarm_consensus.evaluation.panels import connectivity, splits, spread, unheard
+from swarm_consensus.evaluation.report import connectivity, splits, spread, unheard
+from swarm_consensus.evaluation.verdict import measures
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from swarm_consensus.evaluation.spectra import spectra
+from swarm_consensus.evaluation.radio_graph import spectra
 from swarm_consensus.graph import components, laplacian, proximity
 
 

@@ -12,9 +12,8 @@ from PIL import Image
 from swarm_consensus.evaluation.video import Film
 from swarm_consensus.scenario import Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.physics.canvas import Canvas
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
-from swarm_consensus.simulation.physics.scenery import VIEW, camera, seen_at
+from swarm_consensus.simulation.physics.scenery import VIEW, Canvas, camera, seen_at
 
 BOUNDS = np.array([[-6.0, -4.0], [6.0, 4.0]])
 SIZE = (480, 300)

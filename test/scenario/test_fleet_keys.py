@@ -19,7 +19,7 @@ from swarm_consensus.scenario.losses import losses
 from swarm_consensus.scenario.placement import as_placed, place
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import dump, parse
-from swarm_consensus.scenario.reading.overrides import with_duration
+from swarm_consensus.scenario.reading.refit import with_duration
 
 FILE = {"control": {}}
 SQUARE = [[0, 0], [2, 0], [2, 2], [0, 2]]

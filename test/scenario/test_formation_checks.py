@@ -9,7 +9,7 @@ import pytest
 
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
-from swarm_consensus.scenario.reading.overrides import with_duration
+from swarm_consensus.scenario.reading.refit import with_duration
 
 COLUMN = [[0, 0, 0], [0, 0, 0.8]]
 ROW = [[0, 0], [1, 0]]

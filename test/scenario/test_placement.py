@@ -16,7 +16,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place, separation, start_links
 from swarm_consensus.scenario.reading.loading import dump, parse
-from swarm_consensus.scenario.reading.overrides import with_duration, with_robots
+from swarm_consensus.scenario.reading.refit import with_duration, with_robots
 
 PILLAR = [[-0.5, -0.5], [0.5, -0.5], [0.5, 0.5], [-0.5, 0.5]]
 

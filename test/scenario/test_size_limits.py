@@ -7,7 +7,7 @@ import yaml
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import limits
-from swarm_consensus.scenario.reading import size, text
+from swarm_consensus.scenario.reading import text
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -45,7 +45,7 @@ def test_file_size_limit(tmp_path: Path) -> None:
 def test_map_at_the_limit_is_read_and_one_beyond_is_refused(
     name: str, limit: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(size, name, limit)
+    monkeypatch.setattr(text, name, limit)
     assert len(parse(WORLD + "obstacles:\n" + 3 * BOX, "x.yaml").obstacles) == 3
     (problem,) = problems("obstacles:\n" + 4 * BOX + "the rest is not read: [")
     assert f"limit of {limit} {name.lower()}" in problem
@@ -59,7 +59,7 @@ def test_largest_map_is_within_the_limit_of_values() -> None:
 
 
 def test_limit_of_lists_and_mappings(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(size, "COLLECTIONS", 8)  # as many as WORLD has
+    monkeypatch.setattr(text, "COLLECTIONS", 8)  # as many as WORLD has
     assert parse(WORLD, "x.yaml")
     assert "limit of 8 lists and mappings" in problems("obstacles: []")[0]
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.checks.consequences import consequences
+from swarm_consensus.scenario.checks.vehicles import consequences
 from swarm_consensus.scenario.reading.loading import parse
 
 WORLD = """\

@@ -16,7 +16,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import as_placed, place, separation
 from swarm_consensus.scenario.reading.loading import dump, parse
-from swarm_consensus.scenario.reading.overrides import with_robots
+from swarm_consensus.scenario.reading.refit import with_robots
 
 ROOT = Path(__file__).parents[2]
 WORLDS = sorted((ROOT / "worlds").glob("*.yaml"))

@@ -12,7 +12,7 @@ from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Battery, Expect, Fault, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.batteries import Batteries
+from swarm_consensus.simulation.surroundings import Batteries
 
 PERIOD = 0.05  # s
 

@@ -7,8 +7,8 @@ import pytest
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.scenario import Sensors
-from swarm_consensus.simulation.localiser import FARTHEST, Localiser, errs
 from swarm_consensus.simulation.physics.world import Truth
+from swarm_consensus.simulation.sensors import FARTHEST, Localiser, errs
 
 RATE, COUNT = 20, 200
 

@@ -5,7 +5,7 @@ import pytest
 
 from swarm_consensus.scenario import Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.physics.nearby_walls import FEW, NearbyWalls
+from swarm_consensus.simulation.physics.bullet import FEW, NearbyWalls
 
 # a row of posts along the x axis, 1 m apart, of which the first is a no-fly zone
 POSTS = [

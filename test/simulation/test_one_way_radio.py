@@ -18,7 +18,7 @@ from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.fingerprint import fingerprint_of
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.scenario.reading.growth import grown
+from swarm_consensus.scenario.reading.refit import grown
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 

@@ -17,17 +17,19 @@ import numpy as np
 from swarm_consensus.robot.messages import LifeState, VelocityCommand
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.tracking.following import in_world
-from swarm_consensus.vehicles.crazyflie.pilot import CrazyfliePilot, CrazyflieTask
-from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState, Supervisor
-from swarm_consensus.vehicles.crazyflie.requests import (
+from swarm_consensus.vehicles.crazyflie.messages import (
     Ascend,
+    CrazyflieMotion,
     CrazyflieRequest,
+    CrazyflieState,
     HandBack,
     Land,
     SelectVelocityController,
     SetMotors,
+    Supervisor,
     WorldVelocity,
 )
+from swarm_consensus.vehicles.crazyflie.pilot import CrazyfliePilot, CrazyflieTask
 
 STEP = 0.05  # s
 LAG = 0.2  # s, time constant of the velocity

@@ -29,16 +29,18 @@ from swarm_consensus.ros.drivers.crazyswarm import Crazyswarm, interfaces
 from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.wire import ODOMETRY, TWIST, first_text, pack_stamp, pack_texts, read_numbers, write_numbers
-from swarm_consensus.vehicles.crazyflie.pilot import CrazyfliePilot, CrazyflieTask
-from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState, Supervisor
-from swarm_consensus.vehicles.crazyflie.requests import (
+from swarm_consensus.vehicles.crazyflie.messages import (
     Ascend,
+    CrazyflieMotion,
+    CrazyflieState,
     HandBack,
     Land,
     SelectVelocityController,
     SetMotors,
+    Supervisor,
     WorldVelocity,
 )
+from swarm_consensus.vehicles.crazyflie.pilot import CrazyfliePilot, CrazyflieTask
 
 WORLD = """
 file_version: 1

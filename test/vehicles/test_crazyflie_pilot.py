@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.robot.messages import LifeState, VelocityCommand
-from swarm_consensus.vehicles.crazyflie.requests import Ascend, Land, SelectVelocityController, SetMotors, WorldVelocity
+from swarm_consensus.vehicles.crazyflie.messages import Ascend, Land, SelectVelocityController, SetMotors, WorldVelocity
 
 
 def flying(**more: object) -> Flight:

@@ -20,7 +20,7 @@ from swarm_consensus.vehicles.mavlink.link import Link, dialect
 from swarm_consensus.vehicles.mavlink.obstacles import ObstacleStream, obstacle_beams
 from swarm_consensus.vehicles.mavlink.pilot import FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.transport import connect
-from swarm_consensus.vehicles.scanners.laser import sweep_time
+from swarm_consensus.vehicles.scanners.beams import sweep_time
 
 SENSOR = 196  # MAV_COMP_ID_OBSTACLE_AVOIDANCE
 

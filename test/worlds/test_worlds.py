@@ -10,7 +10,7 @@ from engines import BULLET, MUJOCO
 from swarm_consensus.run.options import Physics
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.reading.overrides import with_duration
+from swarm_consensus.scenario.reading.refit import with_duration
 
 WORLDS = sorted((Path(__file__).parents[2] / "worlds").glob("*.yaml"))
 # runs in full with rigid-body physics, like those in `test_bodies_follow`; `make worlds` runs all worlds that way, with

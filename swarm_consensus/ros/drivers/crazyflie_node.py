@@ -26,9 +26,8 @@ from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.wire import ODOMETRY, pack_stamp, pack_texts, write_numbers
+from swarm_consensus.vehicles.crazyflie.messages import CrazyflieMotion, CrazyflieRequest, CrazyflieState
 from swarm_consensus.vehicles.crazyflie.pilot import FIRMWARE_TIMEOUT_S, CrazyfliePilot, CrazyflieReport, CrazyflieTask
-from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState
-from swarm_consensus.vehicles.crazyflie.requests import CrazyflieRequest
 
 SHUTDOWN_PAUSE_S = 0.1  # between the requests sent at shutdown
 STAGES = {  # values of the key `stage` on the topic `vehicle`

@@ -29,14 +29,16 @@ from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.tracking.following import in_world
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.wire import WORLD_FRAME
-from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState, Supervisor
-from swarm_consensus.vehicles.crazyflie.requests import (
+from swarm_consensus.vehicles.crazyflie.messages import (
     Ascend,
+    CrazyflieMotion,
     CrazyflieRequest,
+    CrazyflieState,
     HandBack,
     Land,
     SelectVelocityController,
     SetMotors,
+    Supervisor,
     WorldVelocity,
 )
 

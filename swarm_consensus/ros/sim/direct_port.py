@@ -17,8 +17,7 @@ from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.ros.qos import QosProfiles
-from swarm_consensus.ros.sim.audience import Audience
-from swarm_consensus.ros.sim.exchange import LEAVE, pack_input, unpack_output
+from swarm_consensus.ros.sim.exchange import LEAVE, Audience, pack_input, unpack_output
 from swarm_consensus.ros.sim.port import Port
 from swarm_consensus.ros.sim.simulated_robot import ANSWER, TICK
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros

@@ -20,6 +20,7 @@ from swarm_consensus.scenario.systems import read_reports
 
 _AXES = 3  # components of a velocity
 LEAVE = b"leave"  # precedes the inputs of a robot that is being shut down
+LOOKS_S = 2  # checks per second for new subscribers
 
 
 class TickAnswer(msgspec.Struct, array_like=True, frozen=True):
@@ -93,3 +94,27 @@ def unpack_output(data: bytes) -> TickAnswer | None:
     except (*UNREADABLE, KeyError):
         return None
     return answer
+
+
+class Audience:
+    """Tracks which publishers have ever had a subscriber; `rate` is in ticks per second.
+
+    No message is built for a topic until it has a subscriber.
+
+    Such a publisher stays active to the end, so that a late subscriber never receives a stale latched message.
+    """
+
+    def __init__(self, rate: int) -> None:
+        self._every = max(1, rate // LOOKS_S)
+        self._looks = True
+        self._sought: set[Any] = set()
+
+    def begin(self, tick: int) -> None:
+        """Begin a tick. Only some ticks query DDS, because the query is the main cost of an unused topic."""
+        self._looks = tick % self._every == 0
+
+    def of(self, publisher: Any) -> bool:
+        """Return whether a publisher has had a subscriber so far."""
+        if self._looks and publisher not in self._sought and publisher.get_subscription_count():
+            self._sought.add(publisher)
+        return publisher in self._sought

@@ -23,8 +23,7 @@ from swarm_consensus.ros.parameter_services import Values, offer_parameters
 from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.robot_parameters import PARAMETERS, Pace
-from swarm_consensus.ros.sim.audience import Audience
-from swarm_consensus.ros.sim.exchange import LEAVE, pack_output, unpack_input
+from swarm_consensus.ros.sim.exchange import LEAVE, Audience, pack_output, unpack_input
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 
 TICK, ANSWER = "tick", "answer"  # topics

@@ -9,24 +9,43 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import islice
 
+from swarm_consensus.plugins import PluginError, where
 from swarm_consensus.scenario import Expect, Scenario
-from swarm_consensus.scenario.checks.additions import addition_problems
-from swarm_consensus.scenario.checks.base import chain_problems
-from swarm_consensus.scenario.checks.fleet import fleet_problems
+from swarm_consensus.scenario.checks.fleet import addition_problems, fleet_problems
 from swarm_consensus.scenario.checks.formations import formation_problems
-from swarm_consensus.scenario.checks.missions import mission_problems, sight_problems
-from swarm_consensus.scenario.checks.references import reference_problems
+from swarm_consensus.scenario.checks.missions import chain_problems, mission_problems, sight_problems
 from swarm_consensus.scenario.checks.relations import relation_problems
-from swarm_consensus.scenario.checks.robots import limit_problems, namesake_problems, robot_problems
+from swarm_consensus.scenario.checks.robots import limit_problems, namesake_problems, reference_problems, robot_problems
 from swarm_consensus.scenario.checks.shapes import goal_problems, shape_problems
 from swarm_consensus.scenario.checks.sortie import sortie_problems
 from swarm_consensus.scenario.checks.starts import start_problems
-from swarm_consensus.scenario.checks.systems import system_problems
 from swarm_consensus.scenario.checks.unmapped import unmapped_problems
 from swarm_consensus.scenario.checks.vehicles import stopping_problems, vehicle_problems
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.partly import path_of, sure, without
-from swarm_consensus.scenario.systems import shipped
+from swarm_consensus.scenario.systems import shipped, system_of
+
+
+def system_problems(scenario: Scenario) -> Iterator[str]:
+    """Report users' systems that cannot be loaded or constructed, and the problems that their own checks find."""
+    names: dict[str, int] = {}
+    for index, entry in enumerate(scenario.systems):
+        path = f"systems[{index}]"
+        try:
+            system = system_of(entry)
+        except PluginError as fault:
+            yield f"{path}.use is {entry.use!r}, {fault}"
+            continue
+        if system.name in names:
+            yield (
+                f"{path}.name is {system.name!r}, which systems[{names[system.name]}] already uses; rename one of them"
+            )
+        names.setdefault(system.name, index)
+        try:
+            yield from [str(problem) for problem in system.check(scenario)]
+        except Exception as error:
+            yield f"{path} raised an exception in its check(): {where(error)}"
+
 
 __all__ = ["check"]
 

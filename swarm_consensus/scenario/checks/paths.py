@@ -1,14 +1,17 @@
-"""The parts of the free space that robots can reach."""
+"""Geometry for checks: the parts of the free space that robots can reach, and a spatial index of the obstacles."""
 
 from __future__ import annotations
+
+from collections.abc import Iterator
 
 import shapely
 
 from swarm_consensus.motion.planning.free_space import free_parts
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.scenario import Robot, Scenario
+from swarm_consensus.scenario import Obstacle, Robot, Scenario
 from swarm_consensus.scenario.models import model_of
+from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import prisms, room
 from swarm_consensus.scenario.roster import is_located
 
@@ -49,3 +52,23 @@ def start_regions(scenario: Scenario) -> list[tuple[bool, list[shapely.Polygon]]
         near = [part for part in free[model] if part.distance(start) <= model.reach]
         found.append((len(overlapping) > 1, overlapping or near))
     return found
+
+
+class ObstacleIndex:
+    """The obstacles of a scenario, which may be partly read: those with an invalid polygon are left out.
+
+    It spares checks from comparing every position with every obstacle.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        self._obstacles = [*sure(lambda: scenario.obstacles)]
+        self._tree = shapely.STRtree([next(sure(_shape, obstacle), None) for obstacle in self._obstacles])
+
+    def near(self, x: float, y: float, distance: float) -> list[tuple[int, Obstacle]]:
+        """Return the obstacles within a distance of a point, m, each with its index, in the order of the file."""
+        found = self._tree.query(shapely.Point(x, y), predicate="dwithin", distance=distance)
+        return [(index, self._obstacles[index]) for index in sorted(found.tolist())]
+
+
+def _shape(obstacle: Obstacle) -> Iterator[shapely.Polygon]:
+    yield shapely.Polygon(obstacle.polygon_m)

@@ -9,8 +9,8 @@ import shapely
 
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Point, Robot, Scenario
+from swarm_consensus.scenario.checks.paths import ObstacleIndex
 from swarm_consensus.scenario.models import model_of, models_of
-from swarm_consensus.scenario.obstacle_index import ObstacleIndex
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.roster import led_by, shapes_of
 from swarm_consensus.scenario.world import top_of

@@ -13,8 +13,8 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.graph import components, cut_nodes
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Robot, Scenario
+from swarm_consensus.scenario.checks.paths import ObstacleIndex
 from swarm_consensus.scenario.models import model_of
-from swarm_consensus.scenario.obstacle_index import ObstacleIndex
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import (
     PlacedRobot,

@@ -1,11 +1,13 @@
-"""The option ``--vehicle``: any world with another vehicle, scaled as that vehicle needs."""
+"""Command-line overrides of a scenario: the number of robots, the duration, and ``--vehicle``, which scales it."""
 
 from __future__ import annotations
 
 import math
 from collections import Counter
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import combinations
+from typing import Any, TypeVar
 
 import msgspec
 
@@ -13,17 +15,124 @@ from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.scenario import Robot, Scenario, Vehicle
+from swarm_consensus.scenario import LARGEST, Choice, Pedestrian, Robot, Scenario, Vehicle
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.models import model_of, pace_of, scanners_of
+from swarm_consensus.scenario.numbers import READERS
 from swarm_consensus.scenario.placement import room, separation
-from swarm_consensus.scenario.reading.growth import grown, multiplied
 from swarm_consensus.scenario.roster import names_of
+from swarm_consensus.scenario.systems import scaled_by_systems
+from swarm_consensus.scenario.world import stop_of
 
+_Part = TypeVar("_Part", bound=msgspec.Struct)
+
+# Lengths that stay: noise and separation belong to the vehicle, and energy is scaled separately.
+KEPT = {"position_std_m", "drift_std_m", "jump_m", "min_separation_m", "motion_j_m"}
+KEPT |= {"gnss_error_m", "gnss_accuracy_m", "barometer_drift_m", "placement_error_m", "offset_m"}  # of `sortie`
+UP = {"altitude_m", "height_m"}  # stay in a world without drones
+TIMES = {
+    "active_by_s",
+    "at_s",
+    "by_s",
+    "chosen_after_s",
+    "claim_back_s",
+    "crash_s",
+    "deaf_s",
+    "disarmed_within_s",
+    "duration_s",
+    "expires_s",
+    "fenced_within_s",
+    "flight_time_s",
+    "from_s",
+    "joins_s",
+    "lease_s",
+    "mute_s",
+    "patrol_within_s",
+    "permit_back_s",
+    "shutdown_s",
+    "spread_s",
+    "stay_s",
+}
+# end times, each with the keys that may hold its start time
+ENDS: dict[str, tuple[str, ...]] = dict.fromkeys(("restart_s", "removed_s", "placed_s"), ("crash_s", "shutdown_s"))
+ENDS["until_s"] = ("from_s", "at_s", "mute_s", "deaf_s")
+_DIGITS = 9  # decimals kept, to remove floating-point noise
 SIZES = (1.0, 1.25, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 8.0, 10.0, 12.0, 15.0, 20.0, 25.0, 30.0, 40.0, 50.0, 100.0)
 _NEARLY = 1.05  # factor of additional crowding that is accepted without scaling
 _STEPS = 4  # the time factor grows in quarters
 _LISTED = 3  # problems that are listed if no scale removes them
+
+
+def grown(scenario: Scenario, size: float, pace: float, *, upwards: bool) -> Scenario:
+    """Return a validated scenario with lengths times `size` and times times `pace` (at least 1).
+
+    All lengths grow by one factor, which preserves every obstruction, range and line of sight. Event times and
+    deadlines grow by another. The parameters of the radio, the log and the vehicles stay: a message takes as long in a
+    large world.
+
+    A fault that ends before a robot is marked as lost keeps its length. `upwards` also scales altitudes and heights.
+    """
+    growth = _Growth(size, pace, upwards, scenario.control.lost_after_s)
+    larger = growth.part(scenario)
+    battery = larger.battery
+    if battery is not None:  # keep the state of charge the same at corresponding times
+        battery = msgspec.structs.replace(
+            battery, capacity_j=battery.capacity_j * pace, motion_j_m=_rounded(battery.motion_j_m * pace / size)
+        )
+    return scaled_by_systems(msgspec.structs.replace(larger, battery=battery), size, pace)
+
+
+class _Growth:
+    """Scales the sections of a scenario by the names of their fields."""
+
+    def __init__(self, size: float, pace: float, upwards: bool, brief: float) -> None:
+        self._size, self._pace, self._brief = size, pace, brief
+        self._kept = KEPT if upwards else KEPT | UP
+
+    def part(self, part: _Part) -> _Part:
+        """Return a section with all nested fields scaled."""
+        if isinstance(part, Vehicle):
+            return part
+        if isinstance(part, Pedestrian):  # a person keeps their size and speed
+            first = part.times_s[0] if part.times_s else 0.0
+            times = [_rounded(first * self._pace + (time - first) * self._size) for time in part.times_s]
+            path, start = multiplied(part.path_m, self._size), _rounded(part.from_s * self._pace)
+            return msgspec.structs.replace(part, path_m=path, from_s=start, times_s=times)
+        changed = {name: self._field(part, name, getattr(part, name)) for name in part.__struct_fields__}
+        return msgspec.structs.replace(part, **changed)
+
+    def _field(self, part: msgspec.Struct, name: str, value: Any) -> Any:
+        if value is None or (isinstance(part, Choice) and part.kind not in READERS.get(name, (part.kind,))):
+            return value  # an unused field must keep its default
+        if name.endswith("_m") and name not in self._kept:
+            return multiplied(value, self._size)
+        if name in TIMES:
+            return math.ceil(value * self._pace) if isinstance(value, int) else _rounded(value * self._pace)
+        if name in ENDS:
+            begun = next(time for key in ENDS[name] if (time := getattr(part, key, None)) is not None)
+            lasts = value - begun
+            return _rounded(begun * self._pace + (lasts if lasts <= self._brief else lasts * self._pace))
+        return self._inner(value)
+
+    def _inner(self, value: Any) -> Any:
+        if isinstance(value, msgspec.Struct):
+            return self.part(value)
+        if isinstance(value, list):
+            return [self._inner(each) for each in value]
+        return {key: self._inner(each) for key, each in value.items()} if isinstance(value, dict) else value
+
+
+def _rounded(value: float) -> float:
+    return round(value, _DIGITS)
+
+
+def multiplied(value: Any, factor: float) -> Any:
+    """Multiply a number, or all numbers in lists and mappings."""
+    if isinstance(value, Mapping):
+        return {key: multiplied(each, factor) for key, each in value.items()}
+    if isinstance(value, (list, tuple)):
+        return type(value)(multiplied(each, factor) for each in value)
+    return _rounded(value * factor)
 
 
 @dataclass(frozen=True, slots=True)
@@ -167,3 +276,71 @@ def _replaced(entry: Robot, old: VehicleModel, vehicle: str, new: VehicleModel) 
     """Replace an entry's vehicle, keeping the ratio of its speed limit to the vehicle's."""
     speed = None if entry.speed_m_s is None else min(float(f"{entry.speed_m_s / old.speed * new.speed:.4g}"), new.speed)
     return msgspec.structs.replace(entry, vehicle=vehicle, speed_m_s=speed)
+
+
+def with_robots(scenario: Scenario, count: int) -> Scenario:
+    """Return the scenario with `count` robots. Groups are scaled in proportion; single robots stay.
+
+    Raises `InputError` if there is no group, the count is too small, or the result is invalid.
+    """
+    groups = [robot for robot in scenario.robots if robot.group is not None]
+    singles = len(scenario.robots) - len(groups)
+    if not groups:
+        if count == singles:
+            return scenario
+        raise InputError([f"--robots is {count}, but this world names its {singles} robots one by one"])
+    if count < singles + len(groups):
+        raise InputError([f"--robots is {count}, must be at least {singles + len(groups)} in this world"])
+    shares = iter(_shares([robot.count or 1 for robot in groups], count - singles))
+    robots: list[Robot] = [
+        robot if robot.group is None else msgspec.structs.replace(robot, count=next(shares))
+        for robot in scenario.robots
+    ]
+    return _checked(msgspec.structs.replace(scenario, robots=robots), f"--robots {count}")
+
+
+def with_duration(scenario: Scenario, duration: float) -> Scenario:
+    """Return the scenario with another duration, or raise `InputError` if that is shorter than a tick or too long.
+
+    Later deadlines move to the end. Later faults, partitions, orders, notices and formation shapes are dropped.
+    """
+    least = 1.0 / scenario.control.rate_hz
+    if not least <= duration <= LARGEST:
+        raise InputError([f"--duration is {duration:g}, must be between {least:g} and {LARGEST:.7g} seconds"])
+    expect, radio = scenario.expect, scenario.radio
+    times = {"by_s": expect.by_s, "active_by_s": expect.active_by_s, "chosen_after_s": expect.chosen_after_s}
+    late = {field: float(duration) for field, time in times.items() if time is not None and time > duration}
+    expect = msgspec.structs.replace(expect, **late)
+    partitions = [partition for partition in radio.partitions if partition.from_s < duration]
+    mission = scenario.mission
+    shapes = [shape for shape in mission.shapes if shape.at_s < duration]
+    return msgspec.structs.replace(
+        scenario,
+        duration_s=float(duration),
+        mission=msgspec.structs.replace(mission, shapes=shapes),
+        expect=expect,
+        radio=msgspec.structs.replace(radio, partitions=partitions),
+        faults=[fault for fault in scenario.faults if stop_of(fault) < duration],
+        notices=[notice for notice in scenario.notices if notice.at_s < duration],
+        commands=[command for command in scenario.commands if command.at_s < duration],
+    )
+
+
+def _shares(counts: Sequence[int], total: int) -> list[int]:
+    """Split a total in proportion, each part at least one, by the largest remainder."""
+    whole = sum(counts)
+    shares = [total * count // whole for count in counts]
+    by_remainder = sorted(range(len(counts)), key=lambda i: -(total * counts[i] % whole))
+    for index in by_remainder[: total - sum(shares)]:
+        shares[index] += 1
+    while 0 in shares:
+        shares[shares.index(max(shares))] -= 1
+        shares[shares.index(0)] += 1
+    return shares
+
+
+def _checked(scenario: Scenario, source: str) -> Scenario:
+    problems = check(scenario)
+    if problems:
+        raise InputError(f"{source}: {problem}" for problem in problems)
+    return scenario

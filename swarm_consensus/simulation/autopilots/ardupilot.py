@@ -20,9 +20,9 @@ from swarm_consensus.simulation.autopilots.firmware import (
     TAKING_OFF,
     Firmware,
     FirmwareTraits,
+    MavlinkMessage,
 )
 from swarm_consensus.simulation.autopilots.guidance import limited
-from swarm_consensus.simulation.autopilots.message import MavlinkMessage
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 

@@ -5,9 +5,16 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 
-from swarm_consensus.simulation.autopilots.firmware import ACCEPTED, DENIED, FAILED, REJECTED, UNSUPPORTED, Firmware
-from swarm_consensus.simulation.autopilots.message import MavlinkMessage
-from swarm_consensus.vehicles.mavlink.accuracy import HORIZONTAL_95
+from swarm_consensus.simulation.autopilots.firmware import (
+    ACCEPTED,
+    DENIED,
+    FAILED,
+    REJECTED,
+    UNSUPPORTED,
+    Firmware,
+    MavlinkMessage,
+)
+from swarm_consensus.vehicles.mavlink.place import HORIZONTAL_95
 from swarm_consensus.vehicles.mavlink.requests import (
     ARM,
     REQUEST_MESSAGE,

@@ -1,17 +1,44 @@
-"""Error model of an autopilot's state estimator: slow drift, GNSS glitches and GNSS loss."""
+"""An autopilot's state estimator: its local frame, slow drift, GNSS glitches and GNSS loss."""
 
 from __future__ import annotations
 
+import cmath
 import math
 from dataclasses import dataclass
+from functools import partial
+
+import numpy as np
 
 from swarm_consensus.arrays import Vector
-from swarm_consensus.simulation.autopilots.drift import SensorDrift
+from swarm_consensus.geodesy import GeoPlace, from_origin
+from swarm_consensus.scenario import Sortie
+from swarm_consensus.vehicles.mavlink.frames import Projection
 
 ZERO: Vector = (0.0, 0.0, 0.0)
 GATE = 3.8  # m: ArduCopter's innovation test ratio was 1.34 for a GNSS step of 5 m, and 7.6 for one of 30 m
 ABSORBS = 0.6  # m/s, at which the estimate follows a step within the gate: ArduCopter took 4 s for 2 m
 FASTEST_DRIFT = 3.0  # m/s, of dead reckoning
+_SPAN = 100.0  # m, over which the projection is linearised
+
+
+class SensorDrift:
+    """Sinusoids with random periods and phases: smooth, and strictly within the bounds of the world file."""
+
+    def __init__(self, sortie: Sortie, rng: np.random.Generator) -> None:
+        least, most = sortie.gnss_error_m
+        self._mean, self._swing = 0.5 * (least + most), 0.5 * (most - least)
+        self._barometer = 0.5 * sortie.barometer_drift_m
+        self._rates: list[float] = (math.pi / sortie.wander_s * rng.uniform(0.5, 1.0, 3)).tolist()  # rad/s
+        self._phases: list[float] = rng.uniform(0.0, math.tau, 4).tolist()
+        self.direction = cmath.rect(1.0, rng.uniform(0.0, math.tau))  # of the accelerometers' bias
+
+    def at(self, now: float) -> tuple[float, float, float]:
+        """Return the error east, north and up at a time, m."""
+        a, b, c = self._rates
+        p, q, r, direction = self._phases
+        size = self._mean + self._swing * math.sin(a * now + p)
+        direction += 0.5 * math.pi * math.sin(b * now + q)
+        return size * math.cos(direction), size * math.sin(direction), self._barometer * math.sin(c * now + r)
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,3 +137,43 @@ class Estimator:
         self.jump, self._agreed_at = innovation, now
         self._jumped += innovation
         self.test_ratio = 0.0
+
+
+class LocalFrame:
+    """Converts between the world frame, with origin `zero`, and an autopilot's local frame.
+
+    `position` is the estimator's origin in the world frame, m. The autopilot's `projection` is linearised there, which
+    is accurate to millimetres within 200 m.
+    """
+
+    def __init__(self, zero: GeoPlace, projection: Projection, position: Vector) -> None:
+        east, north, self._up = position
+        latitude, longitude = zero.latitude, zero.longitude
+        for _ in range(3):  # fixed-point iteration; the spherical projection is within 1% of the ellipsoid
+            x, y = from_origin(zero, latitude, longitude)
+            latitude, longitude = projection(latitude, longitude, north - y, east - x)
+        self.origin = (round(latitude * 1e7), round(longitude * 1e7), round((zero.altitude + self._up) * 1e3))
+        latitude, longitude = self.origin[0] * 1e-7, self.origin[1] * 1e-7
+        self._project = partial(projection, latitude, longitude)
+        self._east, self._north = x, y = from_origin(zero, latitude, longitude)
+        nx, ny = from_origin(zero, *projection(latitude, longitude, _SPAN, 0.0))
+        ex, ey = from_origin(zero, *projection(latitude, longitude, 0.0, _SPAN))
+        self._axes = a, b, c, d = (nx - x) / _SPAN, (ex - x) / _SPAN, (ny - y) / _SPAN, (ey - y) / _SPAN
+        det = a * d - b * c
+        self._inverse = d / det, -b / det, -c / det, a / det
+
+    def to_local(self, position: Vector) -> Vector:
+        """Return north, east and down of a point of the world frame, m."""
+        a, b, c, d = self._inverse
+        x, y = position[0] - self._east, position[1] - self._north
+        return a * x + b * y, c * x + d * y, self._up - position[2]
+
+    def to_global(self, position: Vector) -> tuple[int, int]:
+        """Return latitude and longitude of a point of the world frame, in 1e-7 deg."""
+        latitude, longitude = self._project(*self.to_local(position)[:2])
+        return round(latitude * 1e7), round(longitude * 1e7)
+
+    def to_world(self, north: float, east: float, down: float) -> Vector:
+        """Return east, north and up of a point of the local frame, m."""
+        a, b, c, d = self._axes
+        return self._east + a * north + b * east, self._north + c * north + d * east, self._up - down

@@ -6,6 +6,7 @@ import math
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from types import SimpleNamespace
 
 import numpy as np
 
@@ -13,12 +14,9 @@ from swarm_consensus.arrays import Vector
 from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Sortie
-from swarm_consensus.simulation.autopilots.drift import SensorDrift
-from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator, EstimatorTraits
+from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator, EstimatorTraits, LocalFrame, SensorDrift
 from swarm_consensus.simulation.autopilots.guidance import Guidance
-from swarm_consensus.simulation.autopilots.local_frame import LocalFrame
-from swarm_consensus.simulation.autopilots.message import MavlinkMessage
-from swarm_consensus.simulation.physics.touchdown import TOUCHING, resting_height
+from swarm_consensus.simulation.physics.ground import TOUCHING, resting_height
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 
@@ -28,6 +26,16 @@ ACCEPTED, REJECTED, DENIED, UNSUPPORTED, FAILED = range(5)  # MAV_RESULT
 _CLEAR = 0.1  # m, above which a take-off has left the ground
 CALM_DRIFT = 0.3  # m/s, drift without a position and without wind: both autopilots touched down 4 to 8 m away
 PILOT_DESCENT = 0.5  # m/s, of a manual landing
+
+
+class MavlinkMessage(SimpleNamespace):
+    """Mimics a pymavlink message: the name is in ``mavpackettype``, and the fields are attributes."""
+
+    mavpackettype: str
+
+    def get_type(self) -> str:
+        """Return the message's name."""
+        return self.mavpackettype
 
 
 @dataclass(frozen=True, slots=True)

@@ -25,11 +25,10 @@ from swarm_consensus.simulation.autopilots.firmware import (
     UNSUPPORTED,
     Firmware,
     FirmwareTraits,
+    MavlinkMessage,
 )
 from swarm_consensus.simulation.autopilots.guidance import limited
-from swarm_consensus.simulation.autopilots.message import MavlinkMessage
-from swarm_consensus.vehicles.mavlink.events import event_id
-from swarm_consensus.vehicles.mavlink.px4 import PX4
+from swarm_consensus.vehicles.mavlink.px4 import PX4, event_id
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 
 DEFAULTS = {

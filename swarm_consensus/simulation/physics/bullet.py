@@ -6,22 +6,24 @@ import math
 from collections.abc import Iterator, Sequence
 
 import numpy as np
+import shapely
 from numpy.typing import NDArray
 from shapely import Polygon
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.safety.obstacles import convex_pieces, fence_corners
+from swarm_consensus.safety.obstacles import Prism, convex_pieces, decomposed, fence_corners
 from swarm_consensus.scenario import LARGEST, Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.body_states import from_poses
 from swarm_consensus.simulation.physics.driving import Tyres
 from swarm_consensus.simulation.physics.multirotor import Wrench
-from swarm_consensus.simulation.physics.nearby_walls import NearbyWalls
 from swarm_consensus.simulation.physics.rigid import PHYSICS_HZ, RigidWorld
 from swarm_consensus.simulation.physics.scenery import PITCH, VIEW, camera
 
+FEW = 300  # pieces of a map that is built at once
+_STRIDE = 0.5  # m that a robot moves between two searches
 try:
     import pybullet
 
@@ -35,6 +37,43 @@ _SOLVER_ITERATIONS = 10
 _REST = [0.0] * 6  # velocities
 _BURIED = -2.0 * LARGEST  # m, base of an obstacle that is absent
 WINDOW = (1024, 768)  # pixels, PyBullet's default
+
+
+class NearbyWalls:
+    """Hands out each convex piece of the solid obstacles once, before a robot can touch it. `radii` are in m.
+
+    PyBullet's time per step grows with every body, even at rest.
+    """
+
+    def __init__(self, obstacles: Sequence[Obstacle], radii: Sequence[float]) -> None:
+        prisms = [Prism(np.array(obstacle.polygon_m), obstacle.height_m) for obstacle in obstacles]
+        self._map = decomposed(prisms, np.zeros((0, 2)))
+        self._left = {piece for piece, source in enumerate(self._map.sources) if not obstacles[source].keep_out}
+        self._is_small = len(self._left) <= FEW
+        self._radii = radii
+        self._searched = [(math.inf, math.inf)] * len(radii)  # m, where each robot was at its last search
+
+    def reached(self, states: Sequence[Sequence[float]]) -> list[tuple[int, shapely.Polygon]]:
+        """Return the new pieces near the robots, each with its obstacle's index. A state begins with x and y, m."""
+        if self._is_small or not self._left:
+            return self.rest()
+        found: set[int] = set()
+        for robot, state in enumerate(states):
+            place = state[0], state[1]
+            if math.dist(place, self._searched[robot]) > _STRIDE:
+                self._searched[robot] = place
+                within = self._radii[robot] + 2.0 * _STRIDE  # the second stride is for the next step
+                found.update(self._map.tree.query(shapely.Point(place), predicate="dwithin", distance=within).tolist())
+        return self._taken(found & self._left)
+
+    def rest(self) -> list[tuple[int, shapely.Polygon]]:
+        """Return all pieces that were not handed out yet, as for a picture."""
+        return self._taken(self._left)
+
+    def _taken(self, pieces: set[int]) -> list[tuple[int, shapely.Polygon]]:
+        found = [(self._map.sources[piece], self._map.pieces[piece]) for piece in sorted(pieces)]
+        self._left -= pieces
+        return found
 
 
 class BulletWorld(RigidWorld):

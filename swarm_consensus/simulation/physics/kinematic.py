@@ -18,9 +18,8 @@ from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.clearance import Clearance
 from swarm_consensus.simulation.physics.command_timeout import Silence
+from swarm_consensus.simulation.physics.ground import TakeOff, Touchdowns
 from swarm_consensus.simulation.physics.point_bodies import move_all, point_body, state_all
-from swarm_consensus.simulation.physics.takeoff import TakeOff
-from swarm_consensus.simulation.physics.touchdown import Touchdowns
 from swarm_consensus.simulation.physics.wind import Wind
 from swarm_consensus.simulation.physics.world import Contact, Truth
 

@@ -16,11 +16,10 @@ from swarm_consensus.simulation.physics.clearance import Clearance
 from swarm_consensus.simulation.physics.command_timeout import Silence
 from swarm_consensus.simulation.physics.driving import TrailingRovers
 from swarm_consensus.simulation.physics.flight import Autopilots
+from swarm_consensus.simulation.physics.ground import TakeOff, Touchdowns, resting_height
 from swarm_consensus.simulation.physics.multirotor import Wrench
 from swarm_consensus.simulation.physics.rotation import upright
 from swarm_consensus.simulation.physics.rover import GEAR_FRICTION, TORQUE, wheel_speeds
-from swarm_consensus.simulation.physics.takeoff import TakeOff
-from swarm_consensus.simulation.physics.touchdown import Touchdowns, resting_height
 from swarm_consensus.simulation.physics.wind import Wind
 from swarm_consensus.simulation.physics.world import Contact, Truth
 

@@ -19,7 +19,7 @@ from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Agreement, Battery, Claims, Dock, Permits, Scenario
 from swarm_consensus.scenario.checks.paths import is_reachable, start_regions
-from swarm_consensus.scenario.checks.references import label_problems
+from swarm_consensus.scenario.checks.robots import label_problems
 from swarm_consensus.scenario.configuration import battery_of
 from swarm_consensus.scenario.models import model_of, models_of, widest
 from swarm_consensus.scenario.placement import room

@@ -11,7 +11,7 @@ from swarm_consensus.errors import nearest
 from swarm_consensus.optimization.checks import OptimizationError
 from swarm_consensus.optimization.negotiator import offers_in
 from swarm_consensus.scenario import Choice, Scenario
-from swarm_consensus.scenario.checks.references import label_problems
+from swarm_consensus.scenario.checks.robots import label_problems
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.numbers import READERS
 from swarm_consensus.scenario.roster import names_of, robot_names

@@ -10,7 +10,7 @@ import shapely
 from swarm_consensus.agreement.quorum import max_byzantine_faults
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import DecisionSpec, Scenario
-from swarm_consensus.scenario.checks.references import label_problems
+from swarm_consensus.scenario.checks.robots import label_problems
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.decisions.configuration import liars_of, members_of, named
 

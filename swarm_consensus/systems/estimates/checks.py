@@ -10,7 +10,7 @@ import msgspec
 from swarm_consensus.consensus.integral import objection
 from swarm_consensus.errors import nearest
 from swarm_consensus.scenario import Lie, Quantity, Scenario
-from swarm_consensus.scenario.checks.references import label_problems
+from swarm_consensus.scenario.checks.robots import label_problems
 from swarm_consensus.scenario.roster import members, robot_names
 from swarm_consensus.systems.estimates.configuration import EXTREMES, gains_of, size
 from swarm_consensus.systems.estimates.quantities import MOST

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import msgspec
 
 from swarm_consensus.scenario import Expect, Lie, Quantity, Scenario
-from swarm_consensus.scenario.reading.growth import multiplied
+from swarm_consensus.scenario.reading.refit import multiplied
 
 
 def scaled_fields(scenario: Scenario, size: float, pace: float) -> Iterator[tuple[str, object]]:

@@ -10,7 +10,7 @@ from swarm_consensus.agreement.activation import Announce
 from swarm_consensus.errors import nearest
 from swarm_consensus.network.manifest import HASH, Manifest
 from swarm_consensus.scenario import Bundle, Scenario
-from swarm_consensus.scenario.checks.references import label_problems
+from swarm_consensus.scenario.checks.robots import label_problems
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.decisions.configuration import named
 from swarm_consensus.systems.files.configuration import AROUND, SIGNING

@@ -16,7 +16,7 @@ import msgspec
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.raft.messages import Count
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.merkle import MerkleTree
 from swarm_consensus.robot.disk import Disk, MemoryDisk
@@ -55,26 +55,17 @@ _segment_decoder = msgspec.msgpack.Decoder(list[bytes])
 
 def read_head(line: bytes) -> Signed | None:
     """Decode a signed head; return None for any other line."""
-    try:
-        return _signed_decoder.decode(line)
-    except UNREADABLE:
-        return None
+    return try_decode(_signed_decoder, line)
 
 
 def read_opening(lines: Sequence[bytes]) -> Opening | None:
     """Return the first line of a segment; None for the first segment, which has no such line."""
-    try:
-        return _opening_decoder.decode(lines[0]) if lines else None
-    except UNREADABLE:
-        return None
+    return try_decode(_opening_decoder, lines[0]) if lines else None
 
 
 def read_segment(data: bytes) -> list[bytes] | None:
     """Decode the file of a closed segment; return None if it is malformed."""
-    try:
-        return _segment_decoder.decode(data)
-    except UNREADABLE:
-        return None
+    return try_decode(_segment_decoder, data)
 
 
 def segment_name(chain: bytes, number: int) -> str:

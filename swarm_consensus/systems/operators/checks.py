@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from swarm_consensus.errors import nearest
 from swarm_consensus.scenario import Agreement, CommandSpec, Scenario
-from swarm_consensus.scenario.checks.references import label_problems
+from swarm_consensus.scenario.checks.robots import label_problems
 from swarm_consensus.scenario.identities import devices_of
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.operators.order_syntax import TO_SOME

@@ -26,7 +26,7 @@ from swarm_consensus.agreement.activation import Announce
 from swarm_consensus.agreement.clocks import Clocks
 from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.renumbering import Renumbering
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.robot.identity import Person
 from swarm_consensus.systems.operators.merkle_journal import ORIGIN, JournalCheckpoint
 from swarm_consensus.systems.operators.order_syntax import FleetFacts, OrderValidator, renumbered
@@ -186,18 +186,12 @@ def bring(
 
 def read_request(data: bytes) -> Request | None:
     """Decode a signed request without verifying it; return None if it is malformed."""
-    try:
-        return _request_decoder.decode(data)
-    except UNREADABLE:
-        return None
+    return try_decode(_request_decoder, data)
 
 
 def read_brought(command: bytes) -> BroughtWithObjection | None:
     """Decode a state machine command; return None if it is malformed."""
-    try:
-        return _brought_decoder.decode(command)
-    except UNREADABLE:
-        return None
+    return try_decode(_brought_decoder, command)
 
 
 def halt_of(data: bytes) -> tuple[Request, Order] | None:
@@ -209,10 +203,7 @@ def halt_of(data: bytes) -> tuple[Request, Order] | None:
 
 def read_line(data: bytes) -> JournalLine | None:
     """Decode a journal line; return None if it is malformed."""
-    try:
-        return _line_decoder.decode(data)
-    except UNREADABLE:
-        return None
+    return try_decode(_line_decoder, data)
 
 
 class Commands:

@@ -8,7 +8,7 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.systems.operators.component import OperatorConfig, OperatorsComponent
-from swarm_consensus.systems.operators.places import goals_and_sites
+from swarm_consensus.systems.operators.feasibility import goals_and_sites
 
 
 def orders_of(scenario: Scenario) -> OperatorConfig:

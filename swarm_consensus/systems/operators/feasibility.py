@@ -11,11 +11,14 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
+import numpy as np
 import shapely
 
+from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.filter import CLEARANCE
+from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.operators.order_syntax import (
     Altitude,
     Behave,
@@ -118,3 +121,18 @@ class Feasibility:
 def _up(metres: float) -> float:
     """Round up to centimetres, so that the number in a reason is itself allowed."""
     return math.ceil(100.0 * (metres - _ROUND_OFF)) / 100.0
+
+
+def goals_and_sites(scenario: Scenario) -> tuple[Array, Array]:
+    """Return the mission goals, (g, 2) m, and the positions of patrol points, docks and the base, (s, 2) m."""
+    mission = scenario.mission
+    goals = [*([] if mission.goal_m is None else [mission.goal_m]), *mission.goals_m.values()]
+    base = [each.position_m for each in scenario.robots if each.name == mission.base and each.position_m is not None]
+    if scenario.control.starts == "anywhere":  # the base is not where the file says
+        base = []
+    sites = [*mission.points_m, *(dock.position_m for dock in scenario.docks), *base]
+    return _points(goals), _points(sites)
+
+
+def _points(places: Sequence[Sequence[float]]) -> Array:
+    return np.array([place[:2] for place in places], dtype=float).reshape(-1, 2)

@@ -3,29 +3,147 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 
+import msgspec
 from rich.markup import escape
 from rich.table import Table
 
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.errors import InputError, nearest
+from swarm_consensus.agreement.machines import unpack
+from swarm_consensus.agreement.raft.messages import COMMAND, Entry
+from swarm_consensus.agreement.sessions import Command
+from swarm_consensus.errors import UNREADABLE, InputError, nearest
 from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import PublicKey
+from swarm_consensus.network.merkle import MerkleTree
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.systems.operators.audit_log import checkpoint_after, fault, read_head, read_opening
-from swarm_consensus.systems.operators.commands import JournalLine, read_line
-from swarm_consensus.systems.operators.journal_gaps import gaps
-from swarm_consensus.systems.operators.segments import Chain, chain_of
+from swarm_consensus.systems.operators.audit_log import (
+    checkpoint_after,
+    fault,
+    read_head,
+    read_opening,
+    read_segment,
+    segment_name,
+)
+from swarm_consensus.systems.operators.commands import STRANGERS, Brought, JournalLine, read_line, read_request
+from swarm_consensus.systems.operators.merkle_journal import Head
+from swarm_consensus.systems.operators.orders import COMMANDS
 from swarm_consensus.systems.shared_log.disk_copy import read_disk, read_journal
 from swarm_consensus.systems.shared_log.live import Call
 from swarm_consensus.systems.shared_log.reading import SharedLog
 
+_command_decoder = msgspec.msgpack.Decoder(Command)
+_brought_decoder = msgspec.msgpack.Decoder(Brought)
 EMPTY = "is empty: without a signed head it does not prove that there were no orders"
+
+
+@dataclass(slots=True)
+class Chain:
+    """The segments of one robot's journal that the open segment vouches for."""
+
+    segments: list[Sequence[bytes]]  # oldest first
+    fault: str = ""
+    notes: list[str] = field(default_factory=list)  # on rulings that are absent for a reason which the robot signed
+
+    @property
+    def lines(self) -> list[bytes]:
+        return [line for segment in self.segments for line in segment]
+
+    def numbered(self) -> dict[int, bytes]:
+        """Return the rulings by their number since the log began, without those that a recovered log has lost."""
+        found: dict[int, bytes] = {}
+        for segment in self.segments:
+            opening = read_opening(segment)
+            first = 0 if opening is None else opening.before.count
+            while found and next(reversed(found)) >= first:
+                found.popitem()
+            found.update(enumerate([line for line in segment if read_line(line) is not None], first))
+        return found
+
+
+def chain_of(lines: Sequence[bytes], folder: Path) -> Chain:
+    """Follow the links from the open segment back through the files in `folder`. Signatures are not verified.
+
+    The open segment is in ``NAME.sqlite``, the closed ones are in the folder ``NAME``.
+
+    A segment that the robot has deleted may be absent, unless an older one is there.
+    """
+    chain, opening = Chain([lines]), read_opening(lines)
+    oldest = 0 if opening is None else opening.oldest
+    while opening is not None and opening.number:
+        file = folder / segment_name(opening.chain, opening.number - 1)
+        if not file.is_file():
+            older = [each for each in folder.glob(f"journal-{opening.chain.hex()}-??????") if each.name < file.name]
+            if opening.number > oldest or older:
+                chain.fault = f"segment {file} is missing"
+            else:
+                chain.notes.insert(0, f"rulings 1 to {opening.before.count} are in segments that the robot has deleted")
+            return chain
+        segment = _read(file)
+        if segment is None or Head(len(segment), MerkleTree(segment).root()) != opening.previous:
+            chain.fault = f"segment {file} is unreadable or was altered: it is not the one that the next segment signs"
+            return chain
+        chain.segments.insert(0, segment)
+        end, before = checkpoint_after(segment), opening.before
+        if before.count > end.count:
+            chain.notes.insert(0, _missed(end.count, before.count))
+        elif before != end:
+            chain.notes.insert(0, f"after {file.name} the log was recovered from a copy that lacked some rulings")
+        opening = read_opening(segment)
+    if opening is not None:
+        chain.notes.insert(0, _missed(0, opening.before.count))
+    return chain
+
+
+def _missed(stored: int, until: int) -> str:
+    return f"the robot was absent for rulings {stored + 1} to {until}; other robots' journals have them"
+
+
+def _read(file: Path) -> list[bytes] | None:
+    try:
+        return read_segment(file.read_bytes())
+    except OSError:
+        return None
+
+
+def gaps(log: SharedLog, robot: str, lines: Sequence[JournalLine]) -> list[int]:
+    """Return the indexes of the committed requests in a robot's log that have no ruling in its journal.
+
+    They reveal deleted lines: every committed request must have a ruling in the journal.
+
+    A journal that may legitimately omit lines, because it has reached `STRANGERS`, is not checked.
+    """
+    if len(lines) >= STRANGERS:
+        return []
+    written, saved = {line.index for line in lines}, log.saved[robot]
+    asked: set[bytes] = set()
+    found = []
+    for index, entry in enumerate(saved.entries, saved.snapshot.index + 1):
+        if not log.is_committed(index, [other for other in log.saved if log.entry(other, index) == entry]):
+            break
+        request = _request(entry)
+        if request is not None and request not in asked and index not in written:
+            found.append(index)
+        asked |= {request} if request is not None else set()
+    return found
+
+
+def _request(entry: Entry) -> bytes | None:
+    """Return the signed request in a log entry, or None."""
+    if entry.kind != COMMAND:
+        return None
+    try:
+        machine, data = unpack(_command_decoder.decode(entry.data).data) or ("", b"")
+        brought = _brought_decoder.decode(data) if machine == COMMANDS else None
+    except UNREADABLE:
+        return None
+    return brought.request if brought is not None and read_request(brought.request) is not None else None
 
 
 def minutes_of(file: Path) -> list[bytes]:

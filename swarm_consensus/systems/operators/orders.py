@@ -20,7 +20,7 @@ from msgspec import Raw
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.machines import pack
 from swarm_consensus.agreement.raft.messages import Count
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import UNREADABLE, try_decode
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.motion.behaviours import WITH_GOAL
 from swarm_consensus.network.frame import Note, packed
@@ -112,10 +112,7 @@ def _action(request: Request) -> str:
 
 
 def _read_obeyed(data: bytes | None) -> dict[str, StandingOrder]:
-    try:
-        return {} if data is None else _obeyed_decoder.decode(data)
-    except UNREADABLE:
-        return {}
+    return {} if data is None else try_decode(_obeyed_decoder, data) or {}
 
 
 def _trim(table: dict[tuple[bytes, int], Any]) -> None:

@@ -17,7 +17,7 @@ from msgspec import Meta
 
 from swarm_consensus.agreement.errors import SettingsError
 from swarm_consensus.agreement.raft.messages import Count
-from swarm_consensus.errors import UNREADABLE, nearest
+from swarm_consensus.errors import nearest, try_decode
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.robot.identity import Person
 
@@ -147,10 +147,7 @@ def ruling_of(answer: bytes) -> Ruling:
 
 def body_of(request: Request) -> Body | None:
     """Decode a request's body; return None if it is malformed."""
-    try:
-        return _body_decoder.decode(request.body)
-    except UNREADABLE:
-        return None
+    return try_decode(_body_decoder, request.body)
 
 
 def includes(role: str, least: str) -> bool:
@@ -207,13 +204,11 @@ class Roles:
 
     def apply(self, index: int, command: bytes) -> bytes:
         """Apply or deny a request; return the encoded ruling."""
-        try:
-            request = _request_decoder.decode(command)
-        except UNREADABLE:
+        request = try_decode(_request_decoder, command)
+        if request is None:
             return _encoder.encode(Ruling(index, "", "", False, "bytes that are no request"))
-        try:
-            body = _body_decoder.decode(request.body)
-        except UNREADABLE:
+        body = try_decode(_body_decoder, request.body)
+        if body is None:
             return _encoder.encode(
                 Ruling(index, self.called(request.author), "", False, "a request that can't be read")
             )

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from typing import Literal, TypeAlias
 
 import numpy as np
+import shapely
 
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.network import key_files
@@ -17,12 +19,13 @@ from swarm_consensus.network.seal import Identity
 from swarm_consensus.robot.identity import Trust
 from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import Agreement, Scenario
+from swarm_consensus.scenario.checks.paths import start_regions
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import group_secret, simulated_key, swarm_of, trust_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.roster import group_of, members
-from swarm_consensus.systems.operators.feasibility import Feasibility
+from swarm_consensus.scenario.roster import group_of, members, names_of, robot_names
+from swarm_consensus.systems.operators.feasibility import Feasibility, goals_and_sites, place_name
 from swarm_consensus.systems.operators.order_syntax import (
     FARTHEST,
     TO_SOME,
@@ -34,13 +37,14 @@ from swarm_consensus.systems.operators.order_syntax import (
     OrderValidator,
     Waypoints,
     order,
+    waypoints,
+    words_of,
 )
 from swarm_consensus.systems.operators.orders import AROUND
-from swarm_consensus.systems.operators.places import goals_and_sites
-from swarm_consensus.systems.operators.regions import Regions
-from swarm_consensus.systems.operators.roles import ROLES, Body, Grant, Order, Revoke, Ruling, sign
+from swarm_consensus.systems.operators.roles import ROLES, Body, Grant, Order, Revoke, Ruling, concerns, sign
 from swarm_consensus.systems.shared_log import queries
 
+NEAR = 0.1  # m, by which the polygon of a region may fall short of the free space at a corner
 Seal: TypeAlias = queries.Seal
 USAGE = {
     "goto": "X Y [Z], m",
@@ -59,6 +63,35 @@ USAGE = {
     "revoke": "WHO",
 }
 ORDERS = tuple(USAGE)
+
+
+class Regions:
+    """Checks that a path leads from each addressed robot's start to each goal.
+
+    Only a ground station checks this, since it takes too long for a robot's tick.
+
+    With ``control.starts: anywhere``, the starts in the world file are true only if the swarm `is_simulated`.
+    """
+
+    def __init__(self, scenario: Scenario, is_simulated: bool) -> None:
+        self._scenario = scenario
+        self._applies = bool(scenario.obstacles) and (is_simulated or scenario.control.starts == "file")
+
+    def __call__(self, given: Order) -> str:
+        """Return why a robot cannot reach a goal or waypoint, or ''."""
+        for point in waypoints(words_of(given)) if self._applies else ():
+            spot = shapely.Point(point[:2])
+            for robot, name in enumerate(robot_names(self._scenario)):
+                moves = concerns(given, robot) and name != self._scenario.mission.base
+                if moves and not any(part.distance(spot) <= NEAR for part in self._parts[name]):
+                    return f"{place_name(given, point)} is closed off from {name}: choose another place or robot"
+        return ""
+
+    @cached_property
+    def _parts(self) -> dict[str, list[shapely.Polygon]]:
+        """The parts of the free space in which each robot may have started."""
+        entries = zip(self._scenario.robots, start_regions(self._scenario), strict=True)
+        return {name: parts for entry, (_, parts) in entries for name in names_of(entry)}
 
 
 @dataclass(frozen=True, slots=True)

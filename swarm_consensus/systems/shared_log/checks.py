@@ -10,7 +10,7 @@ from swarm_consensus.agreement.quorum import founding_quorum
 from swarm_consensus.agreement.raft.membership import advice
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.scenario import Agreement, Scenario, When
-from swarm_consensus.scenario.checks.references import label_problems
+from swarm_consensus.scenario.checks.robots import label_problems
 from swarm_consensus.scenario.losses import deaths_of, end_of_majority
 from swarm_consensus.scenario.roster import members, robot_names
 from swarm_consensus.systems.shared_log.configuration import log_config_of, mesh_of, settings_of, times_of, voters_of

@@ -16,7 +16,7 @@ from swarm_consensus.agreement.raft.node import Node
 from swarm_consensus.agreement.raft.state import GENERATION
 from swarm_consensus.agreement.replica import Replica
 from swarm_consensus.agreement.sessions import Machine
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.safety.ledger import Ledger, Stage
 from swarm_consensus.systems.shared_log import recovery
 from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
@@ -102,9 +102,8 @@ class FleetLog(LogNode):
     def take_in(self, origin: int, payload: bytes) -> bool:
         if payload[:1] != OFFER:
             return super().take_in(origin, payload)
-        try:
-            offer = _decoder.decode(payload[1:])
-        except UNREADABLE:
+        offer = try_decode(_decoder, payload[1:])
+        if offer is None:
             self.faults += 1
             return True
         state = self._named

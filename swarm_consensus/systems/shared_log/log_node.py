@@ -33,7 +33,7 @@ from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.agreement.sessions import Command, Machine, Outcome
 from swarm_consensus.agreement.sessions import pack as pack_entry
 from swarm_consensus.agreement.sessions import unpack as read_entry
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.mesh import MeshSettings
 from swarm_consensus.systems.shared_log.replacement import VoterReplacement
 from swarm_consensus.systems.shared_log.status import LogStatus
@@ -148,7 +148,7 @@ class LogNode(LogHost):
 
     def take_in(self, origin: int, payload: bytes) -> bool:
         """Queue a message from the mesh; an invalid one is counted in `faults`."""
-        message = _read(payload)
+        message = try_decode(_decoder, payload)
         if message is None or message.sender != origin:
             self.faults += 1
         else:
@@ -286,10 +286,3 @@ def _waits(state: State) -> str:
             f"the log has not begun: it needs {founding_quorum(count)} of its {count} voters, or fewer after a timeout"
         )
     return ""
-
-
-def _read(payload: bytes) -> Message | None:
-    try:
-        return _decoder.decode(payload)
-    except UNREADABLE:
-        return None

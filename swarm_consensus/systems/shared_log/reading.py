@@ -23,7 +23,7 @@ from swarm_consensus.agreement.raft.messages import COMMAND, MEMBERS, Config, En
 from swarm_consensus.agreement.renumbering import NOBODY
 from swarm_consensus.agreement.roster_record import read_part
 from swarm_consensus.agreement.sessions import Command, Open, Sessions
-from swarm_consensus.errors import UNREADABLE, InputError, nearest
+from swarm_consensus.errors import InputError, nearest, try_decode
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import robot_names
@@ -210,9 +210,8 @@ def describe(entry: Entry, names: Sequence[str], rate: int, layout: LogLayout = 
         return "no-op of a new leader"
     if part := read_part(entry.data):
         return f"roster{', continued:' if part.first else ''} {', '.join(part.names)}"
-    try:
-        request = _request_decoder.decode(entry.data)
-    except UNREADABLE:
+    request = try_decode(_request_decoder, entry.data)
+    if request is None:
         return f"{len(entry.data)} bytes, not a valid command"
     if isinstance(request, Open):
         return f"{name_of(names, request.nonce % 256)} opens a session"

@@ -27,7 +27,7 @@ import msgspec
 
 from swarm_consensus.agreement.quorum import has_majority
 from swarm_consensus.agreement.raft.messages import Count, Member
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.merkle import MerkleTree
 from swarm_consensus.systems.squads.ledger import Summary
 from swarm_consensus.systems.squads.orders import KEYS, LEAST, TERM, GlobalChange, GlobalState, SquadConfig, Title
@@ -122,9 +122,8 @@ class Barriers:
 
     def apply(self, index: int, command: bytes) -> bytes:
         """Apply a request; the result is 1 if it changed the state, else 0."""
-        try:
-            request = _decoder.decode(command)
-        except UNREADABLE:
+        request = try_decode(_decoder, command)
+        if request is None:
             return _encoder.encode(0)
         if isinstance(request, SquadReport):
             return _encoder.encode(int(self._take(request)))

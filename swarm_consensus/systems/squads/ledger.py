@@ -26,7 +26,7 @@ from swarm_consensus.agreement.semaphore import read as read_permit
 from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.agreement.trigger import Triggers
 from swarm_consensus.agreement.trigger import read as read_job
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.merkle import MerkleTree
 from swarm_consensus.systems.squads.orders import EPOCH, KEYS, GlobalChange, GlobalState, SquadConfig
 
@@ -94,10 +94,7 @@ def pack(request: _Request) -> bytes:
 
 def read(data: bytes) -> _Request | None:
     """Decode a request; return None if it is malformed."""
-    try:
-        return _decoder.decode(data)
-    except UNREADABLE:
-        return None
+    return try_decode(_decoder, data)
 
 
 def describe_squad_command(data: bytes) -> str:

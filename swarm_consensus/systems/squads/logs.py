@@ -11,16 +11,22 @@ from dataclasses import replace
 from hashlib import blake2b
 from types import MappingProxyType
 
+import msgspec
+
+from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.machines import JOBS, PERMITS, pack, unpack
+from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.quorum import has_majority
 from swarm_consensus.agreement.raft.membership import members
-from swarm_consensus.agreement.raft.messages import Config
+from swarm_consensus.agreement.raft.messages import Config, Saved
 from swarm_consensus.agreement.replica import LogStorage
 from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.agreement.sessions import Command, Machine, Open, Outcome
 from swarm_consensus.agreement.sessions import pack as pack_request
 from swarm_consensus.agreement.trigger import Triggers
+from swarm_consensus.errors import try_decode
 from swarm_consensus.robot.devices import Devices
+from swarm_consensus.robot.disk import Disk
 from swarm_consensus.systems.charging.permits import check_stored
 from swarm_consensus.systems.jobs.worker import JobClient
 from swarm_consensus.systems.shared_log.log_node import SESSION, LogConfig, LogNode, Post
@@ -45,6 +51,9 @@ KEY = 8  # bytes of a change's deduplication key
 AROUND = 48  # maximum overhead of a global change, bytes
 SMALL = 64  # entries between snapshots of a `SmallLog`, whose file is rewritten at every write
 QUEUE = 64  # maximum queued requests from robots of other squads
+SUM = 16  # bytes of the checksum that precedes the data
+_encoder = msgspec.msgpack.Encoder()
+_decoder = msgspec.msgpack.Decoder(Saved)
 
 
 def small(log: LogConfig) -> LogConfig:
@@ -233,3 +242,48 @@ class RootLog(LogNode):
 
     def _replacement(self, orders: LogConfig) -> VoterReplacement:
         return _RootMembership(self._own, self._squads, orders.replace)
+
+
+class SmallLog(MemoryStorage):
+    """A log with the initial members `config`, stored in the file `name`.
+
+    It suits little traffic: the file is replaced as a whole at each write.
+
+    A new file gets a number before the log starts (`begin`), so that the other members can detect lost storage.
+
+    Raises
+    ------
+    StorageError
+        If the file exists and is corrupt.
+    """
+
+    def __init__(self, files: Disk, name: str, config: Config) -> None:
+        super().__init__(config)
+        self._files, self._name = files, name
+        data = files.load(name)
+        if data is None:
+            return
+        saved = try_decode(_decoder, data[SUM:]) if data[:SUM] == _sum(data[SUM:]) else None
+        if saved is None:
+            raise StorageError(f"{name} was altered or damaged; delete it, and the other robots will readmit this one")
+        self._vote, self._snapshot, self._disk = saved.vote, saved.snapshot, saved.disk
+        self._entries = list(saved.entries)
+
+    def begin(self, number: int) -> None:
+        """Give a new file a number that no earlier file of this robot had."""
+        if not self._disk:
+            self._disk = number
+            self._write()
+
+    def sync(self) -> None:
+        """Make all writes durable."""
+        super().sync()
+        self._write()
+
+    def _write(self) -> None:
+        data = _encoder.encode(self.load())
+        self._files.save(self._name, _sum(data) + data)
+
+
+def _sum(data: bytes) -> bytes:
+    return blake2b(data, digest_size=SUM).digest()

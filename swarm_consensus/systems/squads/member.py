@@ -23,7 +23,7 @@ from swarm_consensus.agreement.replica import LogStorage
 from swarm_consensus.agreement.semaphore import Ask, GiveBack, Renew
 from swarm_consensus.agreement.semaphore import read as read_permit
 from swarm_consensus.agreement.storage import NUMBERED
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.frame import pack_ids, unpack_ids
 from swarm_consensus.network.mesh_parts import UNKNOWN
 from swarm_consensus.robot.devices import Devices
@@ -32,7 +32,7 @@ from swarm_consensus.systems.jobs.worker import Values, nothing
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 from swarm_consensus.systems.squads import barriers, ledger, logs
 from swarm_consensus.systems.squads.ledger import CommonMachine
-from swarm_consensus.systems.squads.logs import RootLog, SquadLog, log_config, root_config, small
+from swarm_consensus.systems.squads.logs import RootLog, SmallLog, SquadLog, log_config, root_config, small
 from swarm_consensus.systems.squads.messages import (
     MARK,
     ROOT,
@@ -47,7 +47,6 @@ from swarm_consensus.systems.squads.messages import (
 )
 from swarm_consensus.systems.squads.orders import TERM, GlobalChange, GlobalState, SquadConfig
 from swarm_consensus.systems.squads.permits import SquadPermits
-from swarm_consensus.systems.squads.small_log import SmallLog
 
 FILE, ROOT_FILE = "squad", "root"  # file names: the robot's current squad, and the root log
 PATIENCE = TERM + 2  # barriers without a new global state after which a robot requests another squad
@@ -148,10 +147,7 @@ class SquadMember:
 
     def _read_place(self) -> Placed:
         data = self._files.load(FILE)
-        try:
-            found = None if data is None else _decoder.decode(data)
-        except UNREADABLE:
-            found = None
+        found = None if data is None else try_decode(_decoder, data)
         return found or Placed(0, self.config.first_state().squads[self._own])
 
     def _change_to(self, placed: Placed) -> SquadLog:

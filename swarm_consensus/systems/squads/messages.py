@@ -13,7 +13,7 @@ import msgspec
 
 from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.semaphore import PermitGrant
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.frame import Bitmap
 from swarm_consensus.systems.squads.orders import Title
 
@@ -101,7 +101,4 @@ class LogChannel:
 
 def read_word(payload: bytes) -> Word | None:
     """Decode a message without its two-byte header; return None if it is malformed."""
-    try:
-        return _decoder.decode(payload)
-    except UNREADABLE:
-        return None
+    return try_decode(_decoder, payload)

@@ -24,14 +24,17 @@ from dataclasses import dataclass
 from swarm_consensus.robot.messages import LifeState, VehicleState, VelocityCommand
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.vehicles.crazyflie.reports import LOW, CrazyflieMotion, CrazyflieState, Supervisor
-from swarm_consensus.vehicles.crazyflie.requests import (
+from swarm_consensus.vehicles.crazyflie.messages import (
+    LOW,
     Ascend,
+    CrazyflieMotion,
     CrazyflieRequest,
+    CrazyflieState,
     HandBack,
     Land,
     SelectVelocityController,
     SetMotors,
+    Supervisor,
     WorldVelocity,
 )
 from swarm_consensus.vehicles.motor_orders import FRESH_S, MotorOrders

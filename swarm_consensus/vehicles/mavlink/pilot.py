@@ -28,16 +28,14 @@ from typing import Any
 from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.messages import Fix, LifeState, VehicleState, VelocityCommand
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.vehicles.mavlink.accuracy import Accuracy
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
 from swarm_consensus.vehicles.mavlink.parameters import Stated
-from swarm_consensus.vehicles.mavlink.place import Seen, WorldTransform
+from swarm_consensus.vehicles.mavlink.place import Accuracy, Seen, WorldTransform
 from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE, TAKE_OFF, FlightOrder, Fly, Request, Stay
-from swarm_consensus.vehicles.mavlink.streams import Throttle, telemetry_requests
 from swarm_consensus.vehicles.mavlink.telemetry import IN_AIR, MULTIROTORS, ON_GROUND, TAKING_OFF, Telemetry
 from swarm_consensus.vehicles.mavlink.trajectory import Trajectory
-from swarm_consensus.vehicles.mavlink.tuning import Tuning
+from swarm_consensus.vehicles.mavlink.tuning import Throttle, Tuning, telemetry_requests
 from swarm_consensus.vehicles.motor_orders import FRESH_S, MotorOrders
 
 ANSWER_S = 3.0  # a motor start within this time is the response to the driver's arming request

@@ -32,12 +32,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from swarm_consensus.arrays import Vector
-from swarm_consensus.vehicles.mavlink import events
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.clock_sync import RESTART, ClockSync
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace
-from swarm_consensus.vehicles.mavlink.px4 import PX4
+from swarm_consensus.vehicles.mavlink.px4 import PX4, REPORT, failed_check, failsafe_cause
 from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE
 
 AUTOPILOTS = {each.number: each for each in (ARDUPILOT, PX4)}
@@ -314,12 +313,12 @@ class Telemetry:
             self.refused = now
 
     def _on_event(self, message: Any, now: float) -> None:
-        if message.id == events.REPORT:
+        if message.id == REPORT:
             self._checks = []
-        check = events.failed_check(message.id, message.log_levels)
+        check = failed_check(message.id, message.log_levels)
         if check and check not in self._checks:
             self._checks.append(check)
-        cause = events.failsafe_cause(message.id, message.arguments)
+        cause = failsafe_cause(message.id, message.arguments)
         if cause:
             self.cause, self._alarmed = cause, now
 

@@ -12,8 +12,7 @@ import numpy as np
 
 from swarm_consensus.safety.sensing.scan import Scan, ScanError
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.vehicles.scanners.cloud import cloud_beams, cloud_points
-from swarm_consensus.vehicles.scanners.laser import laser_beams, sweep_time
+from swarm_consensus.vehicles.scanners.beams import cloud_beams, cloud_points, laser_beams, sweep_time
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
 
 AHEAD_S = 0.1  # s by which a stamp may be in the future: /clock can arrive after a simulated scan

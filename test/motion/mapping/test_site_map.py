@@ -11,10 +11,10 @@ import shapely
 from scanned import MODEL, NO_FENCE, look, scan_of, state_at
 from shapely import affinity
 
+from swarm_consensus.motion.behaviours.common.mapping_team import travel_costs
 from swarm_consensus.motion.mapping import observations
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, UNKNOWN
-from swarm_consensus.motion.mapping.travel import travel_costs
 
 PALLET = shapely.box(2.05, -0.6, 2.85, 0.6)
 NOBODY = np.zeros((0, 5))

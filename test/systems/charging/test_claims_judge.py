@@ -13,7 +13,7 @@ from swarm_consensus.robot.devices import Devices
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Attacker, Scenario, Security
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.reading.overrides import with_duration
+from swarm_consensus.scenario.reading.refit import with_duration
 from swarm_consensus.systems.charging.charging_task import ChargingPlanner
 from swarm_consensus.systems.charging.dock_claims import DockClaims
 from swarm_consensus.systems.charging.occupancy import Occupancy

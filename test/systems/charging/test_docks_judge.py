@@ -24,7 +24,7 @@ from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Fault, Scenario
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.scenario.reading.overrides import with_duration
+from swarm_consensus.scenario.reading.refit import with_duration
 from swarm_consensus.systems.charging import permits
 from swarm_consensus.systems.charging.charging_task import ChargingPlanner
 from swarm_consensus.systems.charging.locks import locks_of, read_locks, tenures_table

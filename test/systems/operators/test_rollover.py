@@ -26,10 +26,10 @@ from swarm_consensus.scenario.identities import simulated_key
 from swarm_consensus.systems.operators import roles
 from swarm_consensus.systems.operators.audit_log import AuditLog, checkpoint_after, fault, read_segment
 from swarm_consensus.systems.operators.commands import DAY, FULL, SHIPPED, STRANGERS, Commands, bring
+from swarm_consensus.systems.operators.journal import chain_of
 from swarm_consensus.systems.operators.merkle_journal import ORIGIN, JournalCheckpoint
 from swarm_consensus.systems.operators.order_syntax import Behave, Fence, OrderValidator, fleet_of, order
 from swarm_consensus.systems.operators.roles import Body, Grant, Revoke, Ruling, ruling_of, sign
-from swarm_consensus.systems.operators.segments import chain_of
 
 KEY = PrivateKey(bytes([3]) * 32)
 HALT, RESUME = order("halt"), order("resume")

@@ -14,7 +14,7 @@ from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.scenario.reading.overrides import with_duration
+from swarm_consensus.scenario.reading.refit import with_duration
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.jobs import configuration as jobs_configuration
 from swarm_consensus.systems.jobs import device as office

@@ -14,7 +14,7 @@ from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.raft.messages import Ready, Saved
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.systems.squads.manifest import FILE, check_files
+from swarm_consensus.systems.squads.component import FILE, check_files
 
 CONFIG = squad_config(3, 5, barrier=60)
 NAMES = [f"r{robot}" for robot in range(15)]

@@ -17,8 +17,9 @@ from typing import Annotated
 import msgspec
 import numpy as np
 from numpy.typing import NDArray
-from scipy.ndimage import label, maximum_filter, minimum_filter
-from scipy.sparse.csgraph import connected_components
+from scipy.ndimage import distance_transform_edt, label, maximum_filter, minimum_filter
+from scipy.sparse import csr_array
+from scipy.sparse.csgraph import connected_components, dijkstra
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
@@ -27,10 +28,12 @@ from swarm_consensus.motion.behaviours.common.escort import Escort, Teammate
 from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.mapping.site_map import SiteMap
-from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, UNKNOWN, Points
-from swarm_consensus.motion.mapping.travel import travel_costs
+from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, UNKNOWN, Cells, Points
 from swarm_consensus.motion.potential import attraction, saturate
 
+_MOVES = np.array([(i, j) for i in (-1, 0, 1) for j in (-1, 0, 1) if i or j])
+_ATTACHED = 1.0  # m, from the start to the nearest passable cell
+_LEAST = 2.5 * CELL  # m of clearance, so that no move jumps over a wall
 GAIN = 2.0  # 1/s
 NOTE_S, PLAN_S, KEPT_S = 0.2, 1.0, 2.0  # s between notes, between target selections, and for which a note is valid
 LOCAL = 20.0  # m, first search radius; it doubles until there is a target
@@ -56,6 +59,34 @@ _Decimetres = Annotated[int, msgspec.Meta(ge=-(10**9), le=10**9)]
 SPECK = 3  # cells; unknown space that is narrower is ignored
 SPACING = 5  # cells; one target stands for the frontier in a square of this side
 _RIM = 4  # cells around the mapped tiles, so that the frontier at their edge is found
+
+
+def travel_costs(cells: Cells, x: float, y: float, clearance: float, unknown: bool) -> Array:
+    """Return the path length to each cell, m, from (x, y), m from the window's corner; infinite if there is no path.
+
+    Paths keep `clearance`, m, from occupied cells, and cross `unknown` ones or not. The search runs on blocks of 2 by 2
+    cells.
+    """
+    passable = cells != OCCUPIED
+    if not passable.all():
+        passable = CELL * distance_transform_edt(passable) >= max(clearance - 0.5 * CELL, _LEAST)
+    if not unknown:
+        passable &= cells == FREE
+    nx, ny = cells.shape
+    even = np.pad(passable, ((2, 2 + nx % 2), (2, 2 + ny % 2)))
+    blocks = even[::2, ::2] | even[1::2, ::2] | even[::2, 1::2] | even[1::2, 1::2]
+    nodes = np.flatnonzero(blocks)
+    away = np.hypot(2.0 * CELL * (nodes // blocks.shape[1] - 0.5) - x, 2.0 * CELL * (nodes % blocks.shape[1] - 0.5) - y)
+    if not len(nodes) or away.min() > _ATTACHED:
+        return np.full(cells.shape, math.inf)
+    start, count = int(away.argmin()), len(nodes)
+    numbers = np.full(blocks.size, count, np.int32)  # all impassable blocks are one node without outgoing edges
+    numbers[nodes] = np.arange(count)
+    targets = numbers[nodes[:, None] + _MOVES @ (blocks.shape[1], 1)].ravel()
+    rows = np.minimum(len(_MOVES) * np.arange(count + 2, dtype=np.int32), len(targets))
+    graph = csr_array((np.tile(2.0 * CELL * np.hypot(*_MOVES.T), count), targets, rows), (count + 1, count + 1))
+    lengths = dijkstra(graph, indices=[start])[0, numbers].reshape(blocks.shape)[1:, 1:] + away[start]
+    return np.where(passable, lengths.repeat(2, 0).repeat(2, 1)[:nx, :ny], math.inf)
 
 
 class ScoutNote(msgspec.Struct, array_like=True):
