@@ -23,8 +23,8 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.limits import Limit
-from swarm_consensus.safety.reasons import Stop
-from swarm_consensus.safety.shield import Follower, Request, Step
+from swarm_consensus.safety.reasons import ActiveStop
+from swarm_consensus.safety.shield import MotionRequest, SetpointFollower, ShieldStep
 from swarm_consensus.safety.span import RobotPlace
 
 
@@ -56,14 +56,14 @@ class TenseShield(PlainShield):
 
     links = False
 
-    def step(self, request: Request | None, stop: Stop | None, follower: Follower) -> Step:
+    def step(self, request: MotionRequest | None, stop: ActiveStop | None, follower: SetpointFollower) -> ShieldStep:
         """Add the tension -sum (2 R - D) / (R - D)^2 w to the requested velocity."""
         pull, peers = np.zeros(3), self.peers
         for robot in peers.links.held:
             distance, reach = peers.places.distance[robot], peers.reach[robot]
             share = (2.0 * reach - distance) / max(reach - distance, 1e-3) ** 2
             pull += share * (self.setpoint - peers.positions([robot])[0])
-        return super().step(request and Request(spatial(request.velocity - pull)), stop, follower)
+        return super().step(request and MotionRequest(spatial(request.velocity - pull)), stop, follower)
 
 
 def plain(config: AgentConfig) -> Agent:

@@ -109,7 +109,7 @@ class Activations:
         return _encoder.encode((request.manifest, request.needed)) if isinstance(request, Announce) else command
 
     def hurries(self, command: bytes) -> bool:
-        """Return whether robots must learn of a command before it is committed; never true for bundles."""
+        """Return whether a command goes ahead of those that wait; never true for bundles."""
         return False
 
     def _announce(self, index: int, request: Announce) -> str:

@@ -15,7 +15,7 @@ from swarm_consensus.robot.admission.start_check import StartCheck
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.tracking.following import VehiclePose
-from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, UNUSED, astray
+from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, astray
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.loading import dump
@@ -55,7 +55,7 @@ def reason_to_wait(measured: Readiness, config: AgentConfig) -> str:
 
 def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     odometry, vehicle = measured.odometer, config.vehicle
-    if measured.blind.startswith(UNUSED):
+    if measured.blind and not measured.stale:
         yield Problem("odometry", measured.blind)
         return
     if odometry is None:

@@ -46,6 +46,7 @@ class Readiness(msgspec.Struct, frozen=True):
     set_out: bool = False  # it has been ready before, or has rejoined a running swarm, so it may be anywhere
     odometer: OdometryStats | None = None  # None: no messages received
     blind: str = ""  # why the robot has no valid position
+    stale: bool = False  # the reason is that its odometry does not change
     place: tuple[float, float, float] | None = None  # m, world frame
     heading: float = 0.0  # rad, counter-clockwise from east
     commands: str = ""  # message type of its velocity commands

@@ -9,7 +9,7 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.admission.start_up import admission_for
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
-from swarm_consensus.robot.guidance.guidance import Guidance
+from swarm_consensus.robot.guidance.guidance import MotionGuidance
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
@@ -18,7 +18,7 @@ from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.radio.transceiver import Transceiver
 from swarm_consensus.robot.sortie.control import SortieControl
-from swarm_consensus.robot.tracking.tracking import Tracking
+from swarm_consensus.robot.tracking.tracking import VehicleTracking
 from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.shield import Shield
 
@@ -36,9 +36,9 @@ class Parts:
         planner, systems = self.planner, self.systems = PathPlanner(config, clearance), Components()
         self.neighbours = Neighbours(config, 0, planner.map, fleet if config.anywhere else None)
         self.shield = shield(config, self.neighbours)
-        self.tracking = Tracking(config, self.shield)
+        self.tracking = VehicleTracking(config, self.shield)
         self.sortie = SortieControl(config, self.shield, orders, geofence, planner, disk)
-        guidance = self.guidance = Guidance(
+        guidance = self.guidance = MotionGuidance(
             config, self.shield, self.neighbours, self.tracking, self.sortie, systems, orders, geofence, planner
         )
         self.radio = Transceiver(config, secrets, self.neighbours, systems, guidance.deadlock.requests, self.admission)

@@ -8,17 +8,17 @@ from typing import Final
 from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.tracking.tracking import STALLED
-from swarm_consensus.safety.reasons import ALONE, Hold, Reason, Stop
+from swarm_consensus.safety.reasons import ALONE, ActiveStop, Hold, Reason
 
 
-def first_stop(robot: Parts) -> Stop | None:
+def first_stop(robot: Parts) -> ActiveStop | None:
     """Return the first stop of `TABLE` that applies in this tick, or None if the robot may move."""
     for check, idle in TABLE:
         hold = check(robot)
         if hold is not None:
             regains = check is _stalled or (check is _off_setpoint and robot.tracking.regains)
             is_admitted = robot.shield.admitted
-            return Stop(hold, idle or not is_admitted, regains and is_admitted and _cut_off(robot) is None)
+            return ActiveStop(hold, idle or not is_admitted, regains and is_admitted and _cut_off(robot) is None)
     return None
 
 

@@ -51,7 +51,7 @@ class Hold(msgspec.Struct, frozen=True, gc=False):
 ALONE = Hold(Reason.ALONE, "alone")
 
 
-class Stop(msgspec.Struct, frozen=True, gc=False):
+class ActiveStop(msgspec.Struct, frozen=True, gc=False):
     """Why a robot stands in this tick, and how. By default its vehicle goes on tracking the setpoint."""
 
     hold: Hold

@@ -4,7 +4,7 @@ The setpoint is a point without inertia that satisfies every constraint exactly.
 and all distances allow for that bound, so the guarantees need no other model of the vehicle. A vehicle with inertia
 occupies the *segment* from its tail to the setpoint (`trail`).
 
-Behaviours, systems, planners and users' programs only make a `Request`. Whatever it contains, `Shield.step` keeps the
+Behaviours, systems, planners and users' programs only make a `MotionRequest`. Whatever it contains, `Shield.step` keeps the
 speed limit, the constraints, the announced stops and the stop for stale data. The setpoint changes in one other way:
 while the safety filter does not control the vehicle, the named requests `reset`, `occupy` and `leave_column` put the
 segment where the vehicle is.
@@ -23,7 +23,7 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints, FilterResult
 from swarm_consensus.safety.filter import Closed, SafetyFilter
 from swarm_consensus.safety.peer_table import PeerTable, is_grounded
-from swarm_consensus.safety.reasons import Hold, Reason, Stop
+from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
 from swarm_consensus.safety.trail import pursue
 
 STILL: Final[Vector] = (0.0, 0.0, 0.0)
@@ -32,7 +32,7 @@ _IN_COLUMN: Final = Hold(Reason.NO_QUORUM, "waits above its take-off point until
 
 
 @mypyc_attr(free_list_len=1)
-class Request:
+class MotionRequest:
     """A proposed velocity of the setpoint, m/s. The filter may slow a `straight` one down, but does not turn it."""
 
     def __init__(self, velocity: Vector, straight: bool = False) -> None:
@@ -40,7 +40,7 @@ class Request:
 
 
 @mypyc_attr(free_list_len=1)
-class Step:
+class ShieldStep:
     """The shield's answer. The setpoint has left `start`, m, at a `share` of the filtered `velocity`, m/s."""
 
     def __init__(self, start: Vector, result: FilterResult, share: float) -> None:
@@ -49,7 +49,7 @@ class Step:
 
 
 @mypyc_attr(allow_interpreted_subclasses=True)
-class Follower:
+class SetpointFollower:
     """The vehicle's controller. It can only slow the setpoint down, which keeps every constraint."""
 
     def admitted(self, setpoint: Vector, velocity: Vector) -> float:
@@ -194,7 +194,7 @@ class Shield:
             self._constraints = self.filter.limits(self.peers, closed)
         return self._constraints
 
-    def step(self, request: Request | None, stop: Stop | None, follower: Follower) -> Step:
+    def step(self, request: MotionRequest | None, stop: ActiveStop | None, follower: SetpointFollower) -> ShieldStep:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
         start, drift, tail = self._setpoint, self._drift, self._tail
         is_heard = self._must_land or (self.cut_off is None and self.in_column is None)
@@ -221,9 +221,9 @@ class Shield:
                 self._tail = pursue(tail, self._setpoint, vehicle.lag, vehicle.braking, period)
         if self._tail is not None and is_grounded(self._peer, self._setpoint[2], self._tail[2]):
             self._grounded = self._tick + 1
-        return Step(start, result, share)
+        return ShieldStep(start, result, share)
 
-    def _filtered(self, request: Request) -> FilterResult:
+    def _filtered(self, request: MotionRequest) -> FilterResult:
         """Return the velocity nearest to the request that keeps the speed limit and every constraint."""
         constraints, (x, y, z) = self.constraints(), request.velocity
         x, y, z = 0.0 if self.reserves else x, 0.0 if self.reserves else y, z if self._flies else 0.0

@@ -95,7 +95,11 @@ def test_healthy_robot_passes() -> None:
     [
         ({"odometer": None, "place": None}, "odometry", "start the vehicle's driver"),
         ({"place": None, "blind": "odometry not used: it has no orientation"}, "odometry", "it has no orientation"),
-        ({"place": None, "blind": "odometry stale"}, "odometry", "its driver says the same again and again"),
+        (
+            {"place": None, "blind": "odometry stale", "stale": True},
+            "odometry",
+            "its driver says the same again and again",
+        ),
         ({"odometer": odometer(rate=2.0)}, "odometry", "2.0 Hz, must be at least 4"),
         ({"odometer": odometer(jump=0.4)}, "odometry", "jumps by 0.40 m, must stay below 0.18"),
         ({"place": (0.0, 0.9, 0.0)}, "odometry", "odom says 0.0, 0.9, the world file 0.0, 0.0"),

@@ -21,13 +21,13 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.peer_table import PeerTable
-from swarm_consensus.safety.reasons import ALONE, Stop
-from swarm_consensus.safety.shield import STILL, Follower, Request, Shield
+from swarm_consensus.safety.reasons import ALONE, ActiveStop
+from swarm_consensus.safety.shield import STILL, MotionRequest, SetpointFollower, Shield
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 
 PACKAGE = Path(sc.__file__).parent
-EAST = Request((9.0, 0.0, 0.0))
+EAST = MotionRequest((9.0, 0.0, 0.0))
 
 
 def config_of(vehicle, count=1):
@@ -46,10 +46,10 @@ def shield_of(config):
 def step(shield, tick, request, stop=None, follower=None, admitted=True, barred=None):
     shield.observe(tick, shield.setpoint)
     shield.supervise(admitted, barred)
-    return shield.step(request, stop, follower or Follower())
+    return shield.step(request, stop, follower or SetpointFollower())
 
 
-class Eager(Follower):
+class Eager(SetpointFollower):
     def __init__(self, share):
         self.share = share
 
@@ -71,13 +71,13 @@ def test_no_request_breaks_the_speed_limit_or_the_fence(config, proposed):
         shield.observe(tick, before)
         shield.supervise(True, None)
         shield.constraints().add(-1.0, 0.0, 0.0, 0.0, bound, "a system that pushes east")
-        shield.step(Request(velocity, straight), None, Eager(share))
+        shield.step(MotionRequest(velocity, straight), None, Eager(share))
         assert math.dist(before, shield.setpoint) <= speed * config.period + 1e-9
         assert max(map(abs, shield.setpoint[:2])) <= 10.0 - config.vehicle.radius
         assert config.vehicle.dims == 3 or shield.setpoint[2] == before[2]
 
 
-@pytest.mark.parametrize("reason", [{}, {"admitted": False}, {"barred": ALONE}, {"stop": Stop(ALONE)}])
+@pytest.mark.parametrize("reason", [{}, {"admitted": False}, {"barred": ALONE}, {"stop": ActiveStop(ALONE)}])
 def test_a_stop_overrules_the_request(reason):
     shield = shield_of(CONFIGS[0])
     step(shield, 0, EAST, **reason)

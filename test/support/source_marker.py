@@ -20,7 +20,7 @@ from unittest import mock
 
 import pytest
 
-_SUBCLASSABLE = {"Agent", "Shield", "Follower"}  # compiled with allow_interpreted_subclasses
+_SUBCLASSABLE = {"Agent", "Shield", "SetpointFollower"}  # compiled with allow_interpreted_subclasses
 _PATCH = re.compile(r'monkeypatch\.(?:set|del)attr\(\s*("?)([\w.]+)\1\s*[,)]')
 
 

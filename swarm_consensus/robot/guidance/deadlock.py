@@ -33,7 +33,7 @@ _DEFLECTED: Final = 0.95
 
 
 class DeadlockResolver:
-    """`Guidance` calls `before_filter` and `after_filter` around the safety filter."""
+    """`MotionGuidance` calls `before_filter` and `after_filter` around the safety filter."""
 
     def __init__(self, config: AgentConfig, path: Way) -> None:
         self.requests = YieldRequests(config, path)

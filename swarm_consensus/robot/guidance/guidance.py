@@ -27,19 +27,19 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tick_decision import TickDecision
 from swarm_consensus.robot.tracking.following import VehiclePose, eased
 from swarm_consensus.robot.tracking.pass_through import PassThrough
-from swarm_consensus.robot.tracking.tracking import STALLED, Tracking
+from swarm_consensus.robot.tracking.tracking import STALLED, VehicleTracking
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.limits import Limit
-from swarm_consensus.safety.reasons import Hold, Reason, Stop
-from swarm_consensus.safety.shield import STILL, Request, Shield, Step
+from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
+from swarm_consensus.safety.shield import STILL, MotionRequest, Shield, ShieldStep
 
 _STRAYED: Final = Limit("strayed")
 _STAYS: Final = Limit("near")  # the robot has announced a stop to the robots near it
 _REGAINS: Final = PreferredVelocity(np.zeros(3), arrived=False, pushing=True)
 
 
-class Guidance:
+class MotionGuidance:
     """In each tick, call `request`, pass the result to the shield, and call `learn` with its answer."""
 
     def __init__(
@@ -47,7 +47,7 @@ class Guidance:
         config: AgentConfig,
         shield: Shield,
         neighbours: Neighbours,
-        tracking: Tracking,
+        tracking: VehicleTracking,
         sortie: SortieControl,
         systems: Components,
         orders: ActiveOrders,
@@ -93,7 +93,7 @@ class Guidance:
         """Whether the robot descends or gives way, which overrides the mission's reasons to wait."""
         return self._orders.descends or self._way_out is not None
 
-    def request(self, now: TickContext, stop: Stop | None) -> Request | None:
+    def request(self, now: TickContext, stop: ActiveStop | None) -> MotionRequest | None:
         """Return this tick's request, or None to stand. A user's behaviour or system that fails stops the robot."""
         self._preferred = self._original = None
         self.decision, pose = TickDecision(None if stop is None else stop.hold), self._tracking.pose
@@ -115,7 +115,7 @@ class Guidance:
         decision.desired = shortened(x, y, z, self._speed) if norm(x, y, z) > self._speed + TOLERANCE else (x, y, z)
         decision.note = preferred.note
         if override is not None and override.command is not None and self._passes(override.command, now, pose):
-            return Request(decision.velocity)
+            return MotionRequest(decision.velocity)
         return self._steer(preferred, now)
 
     def _prefer(self, now: TickContext) -> PreferredVelocity:
@@ -157,7 +157,7 @@ class Guidance:
             self.deadlock.after_fixed_course(now.tick, decision.desired, decision.velocity, decision.active)
         return True
 
-    def _steer(self, preferred: PreferredVelocity, now: TickContext) -> Request | None:
+    def _steer(self, preferred: PreferredVelocity, now: TickContext) -> MotionRequest | None:
         """Apply deadlock resolution and the vehicle's limits to the preferred velocity."""
         shield, tracking, decision, original = self._shield, self._tracking, self.decision, self.decision.desired
         decision.pushing = preferred.pushing
@@ -171,7 +171,7 @@ class Guidance:
             return None
         if shield.reserves:
             decision.pushing, decision.note = False, None
-            return Request((0.0, 0.0, -self._speed), True)
+            return MotionRequest((0.0, 0.0, -self._speed), True)
         if self._neighbours.uncertain and preferred.pushing and self._dims == 3 and self._way_out is None:
             original = self._airspace.overfly(self._neighbours, original, self._geofence.band)
         self._original, body, perception = original, tracking.body, self._perception
@@ -185,9 +185,9 @@ class Guidance:
         if perception.has_scanners:
             x, y, z = shortened(x, y, z, perception.setpoint_limit(self._speed))
         # away from its setpoint, a drone only descends
-        return Request((x, y, z)) if body.off is None else Request((0.0, 0.0, z), True)
+        return MotionRequest((x, y, z)) if body.off is None else MotionRequest((0.0, 0.0, z), True)
 
-    def _regain(self, now: TickContext) -> Request | None:
+    def _regain(self, now: TickContext) -> MotionRequest | None:
         """Ask for the setpoint to move towards the vehicle's measured position."""
         body, shield = self._tracking.body, self._shield
         recovery = body.recovery
@@ -200,18 +200,18 @@ class Guidance:
                 recovery.advance(0.0, self._can_ask())
             return None
         if not (recovery.active and recovery.is_far):
-            return Request(body.towards(shield.setpoint))
+            return MotionRequest(body.towards(shield.setpoint))
         # around the walls, and around the robots in between
         (u, v, _), period = shield.setpoint, self._period
         x, y, _ = spatial(self._planner.past_known(np.array((u, v)), np.array(body.rests[:2])))
         self._original = shortened((x - u) / period, (y - v) / period, 0.0, self._speed)
-        return Request(self.deadlock.before_filter(self._original, self._can_ask()))
+        return MotionRequest(self.deadlock.before_filter(self._original, self._can_ask()))
 
     def _can_ask(self) -> bool:
         rests = self._tracking.body.rests
         return self._neighbours.can_make_room(rests[0], rests[1])
 
-    def learn(self, now: TickContext, request: Request | None, step: Step) -> TickDecision:
+    def learn(self, now: TickContext, request: MotionRequest | None, step: ShieldStep) -> TickDecision:
         """Update the deadlock resolution from the shield's answer, and return what the robot reports."""
         decision, preferred, tracking = self.decision, self._preferred, self._tracking
         if request is not None and tracking.passes is None:
@@ -234,7 +234,7 @@ class Guidance:
             decision.cause = self._sortie.cause or (None if override is None else override.cause)
         return decision
 
-    def _learn_filtered(self, tick: int, requested: Vector, step: Step) -> None:
+    def _learn_filtered(self, tick: int, requested: Vector, step: ShieldStep) -> None:
         decision, preferred, original, tracking = self.decision, self._preferred, self._original, self._tracking
         velocity, active, deadlock, pose = step.velocity, step.result.limits, self.deadlock, tracking.pose
         if preferred is None:

@@ -28,7 +28,7 @@ from swarm_consensus.robot.sortie.life_cycle import ON_GROUND, Facts, LifeCycle
 from swarm_consensus.robot.sortie.local_orders import LocalOrders
 from swarm_consensus.robot.sortie.vehicle_monitor import VehicleMonitor
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.robot.tracking.body import Control
+from swarm_consensus.robot.tracking.body import VehicleControl
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.shield import Shield
@@ -56,7 +56,7 @@ class SortieControl:
         planner: PathPlanner,
         disk: Disk,
     ) -> None:
-        self._shield, self._control = shield, Control()
+        self._shield, self._control = shield, VehicleControl()
         self._config, self._active_orders, self._geofence = config, active_orders, geofence
         me, model = config.roster[config.index], config.vehicle
         self._flies: bool = model.dims == 3
@@ -80,7 +80,7 @@ class SortieControl:
         self.uncontrolled = False  # the vehicle has moved without the safety filter, and has not rejoined since
         self.cause: Hold | None = None  # reason for the current return or landing
 
-    def control(self) -> Control:
+    def control(self) -> VehicleControl:
         """Return who controls the vehicle. The result is valid until the next call."""
         control, vehicle = self._control, self.vehicle
         control.away, control.uncontrolled = "" if vehicle.hold is None else vehicle.hold.text, self.uncontrolled

@@ -30,7 +30,7 @@ from swarm_consensus.safety.vehicle import LIFT
 _KEPT: Final = 0.5  # fraction of the tracking error bound; a body farther from its column moves the column
 
 
-class Control:
+class VehicleControl:
     """Who controls the vehicle in this tick, by the life cycle."""
 
     def __init__(self) -> None:
@@ -86,7 +86,7 @@ class Body:
         else:
             self._shield.reset(body, None, drift)
 
-    def check(self, tick: int, pose: VehiclePose | None, control: Control, started: bool, resumed: int) -> None:
+    def check(self, tick: int, pose: VehiclePose | None, control: VehicleControl, started: bool, resumed: int) -> None:
         """Check that the vehicle is under control and within its tracking error bound, and tell the other robots.
 
         `resumed` is the tick at which the last order to move took effect.
@@ -126,7 +126,7 @@ class Body:
         ground = model.height if abs(ground - model.height) < LIFT else ground
         self._shield.occupy(column[0], column[1], ground, max(top, z), state is LifeState.TAKING_OFF)
 
-    def _follow(self, tick: int, pose: VehiclePose, control: Control, resumed: int) -> None:
+    def _follow(self, tick: int, pose: VehiclePose, control: VehicleControl, resumed: int) -> None:
         """Measure the tracking error, or move the segment with a vehicle that is not under control."""
         column, self._column, z = self._column, None, pose.position[2]
         if self.away:

@@ -11,21 +11,21 @@ from swarm_consensus.arrays import Vector, norm, spatial
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import STOP, TickInput, VelocityCommand
 from swarm_consensus.robot.tick_decision import TickDecision
-from swarm_consensus.robot.tracking.body import Body, Control
+from swarm_consensus.robot.tracking.body import Body, VehicleControl
 from swarm_consensus.robot.tracking.following import VehiclePose, admitted_share, tracking_command
 from swarm_consensus.robot.tracking.gaze import Gaze
 from swarm_consensus.robot.tracking.odometry_checks import UNUSED, twist_fault, usable
 from swarm_consensus.robot.tracking.stall_monitor import GENTLE, StallMonitor
 from swarm_consensus.robot.tracking.twist_check import TwistCheck
-from swarm_consensus.safety.reasons import ALONE, Hold, Reason, Stop
-from swarm_consensus.safety.shield import STILL, Follower, Shield, Step
+from swarm_consensus.safety.reasons import ALONE, ActiveStop, Hold, Reason
+from swarm_consensus.safety.shield import STILL, SetpointFollower, Shield, ShieldStep
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.wall_margin import WallMargin
 
 STALLED: Final = Hold(Reason.BLOCKED, "blocked: the vehicle does not move when commanded; it retries slowly")
 
 
-class Tracking(Follower):
+class VehicleTracking(SetpointFollower):
     """In each tick, call `observe`, then `check` once the setpoint is placed, and `command` after the shield's step.
 
     Attributes
@@ -44,6 +44,7 @@ class Tracking(Follower):
         self.gaze, self._twist = Gaze(config.vehicle, config.period), TwistCheck(config)
         self.pose: VehiclePose | None = None
         self.blind = ""
+        self.is_stale = False  # no odometry has arrived, as opposed to an unusable one
         self.passes: VelocityCommand | None = None
 
     def observe(self, given: TickInput, started: bool) -> VehiclePose | None:
@@ -55,10 +56,11 @@ class Tracking(Follower):
         self.pose, self.passes = None if fault or pose is None else self._twist.checked(pose, given.tick), None
         if self._twist.is_wrong != was_wrong:
             self.body.response.forget()
+        self.is_stale = self.pose is None and not fault
         self.blind = "" if self.pose is not None else f"{UNUSED}: {fault}" if fault else "odometry stale"
         return self.pose
 
-    def check(self, given: TickInput, control: Control, started: bool, resumed: int) -> None:
+    def check(self, given: TickInput, control: VehicleControl, started: bool, resumed: int) -> None:
         """Tell the shield where the vehicle is, whether it is under control, and what its scanners show."""
         body, shield, pose = self.body, self._shield, self.pose
         body.check(given.tick, pose, control, started, resumed)
@@ -98,7 +100,7 @@ class Tracking(Follower):
         """Return the stopping point, m. A drone that `sinks` away from its setpoint makes no horizontal correction."""
         return (setpoint[0], setpoint[1], self.body.rests[2]) if sinks else self.body.rests
 
-    def command(self, step: Step, stop: Stop | None, decision: TickDecision) -> VelocityCommand:
+    def command(self, step: ShieldStep, stop: ActiveStop | None, decision: TickDecision) -> VelocityCommand:
         """Return the vehicle's command until the next tick."""
         pose, sensed = self.pose, self._shield.peers.sensed
         command = STOP if pose is None or (stop is not None and stop.idle) else self._follow(pose, step, stop, decision)
@@ -112,7 +114,9 @@ class Tracking(Follower):
         self.body.response.command(command)
         return command
 
-    def _follow(self, pose: VehiclePose, step: Step, stop: Stop | None, decision: TickDecision) -> VelocityCommand:
+    def _follow(
+        self, pose: VehiclePose, step: ShieldStep, stop: ActiveStop | None, decision: TickDecision
+    ) -> VelocityCommand:
         body, shield, regains = self.body, self._shield, stop is not None and stop.regains
         if not regains and (self.stall.pauses or (body.off is not None and not decision.is_moving)):
             return STOP

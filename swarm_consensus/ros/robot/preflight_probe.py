@@ -153,6 +153,7 @@ class PreflightProbe:
             set_out=self._set_out,
             odometer=self._odometry.measured(now),
             blind=agent.blind,
+            stale=agent.parts.tracking.is_stale,
             place=None if sensed is None else tuple(sensed.position.tolist()),
             heading=0.0 if sensed is None else heading_of(sensed.orientation),
             commands=mine[0] if mine else "",

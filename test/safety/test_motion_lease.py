@@ -20,7 +20,7 @@ from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.lease import Lease
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.shield import Follower, Request, Shield
+from swarm_consensus.safety.shield import MotionRequest, SetpointFollower, Shield
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 
@@ -66,7 +66,7 @@ def farthest_out(seed):
         for shield in shields:
             shield.observe(tick, shield.setpoint)
             shield.supervise(tick > 3, None)
-            shield.step(Request((0.5, 0.0, 0.0)), None, Follower())
+            shield.step(MotionRequest((0.5, 0.0, 0.0)), None, SetpointFollower())
         for sender, shield in enumerate(shields):
             frame, peers = frame_of(shield, tick, rng, relays=seed % 3 > 0), shield.peers
             for to in np.flatnonzero(works[sender]).tolist():
