@@ -4,10 +4,10 @@ The setpoint is a point without inertia that satisfies every constraint exactly.
 and all distances allow for that bound, so the guarantees need no other model of the vehicle. A vehicle with inertia
 occupies the *segment* from its tail to the setpoint (`trail`).
 
-Behaviours, systems, planners and users' programs only make a `MotionRequest`. Whatever it contains, `Shield.step` keeps the
-speed limit, the constraints, the announced stops and the stop for stale data. The setpoint changes in one other way:
-while the safety filter does not control the vehicle, the named requests `reset`, `occupy` and `leave_column` put the
-segment where the vehicle is.
+Behaviours, systems, planners and users' programs only make a `MotionRequest`. Whatever it contains, `Shield.step` keeps
+the speed limit, the constraints, the announced stops and the stop for stale data. The setpoint changes in one other
+way: while the safety filter does not control the vehicle, the named requests `reset`, `occupy` and `leave_column` put
+the segment where the vehicle is.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from swarm_consensus.safety.peer_table import PeerTable, is_grounded
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
 from swarm_consensus.safety.trail import pursue
 
-STILL: Final[Vector] = (0.0, 0.0, 0.0)
+STILL: Vector = (0.0, 0.0, 0.0)  # not Final: mypyc miscompiles a final tuple of floats
 _REJOINING: Final = Hold(Reason.NO_QUORUM, "joining: waits until the others have learnt its position")
 _IN_COLUMN: Final = Hold(Reason.NO_QUORUM, "waits above its take-off point until a majority has heard it")
 

@@ -315,7 +315,10 @@ def test_manually_displaced_robot_does_not_drive_back_by_itself(
     robot = Agent(orders(count=1))
     robot.tick(at(0))
     response = robot.tick(at(1, place))
-    assert response.status.mode == f"{away:.1f} m off its reference: bring it back, or restart its node"
+    assert (
+        response.status.mode
+        == f"odometry jumped by {away:.1f} m: correct its localisation, or order resume if it is right"
+    )
     assert not response.command.linear.any()
     assert robot.tick(at(2, (0.0, 0.1, 1.0))).command.linear.any()  # moved back to its setpoint
 
