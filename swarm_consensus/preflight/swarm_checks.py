@@ -10,7 +10,6 @@ from swarm_consensus.preflight.checks import Problem, allowed_offset, problems
 from swarm_consensus.preflight.readiness import Readiness
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Status
-from swarm_consensus.safety.reasons import Reason
 
 
 def swarm_problems(
@@ -57,8 +56,7 @@ def _absence(name: str, statuses: Collection[Status]) -> Problem | None:
     stage = gone(statuses).get(name)
     if stage is None:
         return None
-    waits = (Reason.WAITING_FOR_ROBOT, Reason.NO_QUORUM)
-    if any(status.reason in waits and status.detail == name for status in statuses):
+    if any(name in status.awaited for status in statuses):
         return Problem(
             "node", f"the others wait for it: start it, or run 'swarm fleet away {name}' if it is off the site"
         )

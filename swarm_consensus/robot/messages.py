@@ -183,6 +183,7 @@ class Status:
     altitude: float | None = None  # m, by its odometry; the setpoint differs during a take-off or landing
     speed: float | None = None  # m/s, by its odometry
     recorder_fault: str | None = None  # why its flight recorder cannot write; '' if it can, None without one
+    awaited: tuple[str, ...] = ()  # with ``starts: anywhere``, the robots that it waits for
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""

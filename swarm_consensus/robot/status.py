@@ -35,7 +35,8 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         setattr(status, name, reported)
     status.members, status.state, status.armed = robot.admission.status(), life.state, life.motors
     if cause is not None:
-        status.reason, status.detail, status.faulty = cause.reason, cause.detail, cause.reason is Reason.FAULT
+        status.reason, status.detail, status.awaited = cause.reason, cause.detail, cause.awaited
+        status.faulty = cause.reason is Reason.FAULT
     if cause is not None and decision.is_moving:
         status.errand = cause.text
     elif robot.geofence.outside and (robot.geofence.index or life.state is LifeState.TAKING_OFF):

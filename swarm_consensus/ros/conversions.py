@@ -179,6 +179,8 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
         values |= reported
     if status.recorder_fault is not None:
         values["recorder"] = status.recorder_fault or _RECORDING
+    if status.awaited:
+        values["awaited"] = " ".join(status.awaited)
     if status.members:
         values["members"] = "; ".join(f"{robot} {stage}" for robot, stage in status.members)
     values |= _body_values(status)
@@ -224,6 +226,7 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             velocity=_vector(values["velocity_m_s"]),
             held=tuple(values["held"].split()),
             lost=tuple(values["lost"].split()),
+            awaited=tuple(values.get("awaited", "").split()),
             members=tuple(
                 (robot, stage) for robot, stage in map(str.split, filter(None, values.get("members", "").split("; ")))
             ),

@@ -46,6 +46,7 @@ class Hold(msgspec.Struct, frozen=True, gc=False):
     reason: Reason
     text: str  # human-readable
     detail: str = ""  # name of the robot or the operator concerned
+    awaited: tuple[str, ...] = ()  # all robots that it waits for
 
 
 ALONE = Hold(Reason.ALONE, "alone")

@@ -270,6 +270,7 @@ def test_a_differing_world_is_named_and_an_added_robot_is_no_difference() -> Non
 def test_a_robot_that_has_left_fails_only_if_others_wait(stage: str, mode: str, red: bool, words: str) -> None:
     still, reason = np.zeros(3), Reason.NONE if mode == "moving" else Reason.WAITING_FOR_ROBOT
     status = Status(mode, still, still, still, (), (), (), 0, reason=reason, members=(("c", stage),))
+    status.awaited = () if reason is Reason.NONE else ("b", "c")
     (problem,) = swarm_problems({"a": healthy()}, orders(), "t", "silent", statuses=[status])["c"]
     assert problem.red == red
     assert words in problem.words

@@ -239,7 +239,7 @@ class Membership:
         config, ledger, present = self._config, self.ledger, neighbours.liveness.present
         if not ledger.may_admit(present):
             waiting = waiting_for(config, _robots(ledger.missing(present)) or [self._own])
-            return Hold(Reason.NO_QUORUM, f"no quorum: {waiting.text}", waiting.detail)
+            return Hold(Reason.NO_QUORUM, f"no quorum: {waiting.text}", waiting.detail, waiting.awaited)
         if self.out:
             return None
         if self._disk_fault:

@@ -65,6 +65,7 @@ class UnheardRobots:
 
 def waiting_for(config: AgentConfig, robots: list[int], why: str = "") -> Hold:
     """Return the hold that names the first few of these robots."""
-    names = [config.roster[robot].name for robot in robots[:3]]
+    names = tuple([config.roster[robot].name for robot in robots])
     more = f" and {len(robots) - 3} more" if len(robots) > 3 else ""
-    return Hold(Reason.WAITING_FOR_ROBOT, f"waiting for {', '.join(names)}{more}{': ' if why else ''}{why}", names[0])
+    text = f"waiting for {', '.join(names[:3])}{more}{': ' if why else ''}{why}"
+    return Hold(Reason.WAITING_FOR_ROBOT, text, names[0], names)

@@ -239,8 +239,9 @@ class BehaviourArbiter:
 
     def _briefing(self) -> Briefing:
         config, planner, is_shipped = self._config, self._planner, self._task.behaviour in SHIPPED
-        shared = (self._task, self._geofence.corners, config.obstacles)
-        task, fence, obstacles = shared if is_shipped else deepcopy(shared)  # a user's code may write to arrays
+        shared, options = (self._task, self._geofence.corners, config.obstacles), self._task.options
+        # A user's code may write to arrays. The options are its own objects.
+        task, fence, obstacles = shared if is_shipped else deepcopy(shared, {id(options): options})
         return Briefing(
             task=task,
             index=config.index,

@@ -129,7 +129,9 @@ class WorldCheck:
         """Return why the robot must stop, given a stop for lack of frames, which unverified frames may explain."""
         if self._hold is not None or hold is None or self._unverified is None:
             return self._hold or hold
-        return Hold(hold.reason, f"{hold.text}; by unverified frames, {self._unverified.hold.text}", hold.detail)
+        return Hold(
+            hold.reason, f"{hold.text}; by unverified frames, {self._unverified.hold.text}", hold.detail, hold.awaited
+        )
 
     def urgent(self, is_out: bool) -> tuple[Raw, ...]:
         """Return the note that this tick's frame must carry. `is_out`: the robot has finished its start-up."""

@@ -104,7 +104,7 @@ def test_goal_beyond_the_reach_of_a_link_is_aborted_with_the_reason():
 
 def test_goal_behind_a_robot_that_stays_in_the_only_door_is_aborted():
     walls = [box(2, -12, 2.2, -0.6), box(2, 0.6, 2.2, 12)]
-    scenario = world("rover", [(0, 0), (2.1, 0), (-3, 0)], 28, obstacles=walls, external={"blocked_s": 5})
+    scenario = world("rover", [(0, 0), (2.1, 0), (-3, 0)], 40, obstacles=walls, external={"blocked_s": 5})
     _, progress = sending({1: ExternalInput(goal=Goal(5, 0))}, scenario)
     assert (progress.state, progress.reason) == (GoalState.ABORTED, "no progress: blocked by r_2")
 
