@@ -103,6 +103,17 @@ class Note(msgspec.Struct, array_like=True, frozen=True, tag="note"):
     words: Raw
 
 
+class EchoNote(msgspec.Struct, array_like=True, gc=False):
+    """The payload of the note ``echo`` (`safety.lease`). Ages are in ticks before the frame's tick."""
+
+    count: Count  # of the robots that the sender knows of
+    age: Count
+    heard: Bitmap  # robots that the sender knows to have been alive at that age or later
+    unknown: Bitmap = b""  # robots whose reports it does not pass on
+    reports: tuple[tuple[Bitmap, Bitmap], ...] = ()  # authors and their silent robots; any other robot reports none
+    silent: tuple[tuple[Index, Count], ...] = ()  # each robot of these reports, with the age of its last sign of life
+
+
 class Values(msgspec.Struct, array_like=True, frozen=True, tag="values"):
     """The sender's consensus message for each estimated quantity, in scenario order."""
 

@@ -24,24 +24,13 @@ from mypy_extensions import i64
 
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.decoded_frame import DecodedFrame, note
-from swarm_consensus.network.frame import Bitmap, Count, Index
+from swarm_consensus.network.frame import EchoNote
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.known_places import FOR_EVER, NEVER
 
 TOPIC: Final = "echo"
 _GROUPS: Final = 4  # different reports in one echo; the authors of further ones count as unknown
 _UNKNOWN: Final = -1  # in place of a report; it has every bit set, so it grants nothing
-
-
-class EchoNote(msgspec.Struct, array_like=True, omit_defaults=True):
-    """The payload of an echo. Ages are in ticks before the frame's tick."""
-
-    count: Count  # of the robots that the sender knows of
-    age: Count
-    heard: Bitmap  # robots that the sender knows to have been alive at that age or later
-    unknown: Bitmap = b""  # robots whose reports it does not pass on
-    reports: tuple[tuple[Bitmap, Bitmap], ...] = ()  # authors and their silent robots; any other robot reports none
-    silent: tuple[tuple[Index, Count], ...] = ()  # each robot of these reports, with the age of its last sign of life
 
 
 _encoder: Final = msgspec.msgpack.Encoder()
