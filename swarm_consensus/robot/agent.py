@@ -128,7 +128,7 @@ class Agent:
 
     @property
     def names(self) -> tuple[str, ...]:
-        return self.config.names
+        return self.parts.names
 
     def refused(self) -> tuple[tuple[str, int], ...]:
         """Return the number of packets refused since the start, by cause."""

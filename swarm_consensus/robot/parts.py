@@ -31,6 +31,7 @@ class Parts:
     ) -> None:
         config = self.config = replace(config) if config.anywhere else config  # its roster grows in place
         self.admission = admission_for(config, disk, self._grow)
+        self.names: tuple[str, ...] = config.names
         clearance, fleet = wall_clearance(config), self.admission.fleet
         orders, geofence = self.orders, self.geofence = ActiveOrders(config.task), Geofence(config, clearance)
         planner, systems = self.planner, self.systems = PathPlanner(config, clearance), Components()
@@ -55,6 +56,7 @@ class Parts:
 
     def _grow(self) -> None:
         """Extend all parts by the robot that was appended to the roster."""
+        self.names = self.config.names
         self.neighbours.grow()
         self.radio.grow()
         self.shield.filter.grow()

@@ -15,7 +15,7 @@ from swarm_consensus.safety.reasons import Reason
 def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
     """Return the status at the end of a tick."""
     shield, neighbours, life, cause = robot.shield, robot.neighbours, robot.sortie.life, decision.cause
-    config, refused = robot.config, robot.radio.refused()
+    refused = robot.radio.refused()
     status = Status(  # positional arguments, and the rest afterwards: twice as fast
         MOVING if decision.is_moving or cause is None else cause.text,
         np.array(shield.setpoint),
@@ -23,7 +23,7 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         np.array(decision.velocity),
         neighbours.links.names,
         neighbours.lost_names,
-        tuple([limit.words(config.names) for limit in decision.active]),
+        tuple([limit.words(robot.names) for limit in decision.active]),
         sum([count for _, count in refused]),
     )
     status.lambda2, status.reception = neighbours.link_state.lambda2, neighbours.reception

@@ -98,7 +98,6 @@ class Constraints:
         """
         if bound >= self._speed:
             return
-        bound = bound if bound > 0.0 else 0.0  # whoever adds a row, zero velocity stays feasible
         if slope == 0.0:
             self.rows.append(HalfSpace(x, y, z, bound, limit, len(self.rows)))
         elif slope < 1.0:

@@ -228,7 +228,10 @@ class Shield:
         constraints, (x, y, z) = self.constraints(), request.velocity
         x, y, z = 0.0 if self.reserves else x, 0.0 if self.reserves else y, z if self._flies else 0.0
         size, limit = norm(x, y, z), self.filter.perception.setpoint_limit(self._speed)
-        if constraints.blocked is not None or not size < math.inf:
+        is_valid = size < math.inf
+        for row in constraints.rows:  # whoever added a row, zero velocity must satisfy it
+            is_valid = is_valid and row.bound >= -TOLERANCE
+        if constraints.blocked is not None or not is_valid:
             return FilterResult(0.0, 0.0, 0.0, [], False)
         if size > limit + TOLERANCE:
             x, y, z = x * limit / size, y * limit / size, z * limit / size
