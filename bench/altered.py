@@ -120,14 +120,15 @@ class Deceived(Agent):
     def __init__(self, rng: Rng, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         self._rng = rng
-        if self._link_security._opener is not None:
-            self._link_security._opener = AlteringOpener(self._link_security._opener, self._alter)
+        security = self._security = self.parts.radio._security
+        if security._opener is not None:
+            security._opener = AlteringOpener(security._opener, self._alter)
 
     def _alter(self, frame: bytes) -> bytes:
         return altered(self._rng, frame) if self._rng.random() < SHARE else frame
 
     def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
-        if self._link_security._opener is None:
+        if self._security._opener is None:
             tick_input = dataclasses.replace(tick_input, frames=tuple(map(self._alter, tick_input.frames)))
         response = super().tick(tick_input, report=report)
         assert math.isfinite(float(response.command.linear.sum()) + response.command.yaw_rate)

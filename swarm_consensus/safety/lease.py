@@ -146,7 +146,7 @@ class Lease:
     def echo(self, tick: i64) -> tuple[Raw, ...]:
         """Return the echo for the frame with this tick."""
         # Alternately: heard in this epoch, which ends the duty to a dropped link soon, and within `max_age`.
-        count, age = len(self.last), (tick - 1) % self._epoch if tick % 2 else self._epoch
+        age, count = (tick - 1) % self._epoch if tick % 2 else self._epoch, len(self._reports)
         heard, everybody = _bitmap(bits_from(self.last, tick - age)), (1 << count) - 1
         audible = bits_from(self.last, max(self._silent_before(tick), 0))
         self._reports[self._own] = everybody & ~audible if self._is_quorum(audible) else _UNKNOWN

@@ -115,11 +115,11 @@ class TopologyControl:
         return tick // self._length != self._epoch
 
     def turn(
-        self, tick: int, reference: Array, surely: Array, barred: Collection[int], tight: Collection[int] = ()
+        self, tick: int, setpoint: Array, surely: Array, barred: Collection[int], tight: Collection[int] = ()
     ) -> bool:
         """Update the links if an epoch has ended, and return whether they may have changed.
 
-        `reference` is the setpoint, (3,) m, and `surely` an upper bound on the distance to each robot, (n,) m. No link
+        `setpoint` is the setpoint, (3,) m, and `surely` an upper bound on the distance to each robot, (n,) m. No link
         forms to the robots in `barred`: lost ones, and those that may be out of sight. Links to those in `tight` are
         marked for the next epoch.
         """
@@ -131,7 +131,7 @@ class TopologyControl:
             self._add_links(surely, {*barred, *self._prune()}, epoch)
         self._epoch = epoch
         self.marks = tuple([len(self._reach) + robot for robot in self._since if robot in tight])
-        x, y, z = (1000.0 * reference).round().astype(int).tolist()
+        x, y, z = (1000.0 * setpoint).round().astype(int).tolist()
         self.anchor = (x, y, z)
         return True
 

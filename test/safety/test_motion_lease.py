@@ -174,6 +174,22 @@ def test_a_robot_of_an_older_release_grants_nothing():
     assert set(modes[config.lost_after + 1 :]) == {"not heard by r0"}
 
 
+def test_the_lease_works_for_robot_indices_beyond_64_bits():
+    configs, rng = row(70), np.random.default_rng(0)
+    shields, frames = [Shield(config, PeerTable(config, 0)) for config in configs], []
+    for tick in range(18):
+        for shield in shields:
+            shield.reset(tuple(shield.config.start.tolist()), None, None)
+            for frame in frames[: 70 if tick < 3 else 69]:  # then the last robot is mute
+                if frame.sender != shield.config.index:
+                    shield.peers.update(frame)
+            shield.observe(tick, shield.setpoint)
+            shield.supervise(True, None)
+        frames = [frame_of(shield, tick, rng, relays=True) for shield in shields]
+    assert [shield.cut_off and shield.cut_off.text for shield in shields] == [None] * 69 + ["not heard by r0"]
+    assert all(shield.peers.is_stationary(69) for shield in shields[:69])
+
+
 def test_the_echo_is_bounded_whatever_the_others_report():
     rng, count = np.random.default_rng(0), 100
     tables = [PeerTable(config, 0) for config in row(count)]

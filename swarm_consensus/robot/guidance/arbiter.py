@@ -30,6 +30,7 @@ from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.obstacles import Prism
 
 SINKING: Final = 0.3  # share of its speed at which a multirotor lands
 LEVEL: Final = 0.3  # m, within which an ordered altitude is reached
@@ -238,10 +239,11 @@ class BehaviourArbiter:
         return None if place is None else self._task.above(place, reference[: self._dims])
 
     def _briefing(self) -> Briefing:
-        config, planner, is_shipped = self._config, self._planner, self._task.behaviour in SHIPPED
-        shared, options = (self._task, self._geofence.corners, config.obstacles), self._task.options
-        # A user's code may write to arrays. The options are its own objects.
-        task, fence, obstacles = shared if is_shipped else deepcopy(shared, {id(options): options})
+        config, planner = self._config, self._planner
+        task, fence, obstacles = self._task, self._geofence.corners, config.obstacles
+        if task.behaviour not in SHIPPED:  # a user's code may write to arrays; the options are its own objects
+            task, fence = deepcopy(task, {id(task.options): task.options}), fence.copy()
+            obstacles = tuple([Prism(each.polygon.copy(), each.height) for each in obstacles])
         return Briefing(
             task=task,
             index=config.index,

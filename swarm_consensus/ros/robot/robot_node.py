@@ -344,7 +344,8 @@ class RobotNode(Node):
 
     def _report(self, status: Status, tick: int) -> None:
         self._due = next_report(tick, self._rate)
-        unused = status.reason in (Reason.NO_ODOMETRY, Reason.NO_SCAN)
+        is_refused = status.reason is Reason.NO_ODOMETRY and not self._agent.parts.tracking.is_stale
+        unused = is_refused or status.reason is Reason.NO_SCAN
         mode = without_numbers(status.mode) if unused else status.mode
         if mode != self._mode:
             if status.faulty or unused:  # two calls: rclpy forbids changing the severity of a call site

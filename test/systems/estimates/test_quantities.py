@@ -11,6 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec import Raw
+from peer_frames import echo, roll_call
 
 from swarm_consensus.consensus.census import Input
 from swarm_consensus.consensus.integral import Gains
@@ -41,6 +42,9 @@ At = Callable[..., TickInput]
 NOWHERE = np.zeros(3)
 SILENCE = 100  # ticks
 GAINS = Gains(proportional=1.0, integral=0.5, step=0.05, leak=0.5)
+
+
+ADMITS = (packed(echo(2)), packed(roll_call(2)))
 
 
 def quantity(law: str = "mean", value: float | None = None, size: int = 1, **more: object) -> QuantityConfig:
@@ -309,7 +313,7 @@ def test_the_goal_of_a_robot_may_be_what_the_swarm_agrees_on(orders: Orders, at:
     agent.tick(at(0))
     for tick in range(1, 60):
         values = packed(Values((write(ValueEntry((9.0, 2.0), 1)),)))
-        frame = Frame(1, tick, tick, (0.0, 2.0, 1.0), (0.0, 0.0, 0.0), b"\x01", False, (values,))
+        frame = Frame(1, tick, tick, (0.0, 2.0, 1.0), (0.0, 0.0, 0.0), b"\x01", False, (values, *ADMITS))
         response = agent.tick(at(tick, frames=(encode(frame),)))
     np.testing.assert_allclose(response.status.values[0].value, [9.0, 2.0])
     assert response.status.desired[0] > 0.9  # east at full speed, towards x = 9
@@ -319,6 +323,6 @@ def test_the_goal_of_a_robot_may_be_what_the_swarm_agrees_on(orders: Orders, at:
 def test_a_robot_without_quantities_says_nothing_of_them_and_hears_nothing(orders: Orders, at: At) -> None:
     agent = Agent(orders())
     response = agent.tick(at(1, frames=(saying(1, 4.0),)))
-    assert response.status.mode == "moving"
+    assert (agent.neighbours.newest(1), response.status.dropped) == (1, 0)
     assert response.status.values == ()
     assert not any(isinstance(message, Values) for message in messages_of(decode(response.frame)))
