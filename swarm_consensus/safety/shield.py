@@ -169,9 +169,8 @@ class Shield:
             return Hold(Reason.NO_QUORUM, f"cut off with {liveness.present.bit_count()} of {len(config.roster)}")
         robot = peers.links.unanswered(peers.lease, tick)
         if not liveness.has_lease:  # name a robot that it receives, if there is one
-            others = [
-                each for each in range(len(config.roster)) if peers.lease.granted[each] < tick - config.lost_after
-            ]
+            oldest = tick - config.lost_after
+            others = [each for each in range(len(config.roster)) if peers.lease.granted[each] < oldest]
             robot = next((each for each in others if liveness.present >> each & 1), others[0] if others else robot)
         if robot is not None:
             name = config.roster[robot].name

@@ -128,11 +128,17 @@ class PassThrough:
         moves = _rotated(forward, self._lever * turn, 0.0, self._heading)
         velocity, _ = self._chase(moves)
         command = VelocityCommand(np.array((forward, 0.0, 0.0)), turn)
-        if self._needs_correction(moves, velocity, _LEASH):
+        if self._needs_correction(moves, velocity, _LEASH) and not (forward == 0.0 and self._is_catching_up()):
             command = self._corrected(forward, turn, velocity)
             if spatial(command.linear)[0] != forward or command.yaw_rate != turn:
                 self._note(_TRACKING)
         return Passed(command, velocity)
+
+    def _is_catching_up(self) -> bool:
+        """Return whether the setpoint is still between a rover's centre, where it starts, and its look-ahead point."""
+        ahead = self._traits.lookahead
+        x, y, _ = _rotated(ahead, 0.0, 0.0, self._heading)
+        return norm(self._setpoint[0] - self._rests[0] + x, self._setpoint[1] - self._rests[1] + y) < ahead
 
     def _evasive_turn(self, forward: float, turn: float) -> float:
         """Return the yaw rate of a rover whose arc is blocked, rad/s: along a constraint that it meets at a slant."""
