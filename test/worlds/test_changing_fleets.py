@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 import pytest
-from fleet_changes import random_run
+from fleet_changes import MUTANTS, random_run
 from small_world import small_world
 
 from swarm_consensus.api.simulation import Simulation
@@ -27,17 +27,15 @@ def test_random_changes_cause_no_contact_and_let_one_side_move(seed):
         ("a robot admits itself", 17),
         ("a tie is a quorum", 17),
         ("joiners vote", 23),
-        ("unheard robots are ignored", 33),
     ],
 )
 def test_the_same_runs_expose_mutants_of_the_membership_rules(mutant, seed):
     assert random_run(seed, mutant).failed
 
 
-@pytest.mark.parametrize("vehicle", ["seeing", "turtlebot"])
-def test_only_rovers_with_a_scanner_pass_a_robot_that_nobody_has_heard(vehicle):
+def with_an_unheard_robot(vehicle):
     places = {"a": [-3, 0], "b": [-3, 1.5], "off": [0, 0.05]}
-    world = small_world(
+    return small_world(
         vehicles={"seeing": {"kind": "rover", "like": "turtlebot", "scanner": {"range_m": 6, "beams": 360}}},
         robots=[
             {"name": name, "vehicle": vehicle, "position_m": place, "joins_s": 99 * (name == "off")}
@@ -48,9 +46,18 @@ def test_only_rovers_with_a_scanner_pass_a_robot_that_nobody_has_heard(vehicle):
         expect={"contacts": 0},
         duration_s=36,
     )
-    sim = Simulation(world)
+
+
+def test_the_mutant_that_ignores_unheard_robots_drives_into_one():
+    with MUTANTS["unheard robots are ignored"]():
+        assert Simulation(with_an_unheard_robot("turtlebot")).run().metrics["contacts"] > 0
+
+
+@pytest.mark.parametrize("vehicle", ["seeing", "turtlebot"])
+def test_only_rovers_with_a_scanner_pass_a_robot_that_nobody_has_heard(vehicle):
+    sim = Simulation(with_an_unheard_robot(vehicle))
     assert sim.run().held, str(sim.verdict())
-    ends = [2, 0] if vehicle == "seeing" else places["a"]
+    ends = [2, 0] if vehicle == "seeing" else [-3, 0]
     assert sim.series()["path"][-1, 0, :2] == pytest.approx(ends, abs=0.3)
 
 

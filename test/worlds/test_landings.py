@@ -8,8 +8,11 @@ import numpy as np
 import pytest
 import sorties
 
+from swarm_consensus.scenario.sortie import Sortie
+
 pytestmark = pytest.mark.slow
 CONTACT = 0.72  # m, between the centres of two copter_450
+READY_S = Sortie().boot_s + 2.5  # an earlier `arm` is cancelled
 PLAIN_GPS = {"gnss_error_m": [1.0, 2.5], "barometer_drift_m": 0.5, "placement_error_m": 2.0}
 
 
@@ -31,9 +34,9 @@ def world(pads, goals=None, faults=(), vehicle=None, **more):
 
 
 def fly(given, *orders, **more):
-    """Arm all drones after 1 s, then give further orders, each as (time, order, *robots)."""
+    """Arm all drones when they are ready, then give further orders, each as (time, order, *robots)."""
     names = [robot["name"] for robot in given["robots"]]
-    return sorties.fly(given, [(at, order, to or names) for at, order, *to in ((1, "arm"), *orders)], **more)
+    return sorties.fly(given, [(at, order, to or names) for at, order, *to in ((READY_S, "arm"), *orders)], **more)
 
 
 def ends(referee):
@@ -57,7 +60,7 @@ def test_a_crowd_that_has_gathered_at_several_altitudes_lands_apart():
 
 def test_a_drone_above_a_parked_one_lands_beside_it():
     given = world([[0, 0], [6, 0]], [[0, 0], [0, 0, 7]])
-    referee = sorties.fly(given, [(1, "arm", ["c_2"]), (25, "disarm", ["c_1", "c_2"])])
+    referee = sorties.fly(given, [(READY_S, "arm", ["c_2"]), (25, "disarm", ["c_1", "c_2"])])
     assert referee.positions[25 * 20, 1, :2] == pytest.approx([0, 0], abs=0.3)
     assert math.dist(*ends(referee)) >= CONTACT + 1.0  # plus both tracking error bounds
 
@@ -104,7 +107,7 @@ def test_partitioned_drone_above_another_lands(groups):
 def test_a_pad_next_to_a_drone_that_is_switched_off_can_be_reached():
     pads = [[0, 0], [5, 0], [10, 0]]
     given = world(pads, [[x, 20] for x, _ in pads]) | {"faults": [{"robot": "c_2", "crash_s": 20}]}
-    referee = sorties.fly(given, [(1, "arm", ["c_1", "c_3"]), (35, "home", ["c_1", "c_3"])])
+    referee = sorties.fly(given, [(READY_S, "arm", ["c_1", "c_3"]), (35, "home", ["c_1", "c_3"])])
     assert ends(referee) == pytest.approx(np.array(pads), abs=0.3)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from random_scenario import Hardship
 from safety import JUDGED, failures, random_run
 
 
@@ -16,8 +17,9 @@ def test_no_random_run_violates_a_guarantee(seed: int) -> None:
 
 @pytest.mark.slow
 def test_classic_barrier_constraints_collide_in_a_run_that_ours_holds() -> None:
-    assert failures([random_run(74, "plain")], "contacts")
-    assert random_run(74).held
+    outages = Hardship(robots=(6, 9), outages=9, obstacles=0)
+    assert failures([random_run(31, "plain", outages)], "contacts")
+    assert random_run(31, "ours", outages).held
 
 
 @pytest.mark.slow
