@@ -123,6 +123,16 @@ def test_the_command_is_zero_until_the_robot_is_admitted_and_ready(vehicle, coun
         assert (command.linear.tolist(), command.yaw_rate) == ([0.0, 0.0, 0.0], 0.0)
 
 
+def test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint():
+    config = config_of("rover", 2)
+    agent = Agent(replace(config, heading=None))
+    for tick in range(config.absent_after + 20):
+        odometry = Odometry(tick, config.start, np.array([0.0, 0.0, 0.0, 1.0]), np.zeros(3), np.zeros(3))
+        output = agent.tick(TickInput(tick, odometry, ()))
+        assert not output.command.linear.any()
+    assert output.status.reason is ALONE.reason
+
+
 def proportional(situation):
     return sc.PreferredVelocity(situation.goal - situation.position, arrived=False)
 

@@ -44,6 +44,7 @@ class VehicleTracking(SetpointFollower):
         self.gaze, self._twist = Gaze(config.vehicle, config.period), TwistCheck(config)
         self.pose: VehiclePose | None = None
         self.blind = ""
+        self._has_set_out = False
         self.is_stale = False  # no odometry has arrived, as opposed to an unusable one
         self.passes: VelocityCommand | None = None
 
@@ -120,6 +121,9 @@ class VehicleTracking(SetpointFollower):
         body, shield, regains = self.body, self._shield, stop is not None and stop.regains
         if not regains and (self.stall.pauses or (body.off is not None and not decision.is_moving)):
             return STOP
+        self._has_set_out = self._has_set_out or step.velocity != STILL
+        if stop is not None and stop.hold is ALONE and body.traits.lookahead and not self._has_set_out:
+            return STOP  # its first setpoint is at its centre; tracking that with the look-ahead point would reverse it
         if shield.reserves and shield.tail is not None:  # the vehicle hovers
             return self._track(pose, shield.tail, body.rests, STILL, 1.0, self._speed)
         if regains:
