@@ -11,7 +11,6 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.safety.liveness import Liveness
@@ -51,20 +50,14 @@ def failed(verdict: Verdict) -> list[str]:
 class Bold(Liveness):
     """A mutant that keeps moving without a quorum."""
 
-    def quorate(self, tick: int) -> bool:
-        return True
+    def update(self, tick: int) -> None:
+        self.has_quorum = self.has_lease = True
 
 
 def bold(config: AgentConfig) -> Agent:
     agent = Agent(config)
-    wake = agent._wake
-
-    def wake_bold(*arguments: object) -> Neighbours:
-        table = wake(*arguments)  # type: ignore[arg-type]
-        table.liveness.__class__ = Bold
-        return table
-
-    agent._wake = wake_bold  # type: ignore[method-assign, assignment]
+    agent.neighbours.liveness.__class__ = Bold
+    agent.neighbours.lease._is_quorum = lambda _: True
     return agent
 
 

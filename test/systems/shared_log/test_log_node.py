@@ -47,10 +47,10 @@ from swarm_consensus.network.frame import (
 )
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.mesh import Mesh
-from swarm_consensus.robot import agent
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.identity import Person
+from swarm_consensus.robot.radio import transceiver
 from swarm_consensus.systems.jobs.worker import JobClient, JobConfig
 from swarm_consensus.systems.operators.commands import Commands, bring
 from swarm_consensus.systems.operators.roles import Order, sign
@@ -595,7 +595,7 @@ def test_in_a_full_frame_sightings_give_way_or_the_log_would_stand_still(
     left = ROOM - max(map(len, map(encode, full)))
     robots = agents(orders, count=5, radio_range=30.0)
     filler = packed(Note("go_to", Raw(_encoder.encode(bytes(left - 60)))))  # leaves some 40 bytes, besides sightings
-    monkeypatch.setattr(agent, "note", lambda topic, words: (filler,) if topic == "go_to" else ())
+    monkeypatch.setattr(transceiver, "note", lambda topic, words: (filler,) if topic == "go_to" else ())
     if not gives_way:
         monkeypatch.setattr(relay, "PARCEL", 0)
     frames = fly(robots, at, 300)
