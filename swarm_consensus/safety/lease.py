@@ -29,7 +29,9 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.known_places import FOR_EVER, NEVER
 
 TOPIC: Final = "echo"
-_GROUPS: Final = 4  # different reports in one echo; the authors of further ones count as unknown
+# The authors of reports beyond these two limits count as unknown.
+_BUDGET: Final = 260  # bytes for the different reports in one echo
+_NAMED: Final = 50  # running robots that they name
 _UNKNOWN: Final = -1  # in place of a report; it has every bit set, so it grants nothing
 
 
@@ -158,8 +160,9 @@ class Lease:
         groups.pop(0, None)
         unknown, named, running = groups.pop(_UNKNOWN, 0), 0, self._running()
         reports: list[tuple[bytes, bytes]] = []
+        most = _BUDGET // (5 + 2 * ((count + 7) // 8))  # each is two bitmaps
         for report, authors in sorted(groups.items(), key=_size, reverse=True):
-            if len(reports) < _GROUPS and 2 * ((named | report) & running).bit_count() <= count:
+            if len(reports) < most and ((named | report) & running).bit_count() <= _NAMED:
                 named |= report
                 reports.append((_bitmap(authors), _bitmap(report)))
             else:

@@ -77,7 +77,9 @@ def test_long_chain_keeps_its_quorum_under_packet_loss(orders: Orders) -> None:
     places = np.array([[4.5 * robot, 0.0, 1.0] for robot in range(count)])
     near = [[j for j in (i - 1, i + 1) if 0 <= j < count] for i in range(count)]
     goals = places + np.array([0.0, 4.0, 0.0])
-    robots = [Agent(orders(index=i, count=count, goal=goals[i], start_links=frozenset(near[i]))) for i in range(count)]
+    # An end needs the echo of 15 hops. The way there takes up to 3 s, and so does the way back: (7 - 1) / 2.
+    configs = [orders(i, count, goal=goals[i], start_links=frozenset(near[i]), lost_after=140) for i in range(count)]
+    robots = [*map(Agent, configs)]
     level, still, frames = np.array([0.0, 0.0, 0.0, 1.0]), np.zeros(3), [b""] * count
     for tick in range(450):
         said = []

@@ -202,5 +202,5 @@ def test_the_echo_is_bounded_whatever_the_others_report():
             frames.append(from_decoded(Heard(*beacon, tuple(map(message_in, table.lease.echo(tick))))))
         for frame in frames[1:60]:
             tables[0].update(frame)
-    # 10 bitmaps of 15 bytes, half of the robots with an age of 7 bytes, and 30 bytes around them
-    assert 100 < len(tables[0].lease.echo(70_000)[0]) <= 150 + 350 + 30
+    # two bitmaps of 15 bytes, 260 bytes of reports, 50 robots with an age of 7 bytes, and 30 bytes around them
+    assert 100 < len(tables[0].lease.echo(70_000)[0]) <= 30 + 260 + 350 + 30
