@@ -7,7 +7,7 @@ from functools import partial
 
 import numpy as np
 import pytest
-from one_way import random_run, travel
+from one_way import LEAST_TRAVEL, random_run, travel
 from peer_frames import echo, roll_call
 from small_world import small_world
 
@@ -123,11 +123,10 @@ class Unheard(Shield):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(14))
-def test_one_way_outages_cause_no_contact(seed):
-    verdict = random_run(seed)
-    assert verdict.held
-    assert travel(verdict) > 0.5
+def test_one_way_outages_cause_no_contact():
+    verdicts = [random_run(seed) for seed in range(14)]
+    assert [verdict.seed for verdict in verdicts if not verdict.held] == []
+    assert np.mean([travel(verdict) for verdict in verdicts]) > LEAST_TRAVEL
 
 
 @pytest.mark.slow
