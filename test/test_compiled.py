@@ -54,7 +54,7 @@ def test_user_program_can_construct_a_compiled_path_planner() -> None:
 def test_one_percent_gain_change_runs_from_source_and_changes_the_digest(tmp_path: Path) -> None:
     copied = shutil.copytree(PACKAGE, tmp_path / PACKAGE.name, ignore=shutil.ignore_patterns("__pycache__"))
     before = told(copied)
-    law = copied / "motion" / "safety" / "separation.py"
+    law = copied / "safety" / "separation.py"
     source = law.read_text(encoding="utf-8")
     changed = source.replace("gain * max(ahead, 0.0)", "1.01 * gain * max(ahead, 0.0)")
     assert changed != source
