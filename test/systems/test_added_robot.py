@@ -131,7 +131,7 @@ def order(at: float, what: str, **more: Any) -> dict[str, Any]:
 
 
 def has_set_off(story: Story) -> bool:
-    return story.distance(NEW, -6, -4) > 1.5
+    return story.distance(NEW, -6, -4) > 1.0  # 5 s after its admission; explorers turn on the way
 
 
 def near(*place: float, within: float) -> Callable[[Story], bool]:
