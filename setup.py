@@ -42,6 +42,7 @@ COMPILED = (
     "safety/span.py",
     "safety/topology_control.py",
     "safety/trail.py",
+    "safety/travel.py",
     "safety/walls.py",
     "network/frame_reader.py",
     "network/frame_writer.py",

@@ -53,18 +53,16 @@ class Gap:
         self.distance = math.sqrt(self.beside * self.beside + self.over * self.over)  # m, a lower bound on f
 
 
-def keep_outside(
-    into: Constraints, gap: Gap, apart: float, rho: float, gain: float, still: bool, escapes: bool, limit: Any
-) -> None:
+def keep_outside(into: Constraints, gap: Gap, apart: float, rho: float, gain: float, escapes: bool, limit: Any) -> None:
     """Add the separation constraints for one other robot.
 
     `escapes` is true if the other robot runs no safety filter, so that it can enclose this one. An enclosed robot may
     move in every direction that does not approach the other's estimated position. The remaining parameters are as in
     `swarm_consensus.safety.separation.keep_apart`.
     """
-    if gap.distance - rho - apart >= 0.0 or (still and gap.distance >= apart):
+    if gap.distance - rho - apart >= 0.0:
         _certify(into, gap, apart + rho, gain, limit)
-    elif (still or escapes) and gap.distance < apart:
+    elif escapes and gap.distance < apart:
         if gap.across > _EPSILON:
             into.add(-gap.nx, -gap.ny, 0.0, 0.0, 0.0, limit)
         if into.flies and gap.up > 0.0:

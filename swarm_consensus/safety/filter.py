@@ -13,7 +13,6 @@ from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.safety.config import SafetyConfig, sight_room
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.cylinder import keep_outside
-from swarm_consensus.safety.known_places import FOR_EVER
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.obstacles import FreeSpace
@@ -69,12 +68,10 @@ def keep_others(
     gap, far, rho = places.gap, places.far, places.rho
     for robot in range(len(near)):
         if peers.is_uncertain[robot]:
-            is_lost, adrift = places.walks[robot] != FOR_EVER, robot in peers.adrift
-            least = peers.contact[robot]
-            keep_outside(into, peers.gap(robot), least, rho[robot], gain, is_lost, adrift, near[robot])
+            escapes = robot in peers.adrift or (peers.is_stationary(robot) and peers.descends(robot))
+            keep_outside(into, peers.gap(robot), peers.contact[robot], rho[robot], gain, escapes, near[robot])
         elif gap[robot] - rho[robot] - apart[robot] < horizon:
-            is_lost = places.walks[robot] != FOR_EVER
-            keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, is_lost, near[robot])
+            keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, near[robot])
         if holds[robot] and reach[robot] - far[robot] - rho[robot] < horizon + step:
             keep_linked(into, places.span(robot), reach[robot], rho[robot], step, gain, link[robot])
 

@@ -80,9 +80,11 @@ class Lease:
         # ticks, by robot index; this robot's own are FOR_EVER
         self.last: vec[i64] = vec[i64]([NEVER] * count)  # of its last sign of life
         self.granted: vec[i64] = vec[i64]([0] * count)  # that it has granted this robot
+        self._direct: vec[i64] = vec[i64]([NEVER] * count)  # of the newest frame that it sent itself
         self._reported: vec[i64] = vec[i64]([NEVER] * count)  # at or after which it made its newest report
         self.last[self._own] = self._reported[self._own] = FOR_EVER
         self._reports = [0] * count  # those reports
+        self._newest: i64 = 0  # tick of the newest frame
         self._echo = _NO_ECHO  # of the frame that is being read
 
     def switch_on(self, tick: i64) -> None:
@@ -92,7 +94,7 @@ class Lease:
 
     def grow(self) -> None:
         self.last, self._reported = append(self.last, NEVER), append(self._reported, NEVER)
-        self.granted = append(self.granted, NEVER)
+        self.granted, self._direct = append(self.granted, NEVER), append(self._direct, NEVER)
         self._reports = [_UNKNOWN] * len(self.last)  # they say nothing of the new robot
 
     def hear(self, frame: DecodedFrame) -> None:
@@ -103,6 +105,7 @@ class Lease:
                 echo = remark.meaning = remark.meaning or Echo(remark.words)  # once for all receivers in this process
                 break
         self._echo, sender = echo if echo.count == len(self.last) else _NO_ECHO, frame.sender
+        self._direct[sender], self._newest = max(self._direct[sender], frame.tick), max(self._newest, frame.tick)
         if echo.heard >> self._own & 1:
             self.granted[sender] = max(self.granted[sender], frame.tick - echo.age)
         for robot, age in echo.silent:
@@ -131,6 +134,18 @@ class Lease:
         """Return whether one robot knows that, or else a quorum."""
         return self.granted[robot] >= tick or self.is_granted(tick)
 
+    def newest_grant(self) -> i64:
+        newest: i64 = 0
+        for granted in self.granted:
+            if granted != FOR_EVER:
+                newest = max(newest, granted)
+        return newest
+
+    def is_direct(self, robot: i64, tick: i64) -> bool:
+        """Return whether a robot is not lost, and was last received without a relay, so that its echo can arrive."""
+        direct = self._direct[robot]
+        return direct != NEVER and direct >= max(self.last[robot] - self._epoch, tick - self._length)
+
     def witnesses(self, robot: int, since: i64) -> int:
         """Return who has reported a robot silent at or after a tick, and after its lease must have ended."""
         last, found = self.last[robot], 1 << self._own
@@ -147,8 +162,9 @@ class Lease:
 
     def echo(self, tick: i64) -> tuple[Raw, ...]:
         """Return the echo for the frame with this tick."""
-        # Alternately: heard in this epoch, which ends the duty to a dropped link soon, and within `max_age`.
-        age, count = (tick - 1) % self._epoch if tick % 2 else self._epoch, len(self._reports)
+        # Alternately: heard with the last two frames, for a prompt grant, and within `max_age`, for a reliable one.
+        age = min(max(tick - self._newest, 0) + 1, self._epoch) if tick % 2 else self._epoch
+        count = len(self._reports)
         heard, everybody = _bitmap(bits_from(self.last, tick - age)), (1 << count) - 1
         audible = bits_from(self.last, max(self._silent_before(tick), 0))
         self._reports[self._own] = everybody & ~audible if self._is_quorum(audible) else _UNKNOWN

@@ -27,6 +27,7 @@ from swarm_consensus.safety.link_maintenance import LinkMaintenance
 from swarm_consensus.safety.link_obstruction import sight_margin
 from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.tracking_monitor import most_room
+from swarm_consensus.safety.travel import farthest_travel
 from swarm_consensus.safety.vehicle import LIFT
 
 if TYPE_CHECKING:
@@ -267,7 +268,7 @@ class PeerTable:
     def _learn(self, robot: i64, tick: i64, x: float, y: float, z: float) -> None:
         places = self.places
         first = places.ticks[robot] < 0
-        places.ticks[robot] = tick
+        places.ticks[robot], places.strays[robot] = tick, math.inf
         self.lease.note_alive(robot, tick)
         places.put(robot, x, y, z)
         if first:
@@ -298,6 +299,8 @@ class PeerTable:
         if self.absent:
             self._place_absent_drones(self.here.z)
         self.places.measure(tick)
+        for robot in self.lost:
+            self._confine(robot)
         if self.sensed is not None:
             self.sensed.update(tick, self._is_placed(self._own) and not self.links.suspended)
         if self.links.topology.is_due(tick):
@@ -398,6 +401,18 @@ class PeerTable:
         lease = 2 * self._max_age if links & self.lease.witnesses(robot, 0) else self._lost_after
         timeout: int = math.ceil(peer.silence * config.rate)  # its vehicle may keep the last command this long
         return int(last - state + lease) + 2 + timeout
+
+    def _confine(self, robot: int) -> None:
+        """Shrink the uncertainty radius of a stationary robot to the limit on its unacknowledged `travel`."""
+        places = self.places
+        if not self.is_stationary(robot) or 0 <= places.ticks[robot] < self.lease.last[robot]:
+            return  # the limit applies to its last state, which other robots have and will relay
+        way_out = distance = places.gap[robot]
+        if self.is_uncertain[robot] or not self._config.roster[self._own].flies:
+            gap = self.gap(robot)
+            way_out, distance = gap.across, gap.distance
+        places.strays[robot] = min(places.strays[robot], farthest_travel(way_out, distance - self.contact[robot]))
+        places.rho[robot] = min(places.rho[robot], places.strays[robot])
 
     def is_stationary(self, robot: int) -> bool:
         """Return whether a robot is lost, and known to have stopped."""

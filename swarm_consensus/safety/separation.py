@@ -36,7 +36,7 @@ _EPSILON: Final = 1e-9  # m, avoids division by zero
 _MIN_SLOPE: Final = 1e-6  # minimum kappa, so that the constraint is a cone even without uncertainty
 
 
-def keep_apart(into: Constraints, span: Span, apart: float, rho: float, gain: float, still: bool, limit: Any) -> None:
+def keep_apart(into: Constraints, span: Span, apart: float, rho: float, gain: float, limit: Any) -> None:
     r"""Add the separation constraint for one other robot. Distances are 3D, also for a ground robot.
 
     .. math:: -n \cdot v \le \gamma (D - \rho - S) \quad\text{or}\quad -n \cdot v + (\rho / |w|) |v| \le 0
@@ -51,12 +51,10 @@ def keep_apart(into: Constraints, span: Span, apart: float, rho: float, gain: fl
         Uncertainty radius of the other robot's position until the end of the commitment time, m.
     gain
         gamma, the CBF gain: the fraction of the slack that may be used per second, 1/s; at most 1 / commitment time.
-    still
-        Whether the other robot is lost and so stationary. A robot that is too close may pass at its current distance.
     limit
         Label of the constraint.
     """
-    if span.gap - rho - apart >= 0.0 or still:
+    if span.gap - rho - apart >= 0.0:
         span.find_nearest_points()
         size = max(span.gap, _EPSILON)
         x, y, z = span.wx / size, span.wy / size, span.wz / size

@@ -25,6 +25,7 @@ from swarm_consensus.safety.filter import Closed, SafetyFilter
 from swarm_consensus.safety.peer_table import PeerTable, is_grounded
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
 from swarm_consensus.safety.trail import pursue
+from swarm_consensus.safety.travel import Odometer
 
 STILL: Vector = (0.0, 0.0, 0.0)  # not Final: mypyc miscompiles a final tuple of floats
 _REJOINING: Final = Hold(Reason.NO_QUORUM, "joining: waits until the others have learnt its position")
@@ -73,6 +74,7 @@ class Shield:
 
     def __init__(self, config: SafetyConfig, peers: PeerTable) -> None:
         self.config, self.peers, self.filter = config, peers, SafetyFilter(config)
+        self._odometer = Odometer(config)
         self._period: float = config.period
         self._peer = config.roster[config.index]
         self._speed: float = self._peer.speed
@@ -220,6 +222,9 @@ class Shield:
             if tail is not None:
                 vehicle = self.config.vehicle
                 self._tail = pursue(tail, self._setpoint, vehicle.lag, vehicle.braking, period)
+        if drift is None:
+            behind = 0.0 if tail is None or self._tail is None else _distance(tail, self._tail)
+            self._odometer.add(self._tick, max(_distance(start, self._setpoint), behind))
         if self._tail is not None and is_grounded(self._peer, self._setpoint[2], self._tail[2]):
             self._grounded = self._tick + 1
         return ShieldStep(start, result, share)
@@ -229,6 +234,9 @@ class Shield:
         constraints, (x, y, z) = self.constraints(), request.velocity
         x, y, z = 0.0 if self.reserves else x, 0.0 if self.reserves else y, z if self._flies else 0.0
         size, limit = norm(x, y, z), self.filter.perception.setpoint_limit(self._speed)
+        if not self._must_land:
+            peers = self.peers
+            limit = min(limit, self._odometer.speed_limit(self._tick, peers.places, peers.lease, peers.contact))
         is_valid = size < math.inf
         for row in constraints.rows:  # whoever added a row, zero velocity must satisfy it
             is_valid = is_valid and row.bound >= -TOLERANCE
@@ -237,3 +245,7 @@ class Shield:
         if size > limit + TOLERANCE:
             x, y, z = x * limit / size, y * limit / size, z * limit / size
         return constraints.along(x, y, z) if request.straight or self.reserves else constraints.nearest(x, y, z)
+
+
+def _distance(first: Vector, second: Vector) -> float:
+    return norm(first[0] - second[0], first[1] - second[1], first[2] - second[2])

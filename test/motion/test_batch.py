@@ -73,7 +73,7 @@ def alone(
     limits, moved = Constraints(position.shape[1], swarm.speed), swarm.speed * swarm.period
     for other in others:
         span = measured(place(position[robot]), place(position[other]))
-        keep_apart(limits, span, swarm.separation, moved, swarm.gain, False, "near")
+        keep_apart(limits, span, swarm.separation, moved, swarm.gain, "near")
         if other in linked:
             keep_linked(limits, span, swarm.reach, moved, moved, swarm.gain, "link")
     return let_through(limits, preferred), limits.blocked is not None

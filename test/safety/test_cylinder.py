@@ -25,7 +25,7 @@ def at(reference, tail=None):
 
 def filtered(own, other, preferred, bounds=(5.0, 1.4), rho=1.0, column=False, escapes=False):
     into = Constraints(3, SPEED)
-    keep_outside(into, Gap(own, other, *bounds, column), APART, rho, GAIN, False, escapes, "near")
+    keep_outside(into, Gap(own, other, *bounds, column), APART, rho, GAIN, escapes, "near")
     passed = into.nearest(*preferred)
     assert passed.feasible
     return np.array([passed.x, passed.y, passed.z])

@@ -29,7 +29,7 @@ def kept(into: Constraints, span: Span, rho: float, speed: float) -> None:
 
 
 def apart(into: Constraints, span: Span, rho: float, _: float) -> None:
-    keep_apart(into, span, APART, rho, GAIN, False, "near")
+    keep_apart(into, span, APART, rho, GAIN, "near")
 
 
 def plain_link(into: Constraints, span: Span, _: float, __: float) -> None:

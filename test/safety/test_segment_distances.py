@@ -47,7 +47,7 @@ Law = Callable[[Constraints, Span, float, Kind], None]
 
 
 def apart(into: Constraints, span: Span, rho: float, kind: Kind) -> None:
-    keep_apart(into, span, APART, rho, kind.gain, False, "near")
+    keep_apart(into, span, APART, rho, kind.gain, "near")
 
 
 def kept(into: Constraints, span: Span, rho: float, kind: Kind) -> None:

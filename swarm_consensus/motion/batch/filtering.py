@@ -129,7 +129,7 @@ def filter_all(
         while at != _END:
             _put(other, place, near_others[at])
             span.measure()
-            keep_apart(into, span, apart, step, gain, False, _NEAR)
+            keep_apart(into, span, apart, step, gain, _NEAR)
             at = near_next[at]
         at = link_first[i]
         while at != _END:

@@ -1,0 +1,70 @@
+r"""The limit on unacknowledged travel, which leaves the neighbours of a lost robot a way out.
+
+A robot that falls silent travels a distance u from its last received state before it stops. The bound of the motion
+lease on u is often larger than the distance D to a neighbour, which could then never move again. Each pair therefore
+keeps the invariant
+
+.. math:: u \le \max(\beta D, D - S), \qquad \beta < 1.
+
+The moving robot keeps it with `Odometer.speed_limit`. Its neighbour keeps it with the separation constraint: a
+certificate implies u <= D - S, and the fallback does not shrink D. The neighbour is thus outside the region in which
+the lost robot has stopped (`farthest_travel`), and the fallback lets it back away.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import deque
+from typing import Final
+
+from librt.vecs import vec
+from mypy_extensions import i64
+
+from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.known_places import KnownPlaces
+from swarm_consensus.safety.lease import Lease
+
+_BETA: Final = 0.866  # cos 30 deg: the fallback then allows 30 deg to either side
+
+
+def farthest_travel(way_out: float, slack: float) -> float:
+    """Return the bound on u, m. `way_out` is D in the directions in which this robot can retreat, and `slack` D - S."""
+    return max(_BETA * way_out, slack)
+
+
+class Odometer:
+    """The recent steps of one robot's segment, as far back as its lease reaches."""
+
+    def __init__(self, config: SafetyConfig) -> None:
+        me = config.roster[config.index]
+        self._own: i64 = config.index
+        self._window: i64 = config.lost_after + 2
+        self._stride: float = me.speed * config.period  # m, longest step
+        self._ahead: float = config.period + me.silence  # s, for which the vehicle may keep one command
+        self._longest: float = me.speed * self._ahead  # m, on one command
+        self._steps: deque[tuple[int, float]] = deque(maxlen=int(self._window))  # tick and length, m; newest first
+
+    def add(self, tick: int, length: float) -> None:
+        self._steps.appendleft((tick, length))
+
+    def _since(self, tick: i64) -> float:
+        total = 0.0
+        for at, length in self._steps:
+            if at < tick:
+                break
+            total += length
+        return total
+
+    def speed_limit(self, tick: i64, places: KnownPlaces, lease: Lease, contact: vec[float]) -> float:
+        """Return the speed that keeps the invariant with every robot, m/s. `contact` is S by robot index, m."""
+        room, anybody = math.inf, lease.newest_grant()
+        robot: i64 = 0
+        while robot < len(contact):
+            granted = max(lease.granted[robot] if lease.is_direct(robot, tick) else anybody, tick - self._window)
+            near, least = places.gap[robot] - places.rho[robot], contact[robot]
+            most = self._stride * float(tick - granted)
+            if robot != self._own and most + self._longest > _BETA * max(near - most, least):
+                travel = self._since(granted)  # D was at least S at that state, and is at least near - travel
+                room = min(room, _BETA * max(near - travel, least) - travel)
+            robot += 1
+        return max(room, 0.0) / self._ahead
