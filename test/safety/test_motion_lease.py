@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from functools import partial
+from itertools import permutations
 
 import numpy as np
 import pytest
@@ -21,14 +22,15 @@ from swarm_consensus.safety.lease import Lease
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.shield import MotionRequest, SetpointFollower, Shield
+from swarm_consensus.safety.travel import Odometer
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 
 CONTROL = {"rate_hz": 10, "max_age_s": 0.3, "lost_after_s": 1.2, "redundancy": 0}
 
 
-def row(count, **control):
-    robots = [{"name": f"r{i}", "vehicle": "rover", "position_m": [0, 2 * i]} for i in range(count)]
+def row(count, spacing=2.0, **control):
+    robots = [{"name": f"r{i}", "vehicle": "rover", "position_m": [0, spacing * i]} for i in range(count)]
     world = small_world(robots=robots, bounds_m=[[-99, -9], [99, 299]], control=CONTROL | control)
     scenario = parse_values(world | {"radio": {"range_m": 300}})
     return agent_configs(scenario, place(scenario, np.random.default_rng(0)))
@@ -100,6 +102,49 @@ def test_each_rule_of_the_lease_is_needed(mutant, monkeypatch):
     assert any(farthest_out(seed)[0] > 0.01 for seed in range(100))
 
 
+def beside_a_mute_robot(seed):
+    """Let three neighbours circle each other; one becomes mute, and later the others drive at its true position.
+
+    Return the least distance between two setpoints beyond S, m, and how far the others moved after losing it, m.
+    """
+    rng = np.random.default_rng(seed)
+    configs = row(3, rng.uniform(1.0, 1.3), redundancy=seed % 2, max_age_s=1.0, lost_after_s=4.0)
+    shields = [Shield(config, PeerTable(config, 0)) for config in configs]
+    for shield in shields:
+        shield.reset(tuple(shield.config.start.tolist()), None, None)
+    mute, since, turn = int(rng.integers(3)), int(rng.integers(10, 40)), rng.uniform(-2.0, 2.0, 3)
+    slack, moved = math.inf, 0.0
+    for tick in range(200):
+        for robot, shield in enumerate(shields):
+            shield.observe(tick, shield.setpoint)
+            shield.supervise(tick > 3, None)
+            x, y, _ = np.subtract(shields[(mute + (robot == mute)) % 3].setpoint, shield.setpoint)
+            angle = math.atan2(y, x) + (turn[robot] if tick // 25 % 2 or robot == mute else 0.0)
+            angle += math.pi * (robot != mute and tick // 25 == 4)
+            shield.step(MotionRequest((math.cos(angle), math.sin(angle), 0.0)), None, SetpointFollower())
+            moved += 0.1 * math.hypot(*shield.velocity) * shield.peers.is_stationary(mute) * (robot != mute)
+        frames = [frame_of(shield, tick, rng, relays=True) for shield in shields]
+        for sender, to in permutations(range(3), 2):
+            if sender != mute or tick < since:
+                shields[to].peers.update(frames[sender])
+            slack = min(
+                slack, math.dist(shields[sender].setpoint, shields[to].setpoint) - shields[to].peers.apart[sender]
+            )
+    return slack, moved
+
+
+def test_neighbours_of_a_mute_robot_move_on_and_keep_their_distance():
+    slack, moved = zip(*map(beside_a_mute_robot, range(30)), strict=True)
+    assert min(slack) >= -1e-9
+    assert min(moved) > 0.72  # S
+
+
+@pytest.mark.source
+def test_they_come_too_close_without_the_limit_on_unacknowledged_travel(monkeypatch):
+    monkeypatch.setattr(Odometer, "speed_limit", lambda *_: math.inf)
+    assert any(beside_a_mute_robot(seed)[0] < -0.1 for seed in range(30))
+
+
 @pytest.mark.parametrize("reported", [False, True])
 def test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent(reported):
     config = row(3)[0]
@@ -124,7 +169,7 @@ class Unheard(Shield):
 
 @pytest.mark.slow
 def test_one_way_outages_cause_no_contact():
-    verdicts = [random_run(seed) for seed in range(14)]
+    verdicts = [random_run(seed) for seed in (*range(14), 325, 339)]  # the last two: beside the mute one
     assert [verdict.seed for verdict in verdicts if not verdict.held] == []
     assert np.mean([travel(verdict) for verdict in verdicts]) > LEAST_TRAVEL
 
