@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 
 from swarm_consensus.safety.constraints import Constraints
@@ -19,6 +20,9 @@ class NoShield(Shield):
     @property
     def is_unlinked(self) -> bool:
         return False
+
+    def travel_limit(self) -> float:
+        return math.inf
 
     def constraints(self, closed: Sequence[Closed] = ()) -> Constraints:
         config = self.config

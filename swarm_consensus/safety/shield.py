@@ -197,6 +197,12 @@ class Shield:
             self._constraints = self.filter.limits(self.peers, closed)
         return self._constraints
 
+    def travel_limit(self) -> float:
+        """Return the speed at which the robot's unacknowledged `travel` stays within what the others assume, m/s."""
+        if self._must_land:
+            return math.inf
+        return self._odometer.speed_limit(self._tick, self.peers.places, self.peers.lease, self.peers.contact)
+
     def step(self, request: MotionRequest | None, stop: ActiveStop | None, follower: SetpointFollower) -> ShieldStep:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
         start, drift, tail = self._setpoint, self._drift, self._tail
@@ -233,10 +239,7 @@ class Shield:
         """Return the velocity nearest to the request that keeps the speed limit and every constraint."""
         constraints, (x, y, z) = self.constraints(), request.velocity
         x, y, z = 0.0 if self.reserves else x, 0.0 if self.reserves else y, z if self._flies else 0.0
-        size, limit = norm(x, y, z), self.filter.perception.setpoint_limit(self._speed)
-        if not self._must_land:
-            peers = self.peers
-            limit = min(limit, self._odometer.speed_limit(self._tick, peers.places, peers.lease, peers.contact))
+        size, limit = norm(x, y, z), min(self.filter.perception.setpoint_limit(self._speed), self.travel_limit())
         is_valid = size < math.inf
         for row in constraints.rows:  # whoever added a row, zero velocity must satisfy it
             is_valid = is_valid and row.bound >= -TOLERANCE

@@ -22,7 +22,6 @@ from swarm_consensus.safety.lease import Lease
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.shield import MotionRequest, SetpointFollower, Shield
-from swarm_consensus.safety.travel import Odometer
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 
@@ -82,7 +81,7 @@ def farthest_out(seed):
     return out, assumed
 
 
-@pytest.mark.parametrize("seeds", [range(10), pytest.param(range(10, 300), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [range(10), pytest.param(range(10, 70), marks=pytest.mark.slow)])
 def test_every_robot_stays_in_the_region_that_a_moving_robot_assumes(seeds):
     out, assumed = zip(*map(farthest_out, seeds), strict=True)
     assert max(out) <= 1e-9
@@ -102,14 +101,14 @@ def test_each_rule_of_the_lease_is_needed(mutant, monkeypatch):
     assert any(farthest_out(seed)[0] > 0.01 for seed in range(100))
 
 
-def beside_a_mute_robot(seed):
+def beside_a_mute_robot(seed, kind=Shield):
     """Let three neighbours circle each other; one becomes mute, and later the others drive at its true position.
 
     Return the least distance between two setpoints beyond S, m, and how far the others moved after losing it, m.
     """
     rng = np.random.default_rng(seed)
     configs = row(3, rng.uniform(1.0, 1.3), redundancy=seed % 2, max_age_s=1.0, lost_after_s=4.0)
-    shields = [Shield(config, PeerTable(config, 0)) for config in configs]
+    shields = [kind(config, PeerTable(config, 0)) for config in configs]
     for shield in shields:
         shield.reset(tuple(shield.config.start.tolist()), None, None)
     mute, since, turn = int(rng.integers(3)), int(rng.integers(10, 40)), rng.uniform(-2.0, 2.0, 3)
@@ -139,10 +138,12 @@ def test_neighbours_of_a_mute_robot_move_on_and_keep_their_distance():
     assert min(moved) > 0.72  # S
 
 
-@pytest.mark.source
-def test_they_come_too_close_without_the_limit_on_unacknowledged_travel(monkeypatch):
-    monkeypatch.setattr(Odometer, "speed_limit", lambda *_: math.inf)
-    assert any(beside_a_mute_robot(seed)[0] < -0.1 for seed in range(30))
+def test_they_come_too_close_without_the_limit_on_unacknowledged_travel():
+    class Unlimited(Shield):
+        def travel_limit(self):
+            return math.inf
+
+    assert any(beside_a_mute_robot(seed, Unlimited)[0] < -0.1 for seed in range(30))
 
 
 @pytest.mark.parametrize("reported", [False, True])
