@@ -11,6 +11,7 @@ import gc
 import importlib.util
 import inspect
 import os
+import signal
 from collections.abc import Generator
 from importlib import import_module
 from pathlib import Path
@@ -58,6 +59,8 @@ def code_of(item: pytest.Function) -> list[object]:
 
 
 def pytest_configure() -> None:
+    # A shell's background job ignores Ctrl-C, and so would the programs that the tests interrupt.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     if CI and not RUNS and os.environ.get("SWARM_COMPILED") != "0":
         raise pytest.UsageError("the package is not compiled: mypyc failed, or a source tree shadows the installation")
     if CI:
