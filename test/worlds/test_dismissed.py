@@ -66,7 +66,10 @@ def test_no_robot_follows_the_order_of_a_revoked_operator(honest: tuple[Verdict,
     assert verdict.held
     # orders given before the revocation are executed by every robot that received them in time
     assert away(witness, [0, 1, 2, 3, 4], 14.0, (-1.0, 0.0)) < 1.5
-    assert away(witness, [2, 3, 4], 20.5, (-1.0, 2.5)) < away(witness, [2, 3, 4], 16.0, (-1.0, 2.5)) - 0.5
+    # The drones may move from 19 s on, and first climb out of the lost rovers' regions; so this is their mean progress.
+    gains = [away(witness, [one], 16.0, (-1.0, 2.5)) - away(witness, [one], 20.5, (-1.0, 2.5)) for one in (2, 3, 4)]
+    assert min(gains) > 0.0
+    assert np.mean(gains) > 0.5
     # his orders lapse with his role: all robots return to the mission's goal, the rovers when they learn of it at 40 s
     assert np.abs(witness.place[39 * 20][ROVERS] - witness.place[20 * 20][ROVERS]).max() < 0.2
     assert away(witness, [2, 3, 4], 39.0, (-4.0, 0.0)) < 1.5
