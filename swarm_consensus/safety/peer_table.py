@@ -407,12 +407,12 @@ class PeerTable:
         places = self.places
         if not self.is_stationary(robot) or 0 <= places.ticks[robot] < self.lease.last[robot]:
             return  # the limit applies to its last state, which other robots have and will relay
-        way_out = distance = places.gap[robot]
+        distance, least = places.gap[robot], self.contact[robot]
+        bound = places.strays[robot] = min(places.strays[robot], farthest_travel(distance, distance - least))
         if self.is_uncertain[robot] or not self._config.roster[self._own].flies:
-            gap = self.gap(robot)
-            way_out, distance = gap.across, gap.distance
-        places.strays[robot] = min(places.strays[robot], farthest_travel(way_out, distance - self.contact[robot]))
-        places.rho[robot] = min(places.rho[robot], places.strays[robot])
+            gap = self.gap(robot)  # above or below the region, this robot must still be able to leave sideways
+            bound = min(bound, farthest_travel(gap.across, gap.distance - least))
+        places.rho[robot] = min(places.rho[robot], bound)
 
     def is_stationary(self, robot: int) -> bool:
         """Return whether a robot is lost, and known to have stopped."""

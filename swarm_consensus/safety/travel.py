@@ -25,11 +25,12 @@ from swarm_consensus.safety.known_places import KnownPlaces
 from swarm_consensus.safety.lease import Lease
 
 _BETA: Final = 0.866  # cos 30 deg: the fallback then allows 30 deg to either side
+_ROUNDING: Final = 1e-9  # m, so that a robot at the edge of the region has a certificate
 
 
 def farthest_travel(way_out: float, slack: float) -> float:
     """Return the bound on u, m. `way_out` is D in the directions in which this robot can retreat, and `slack` D - S."""
-    return max(_BETA * way_out, slack)
+    return max(_BETA * way_out, slack - _ROUNDING)
 
 
 class Odometer:

@@ -70,10 +70,15 @@ class LandingSite:
         return length + math.dist(position, goal)
 
     def below(self, neighbours: Neighbours) -> int | None:
-        """Return a robot that is estimated to be in the column below this one, or None."""
+        """Return a robot that is estimated to be in the column below this one, or None.
+
+        A lost drone above does not count. If both are cut off, only the upper one then moves aside, blind as it is.
+        """
         for robot in neighbours.placed:
             gap = neighbours.gap(robot)
-            if self._is_in_the_way(neighbours, robot, True) and gap.across < neighbours.least(robot) - NOISE:
+            is_above = min(gap.other.z, gap.other.w) > max(gap.own.z, gap.own.w) + neighbours.high[robot]
+            is_near = gap.across < neighbours.least(robot) - NOISE
+            if is_near and not is_above and self._is_in_the_way(neighbours, robot, True):
                 return robot
         return None
 
