@@ -211,6 +211,7 @@ class PeerTable:
             self.reach[robot] = longest - (mine + error) - theirs
             sight.append(sight_margin(mine + error, theirs))
         self.sight = np.array(sight)  # m, clearance between each link and the walls
+        self.sight.flags.writeable = False  # systems can read it
         reports = self.bounds.reports
         wrong = [robot for robot in reports if reports[robot].misplaced and reports[robot].tick >= self._floors[robot]]
         self.misplaced = tuple([robot for robot in wrong if robot != self._own])

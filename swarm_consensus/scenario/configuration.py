@@ -40,6 +40,8 @@ def agent_configs(
     roster = tuple(peer_of(robot, anywhere) for robot in robots)
     obstacles = tuple(prisms(scenario))
     walls = tuple(solids(scenario, known_only=True))
+    for wall in walls:
+        wall.polygon.flags.writeable = False  # systems can read it
     fence = fence_corners(scenario.bounds_m)
     trust, fingerprint = trust_of(scenario), fingerprint_of(scenario, robots)
     systems = systems_of(scenario) if equipped else ()

@@ -167,7 +167,10 @@ def test_a_proposal_that_is_not_finite_stops_the_robot_and_names_the_behaviour()
     assert "not_finite" in status.text
 
 
-@pytest.mark.parametrize("seed", [1, *[pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 12)]])
+# In 280 and 742, a system writes to the links' clearances from walls that block the radio.
+@pytest.mark.parametrize(
+    "seed", [1, *[pytest.param(each, marks=pytest.mark.slow) for each in (*range(2, 10), 280, 742)]]
+)
 def test_hostile_proposers_break_no_guarantee(seed):
     missed, travel = outcome(seed)
     assert not missed

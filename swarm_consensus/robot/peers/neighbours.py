@@ -170,6 +170,7 @@ class Neighbours(PeerTable):
         """Indices of the robots that have a known state and are not lost."""
         if self._living is None:
             self._living = np.array(self._known, dtype=np.intp)
+            self._living.flags.writeable = False  # systems can read it
         return self._living
 
     def offsets(self, dims: int) -> Array:
