@@ -184,6 +184,38 @@ def test_battery_full_overrides_detection() -> None:
     assert BatteryReader(1.0).read(battery(87.0)) is None
 
 
+def charges(*sent: float, full: float = 0.0) -> list[float | None]:
+    batteries = BatteryReader(full)
+    return [batteries.read(battery(each)) for each in sent]
+
+
+@pytest.mark.parametrize("usual", [0.9, 90.0])
+@pytest.mark.parametrize("outlier", [0.0, 0.2, 1.2, 5.0, 24.3, 116.0])
+@pytest.mark.parametrize("before", [0, 1, 2, 30])
+def test_one_outlier_decides_nothing(usual: float, outlier: float, before: int) -> None:
+    found = charges(*[usual] * before, outlier, *[usual] * 3)
+    assert found[0 if before else 2 :] == pytest.approx([0.9] * (before + 4 if before else 2))
+
+
+def test_a_burst_of_outliers_does_not_fix_the_scale() -> None:
+    assert charges(*[0.9] * 20, *[24.3] * 5, 0.9, 0.9)[-1] == pytest.approx(0.9)
+
+
+def test_a_true_jump_is_followed_from_its_second_message() -> None:
+    assert charges(0.2, 0.2, 0.95, 0.95, 0.1, 0.1) == pytest.approx([0.2, 0.2, 0.2, 0.95, 0.95, 0.1])
+
+
+@pytest.mark.parametrize(("sent", "full"), [(116.0, 100.0), (116.0, 0.0), (1.13, 1.0), (1.13, 0.0)])
+def test_somewhat_above_full_is_full(sent: float, full: float) -> None:
+    assert charges(sent, sent, sent, full=full) == [1.0] * 3
+    assert BatteryReader(full).read(battery(math.nan, charge=4.1, capacity=4.0)) == 1.0
+
+
+@pytest.mark.parametrize("start", [[1.5], [3.0, 2.0], [60.0, 30.0], [*[0.5] * 100, *np.arange(2.0, 12.0).tolist()]])
+def test_a_battery_in_percent_stays_empty_below_one_percent(start: list[float]) -> None:
+    assert charges(*start, 1.1, *[0.9] * 200)[-200:] == pytest.approx([0.009] * 200)
+
+
 class Base(FakeNode):
     """A node whose command topic has subscribers of the given types."""
 
