@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import math
 import warnings
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 from typing import Annotated, Any, Literal, NamedTuple
@@ -33,6 +34,8 @@ _UNKNOWN = 24  # shade of unknown space in `read_shades`
 _STRIP = 200_000  # pixels classified at once, so that a large image needs little more memory than its pixels
 _TRUTH = {"true": True, "y": True, "yes": True, "on": True, "false": False, "n": False, "no": False, "off": False}
 _LISTED = 10  # problems of one file
+_COLOURED = "are coloured and read by their mean, but newer Nav2 versions read their luminance: save the image in grey"
+_COSTLY = "have a cost below lethal, so they are solid here, but unknown to AMCL and passable in Nav2's costmaps"
 _SMALLER = "crop the image, or lower its resolution"
 
 
@@ -79,7 +82,22 @@ def read_cells(content: dict[str, Any], path: Path, *, keep_out: bool = False) -
     shapes = [shapely.box(0, 0, width, height), *_areas(points, marked)]
     frame, *areas = shapely.transform(shapes, lambda pixel: (pixel - (0, height)) @ axes + origin)
     notes = [f"{plan.image}: {pixels:,} pixels {note}" for note, pixels in doubtful.items() if pixels]
+    notes += [f"{path.name}: {note}" for note in _ambiguities(plan, math.hypot(width, height) * plan.resolution)]
     return Cells(sorted(areas, key=lambda area: -area.area), frame, notes)
+
+
+def _ambiguities(plan: _Plan, diagonal: float) -> Iterator[str]:
+    """Name the keys that ROS programs read differently. `diagonal` is that of the image, m."""
+    yaw = (*plan.origin, 0.0)[2]
+    if (shift := 2.0 * diagonal * abs(math.sin(0.5 * yaw))) >= 0.005:
+        yield (
+            f"origin has a yaw of {yaw:g} rad, which is applied here. AMCL and Nav2's costmaps ignore it, and place "
+            f"the image up to {shift:.2f} m elsewhere: if AMCL localises the robots, set the yaw to 0 and import again"
+        )
+    if plan.mode == "raw" and plan.negate:
+        yield "negate is ignored in mode raw, as in Nav2, but ROS 1's map_server applies it: check the walls"
+    if plan.mode != "raw" and plan.free_thresh > plan.occupied_thresh:
+        yield "free_thresh exceeds occupied_thresh: shades between them are solid here, but free in newer Nav2 versions"
 
 
 def read_shades(content: dict[str, Any], path: Path) -> tuple[Image.Image, Array, Array]:
@@ -150,7 +168,11 @@ def _classified(image: Image.Image, rule: _Rule, path: Path) -> tuple[Mask, dict
         pixels = np.array(image.histogram())
         counts = {note: int(pixels[shades].sum()) for note, shades in doubts.items()}
         return np.asarray(image.point(marks.astype(int).tolist())).view(bool), counts
-    marks, doubts = rule(*_channels(image, path))
+    lightness, alpha = _channels(image, path)
+    marks, doubts = rule(lightness, alpha)
+    if Image.getmodebase(image.mode) != "L":
+        luminance = np.asarray(image.convert("RGBA").convert("L"), dtype=float)
+        doubts[_COLOURED] = marks != rule(luminance, alpha)[0]
     return marks, {note: int(np.count_nonzero(where)) for note, where in doubts.items()}
 
 
@@ -171,19 +193,24 @@ def _occupancy(plan: _Plan, lightness: Array) -> Array:
 
 
 def _free(plan: _Plan, lightness: Array, alpha: Array | float) -> tuple[Mask, dict[str, Mask]]:
-    """Return the free pixels, and by reason those that are solid although their shade is free."""
+    """Return the free pixels, and by reason those that a ROS program may read differently."""
     if plan.mode == "raw":
-        return np.round(lightness) <= _LETHAL * plan.free_thresh, {}
-    light = _occupancy(plan, lightness) < min(plan.free_thresh, plan.occupied_thresh)
+        free = np.round(lightness) <= _LETHAL * plan.free_thresh
+        return free, {_COSTLY: ~free & (np.round(lightness) < _LETHAL)}
+    share = _occupancy(plan, lightness)
+    light = share < min(plan.free_thresh, plan.occupied_thresh)
     clear = light & (alpha < _WHITE)
     if plan.mode == "trinary" and clear.any():  # Nav2 averages the opacity in
         clear &= (alpha == 0) | (_occupancy(plan, (3.0 * lightness + alpha) / 4.0) >= plan.free_thresh)
     grey = light & ~clear & (lightness > _GREY - 1) & (lightness < _GREY + 1) & (plan.mode == "trinary")
+    free = light & ~clear & ~grey
     doubts = {
         "are transparent, so they are unknown space, which is solid": clear,
         f"have the grey of unknown space ({_GREY}), so they are solid although free_thresh admits them": grey,
+        "are partly transparent and free here, but unknown in newer Nav2 versions": free & (alpha < _WHITE),
+        _COSTLY: ~light & (share < plan.occupied_thresh) & (alpha == _WHITE) & (plan.mode == "scale"),
     }
-    return light & ~clear & ~grey, doubts
+    return free, doubts
 
 
 def _forbidden(plan: _Plan, lightness: Array, alpha: Array | float) -> tuple[Mask, dict[str, Mask]]:

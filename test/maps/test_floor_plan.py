@@ -170,6 +170,31 @@ def test_every_encoding_of_a_plan_gives_the_same_world(tmp_path: Path, name: str
     assert imported(_saved(tmp_path, pixels, image=name, **keys), 0.1)[0] == expected
 
 
+@pytest.mark.parametrize(
+    ("keys", "patch", "words"),
+    [
+        ({}, (254, 254, 254, 255), ""),
+        ({"mode": "scale"}, (128, 128, 128, 0), ""),  # how Nav2 saves unknown space in this mode
+        ({"origin": [-5, -4, 0.1]}, (0, 0, 0, 255), "yaw of 0.1 rad.* AMCL .* 1.28 m"),  # the diagonal is 12.8 m
+        ({"mode": "raw", "negate": 1}, (0, 0, 0, 255), "negate is ignored in mode raw"),
+        ({"free_thresh": 0.7}, (0, 0, 0, 255), "free_thresh exceeds occupied_thresh"),
+        ({"mode": "scale"}, (128, 128, 128, 255), "100 pixels have a cost below lethal"),
+        ({"mode": "raw"}, (60, 60, 60, 255), "100 pixels have a cost below lethal"),
+        ({}, (254, 254, 254, 200), "100 pixels are partly transparent"),
+        ({}, (255, 255, 0, 255), "100 pixels are coloured"),  # yellow has the mean 170 and the luminance 226
+    ],
+)
+def test_what_ros_programs_read_differently_is_noted(tmp_path: Path, keys: Any, patch: Any, words: str) -> None:
+    pixels = np.where(_two_rooms() == FREE, *((0, 100) if keys.get("mode") == "raw" else (FREE, WALL)))
+    image = _grey(pixels).convert("RGBA")
+    image.paste(patch, (30, 50, 40, 60))
+    image.save(tmp_path / "a.png")
+    notes = imported(_saved(tmp_path, pixels, image="a.png", **keys), 0.1)[1]
+    notes = [note for note in notes if note.startswith(("a.png", "plan.yaml"))]
+    assert len(notes) == bool(words)
+    assert re.search(words, "".join(notes))
+
+
 def test_a_closed_room_is_noted_and_can_be_selected(tmp_path: Path) -> None:
     pixels = _two_rooms()
     pixels[60:84, 99:102] = WALL
