@@ -31,10 +31,11 @@ class ScannerModel:
     wide_beams: bool = False  # each range is the least of its whole sector, so nothing fits between two beams
     timeout: float = 0.5  # s, age at which a scan is stale
     memory: float = 10.0  # s for which free space and thin returns are remembered
-    # The fields below describe the driver's messages; only the ROS node reads them.
+    # The fields below describe the driver's messages; the shield does not read them.
     no_return: str = "inf"  # the range that means "nothing within range"
     last_beam_first: bool = False  # beams are listed in reverse order of measurement
     cloud_heights: tuple[float, float] | None = None  # m, body frame: the topic is a PointCloud2, cut to this band
+    like: str = ""  # the preset whose driver publishes them
 
 
 @dataclass(frozen=True, slots=True)

@@ -43,7 +43,7 @@ IGNORED: dict[type, str] = {
     "mission external systems shared_map bundle battery security notices floor_plan",
     Radio: "loss delay_s jitter_s duplicate reorder partitions",
     Obstacle: "known from_s until_s",
-    ScannerModel: "no_return last_beam_first cloud_heights",
+    ScannerModel: "no_return last_beam_first cloud_heights like",
     Agreement: "budget_bytes_s report_s",
     Permits: "tours",
     Operator: "expires_s",

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import math
+import re
 from dataclasses import replace
 from functools import lru_cache
 
 import numpy as np
+from msgspec.structs import asdict
 
 from swarm_consensus.robot.presets import CAUTIOUS, presets
+from swarm_consensus.robot.scanner_presets import SCANNERS
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
@@ -54,24 +57,12 @@ def scanners_of(vehicle: Vehicle) -> tuple[Scanner, ...]:
 
 
 def _scanner(scanner: Scanner) -> ScannerModel:
-    return ScannerModel(
-        range=scanner.range_m,
-        field_of_view=min(scanner.field_of_view_rad, math.tau),
-        beams=scanner.beams,
-        rate=scanner.rate_hz,
-        min_range=scanner.min_range_m,
-        position=scanner.position_m,
-        heading=scanner.heading_rad,
-        mask=scanner.mask_rad,
-        error=scanner.error_m,
-        thinnest=scanner.thinnest_m,
-        wide_beams=scanner.wide_beams,
-        timeout=scanner.timeout_s or max(0.5, 3.0 / scanner.rate_hz),
-        memory=scanner.memory_s,
-        no_return=scanner.no_return,
-        last_beam_first=scanner.last_beam_first,
-        cloud_heights=scanner.cloud_heights_m,
-    )
+    """Return the model, whose attributes are the section's keys without their units."""
+    given = {re.sub("_(m|rad|hz|s)$", "", key): value for key, value in asdict(scanner).items() if value is not None}
+    base = ScannerModel() if scanner.like is None else SCANNERS[scanner.like].model
+    model = replace(base, **{name: value for name, value in given.items() if hasattr(base, name)})
+    timeout = scanner.timeout_s or max(0.5, 3.0 / model.rate)
+    return replace(model, field_of_view=min(model.field_of_view, math.tau), timeout=timeout)
 
 
 def blank_scan(scanner: ScannerModel) -> Scan:

@@ -1,6 +1,5 @@
 """The vehicles section of a world file, and the geodetic origin."""
 
-import math
 from typing import Annotated, Literal
 
 from msgspec import Meta
@@ -8,33 +7,37 @@ from msgspec import Meta
 from swarm_consensus.scenario.basics import NotNegative, Number, Positive, Share, Strict
 
 Kind = Literal["multirotor", "rover"]
+ScannerName = Literal[
+    "rplidar_a1", "lds_01", "lds_02", "lds_03", "hokuyo_ust", "sick_tim", "velodyne_vlp16", "realsense_d435"
+]
 FASTEST = 50.0  # m/s
 ErrorBound = Annotated[float, Meta(ge=0.0, le=50.0)]  # m
 
 
 class Scanner(Strict, frozen=True):
-    """A planar range scanner: a lidar, a depth camera or an autopilot's proximity sensor."""
+    """A lidar, a depth camera or a proximity sensor. Omitted fields come from the preset `like`, or `ScannerModel`."""
 
-    range_m: Annotated[float, Meta(ge=0.5, le=200.0)] = 12.0  # space beyond it never counts as free
-    field_of_view_rad: Annotated[float, Meta(ge=0.3, le=6.29)] = math.tau  # centred on its heading
-    beams: Annotated[int, Meta(ge=8, le=8192)] = 360
-    rate_hz: Annotated[float, Meta(ge=1.0, le=100.0)] = 10.0
-    min_range_m: Annotated[float, Meta(ge=0.0, le=2.0)] = 0.05
+    range_m: Annotated[float, Meta(ge=0.5, le=200.0)] | None = None  # space beyond it never counts as free
+    field_of_view_rad: Annotated[float, Meta(ge=0.3, le=6.29)] | None = None  # centred on its heading
+    beams: Annotated[int, Meta(ge=8, le=8192)] | None = None
+    rate_hz: Annotated[float, Meta(ge=1.0, le=100.0)] | None = None
+    min_range_m: Annotated[float, Meta(ge=0.0, le=2.0)] | None = None
     position_m: tuple[Number, Number] = (0.0, 0.0)  # forward and left of the body's centre
     heading_rad: Number = 0.0  # counter-clockwise from the body's
     mask_rad: tuple[tuple[Number, Number], ...] = ()  # sectors [from, to] in which beams hit the robot itself
-    error_m: Annotated[float, Meta(ge=0.0, le=1.0)] = 0.05  # bound on the error of a return, odometry noise included
+    error_m: Annotated[float, Meta(ge=0.0, le=1.0)] | None = None  # bound on the error of a return, with odometry noise
     thinnest_m: Annotated[float, Meta(ge=0.005, le=10.0)] = 0.07  # width of the thinnest obstacle
     wide_beams: bool = False  # each range is the least of its whole sector, as in MAVLink
     timeout_s: Annotated[float, Meta(gt=0.0, le=10.0)] | None = None  # age of a stale scan; None: 0.5, or 3 periods
     memory_s: Annotated[float, Meta(ge=0.0, le=60.0)] = 10.0  # for which free space and thin returns are remembered
-    no_return: Literal["inf", "zero", "nan", "above_max", "never"] = "inf"  # driver: its value for "nothing in range"
-    last_beam_first: bool = False  # driver: it lists the beams in reverse order of measurement
+    no_return: Literal["inf", "zero", "nan", "above_max", "never"] | None = None  # driver: its value for "no echo"
+    last_beam_first: bool | None = None  # driver: it lists the beams in reverse order of measurement
     cloud_heights_m: tuple[Number, Number] | None = None  # driver: it gives point clouds, cut to this band of the body
     noise_std_m: NotNegative = 0.005  # simulation: of each range
     dropout: Share = 0.0  # simulation: share of beams that are NaN
     loss: Share = 0.0  # simulation: share of whole scans that are lost
     delay_s: NotNegative = 0.05  # simulation: latency
+    like: ScannerName | None = None
 
 
 class Vehicle(Strict, frozen=True):

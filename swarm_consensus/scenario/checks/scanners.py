@@ -106,7 +106,8 @@ def scanner_notes(scenario: Scenario) -> Iterator[str]:
                     f"{path}.error_m is {scanner.error:g}, but noise_std_m and the odometry errors of robots[{index}] "
                     f"misplace a return by up to {rounded_up(error):g} m, so the clearance is not guaranteed"
                 )
-            if (spare := room(vehicle) + scanner.error - math.hypot(*scanner.position)) < scanner.min_range:
+            spare = room(vehicle) + scanner.error - math.hypot(*scanner.position)
+            if spare < scanner.min_range and not scanner.like:  # no preset's driver publishes -inf
                 yield (
                     f"{path}.min_range_m is above {rounded_down(spare):g}: the robot may come so near to an obstacle "
                     "that the scanner cannot measure it, and then stays there"
@@ -116,7 +117,7 @@ def scanner_notes(scenario: Scenario) -> Iterator[str]:
 
 
 def _timing_notes(path: str, given: Scanner, scanner: ScannerModel, rate: int) -> Iterator[str]:
-    if scanner.rate > rate:
+    if (given.rate_hz or 0.0) > rate:
         yield f"{path}.rate_hz is above control.rate_hz: the simulator takes one scan per tick, {rate} per second"
     oldest = (math.ceil(given.delay_s * rate - 1e-9) + math.ceil(rate / scanner.rate - 1e-9) - 1) / rate
     if oldest > scanner.timeout:
