@@ -19,72 +19,20 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+from sitl import faults
+from sitl.arducopter import ArduCopter
 from sitl.lockstep import Field
-from sitl.programs import CONTACT, LOW, ArduCopter, Px4, crossing, gnss_error, isolate, site
+from sitl.programs import CONTACT, LOW, crossing, isolate, site
+from sitl.px4 import Px4
 from sitl.real_time import two_sorties
+from sitl.steps import Start, airborne, arrive, boot, land, sortie
 
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.safety.reasons import Reason
 
-Start = Callable[..., Field]  # takes the arguments of `Field` from `kind` on
-ARRIVED = 1.0  # m, between the estimate and the goal
 SITE = [(0, 0, 3), (8, 0, 3)]
 PLAIN_GPS = {"localisation_m": [2.5, 0.7]}
 HIGH = {"altitude_m": [1.5, 15]}
-
-
-def boot(field: Field) -> None:
-    """Wait until every driver has passed its checks, and a little longer."""
-
-    def ready() -> bool:
-        return all(each and each.pilot.report(field.now).vehicle.state is LifeState.READY for each in field.drivers)
-
-    field.judge.expect(field.run(90, ready), "a driver is not ready")
-    field.run(4)
-
-
-def take_off(field: Field) -> None:
-    """Arm, and wait until all drones are in the swarm."""
-    field.order("arm")
-    field.judge.expect(field.run(45, lambda: field.all_in(LifeState.IN_SWARM)), "not all took off")
-
-
-def arrive(field: Field, seconds: float = 90) -> None:
-    """Wait until each drone's estimate is at its goal, and note the time."""
-    goals, began = [field.scenario.mission.goals_m[name][:2] for name in field.names], field.now
-
-    def there() -> bool:
-        return all(
-            at and math.dist(at.position[:2], goal) < ARRIVED for at, goal in zip(field.seen, goals, strict=True)
-        )
-
-    field.judge.expect(field.run(seconds, there), "not all arrived")
-    field.judge.note("crossing_s", field.now - began)
-
-
-def land(field: Field, order: str, **details: Any) -> None:
-    """Give an order that ends the sortie, and wait until all motors are off on the ground."""
-    began = field.now
-    field.order(order, **details)
-    field.judge.expect(field.run(120, field.judge.landed), f"not all landed after {order}")
-    field.judge.note(f"{order}_s", field.now - began)
-    if order == "home":
-        field.judge.note("from_pad_m", field.judge.farthest(field.pads))
-    field.run(3)
-
-
-def airborne(field: Field) -> Field:
-    """Boot and take off."""
-    boot(field)
-    take_off(field)
-    return field
-
-
-def sortie(field: Field) -> Field:
-    """Boot, take off, fly to the goals and return."""
-    arrive(airborne(field))
-    land(field, "home")
-    return field
 
 
 def wandering_gnss(start: Start, world: dict[str, Any], placement: float = 0.0, seed: int = 2) -> Field:
@@ -104,15 +52,10 @@ def wandering_gnss(start: Start, world: dict[str, Any], placement: float = 0.0, 
                 program.shift_gnss(*error(i, now))
 
     sensors = {"SIM_GPS1_ACC": 1.5, "SIM_BARO_RND": 0.2}
-    parameters = [gnss_error(*error(i, 0.0)) | sensors | {"SIM_BARO_DRIFT": drift[i]} for i in range(count)]
+    parameters = [ArduCopter.gnss_error(*error(i, 0.0)) | sensors | {"SIM_BARO_DRIFT": drift[i]} for i in range(count)]
     field = start(ArduCopter, world, parameters, [(each.real, each.imag) for each in off])
     field.each_second = wander
     return field
-
-
-def wind(speed: float) -> list[dict[str, float]]:
-    """Return parameters for four drones. Without SIM_WIND_T_ALT the wind reaches its speed only at 60 m."""
-    return [{"SIM_WIND_T_ALT": 3, "SIM_WIND_DIR": 225, "SIM_WIND_TURB": 2, "SIM_WIND_SPD": speed}] * 4
 
 
 def power_on(start: Start) -> Field:
@@ -213,10 +156,14 @@ def glitch(start: Start) -> Field:
 
 def gnss_lost(start: Start, px4: bool = False) -> Field:
     """drone_4 loses its fix during a crossing; ArduCopter has 5 m/s of wind."""
-    field = airborne(start(Px4, crossing(4, like="px4_quad")) if px4 else start(ArduCopter, crossing(4), wind(5)))
+    field = airborne(
+        start(Px4, crossing(4, like="px4_quad"))
+        if px4
+        else start(ArduCopter, crossing(4), [ArduCopter.with_wind(5)] * 4)
+    )
     field.run(3)
     lost = field.programs[3]
-    lost.set(**{"SIM_GPS_USED": 0} if px4 else {"SIM_GPS1_ENABLE": 0})
+    lost.lose_gnss(True)
     there, began = lost.position[:2], field.now
     field.judge.expect(field.run(2, lambda: not field.all_in(LifeState.IN_SWARM)), "no warning within 2 s")
     field.judge.note("warning_s", field.now - began)
@@ -228,7 +175,7 @@ def gnss_lost(start: Start, px4: bool = False) -> Field:
 
 def site_opposed(start: Start) -> Field:
     """Two drones gather with GNSS errors of 1 m in opposite directions, which the world does not declare."""
-    parameters = [gnss_error(east, 0) | {"SIM_GPS1_ACC": 1.5} for east in (-1, 1)]
+    parameters = [ArduCopter.gnss_error(east, 0) | {"SIM_GPS1_ACC": 1.5} for east in (-1, 1)]
     field = airborne(start(ArduCopter, site(SITE), parameters, [(1, 0), (-1, 0)]))
     field.run(20)
     land(field, "home")
@@ -242,7 +189,7 @@ def plain_gps(start: Start, seed: int) -> Field:
 
 def windy(start: Start, speed: float) -> Field:
     """Four drones cross in wind."""
-    field, measured = airborne(start(ArduCopter, crossing(4), wind(speed))), []
+    field, measured = airborne(start(ArduCopter, crossing(4), [ArduCopter.with_wind(speed)] * 4)), []
     field.each_second = lambda _: measured.append(field.programs[0].wind)
     arrive(field)
     field.judge.note("wind_m_s", np.mean(measured))
@@ -298,6 +245,8 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "px4_driver_restart": partial(restart, part="driver"),
     "px4_gnss_lost": partial(gnss_lost, px4=True),
     "px4_battery": partial(battery_above, px4=True, lower_moves=True),
+    **{name: partial(case, kind=ArduCopter) for name, case in faults.CASES.items()},
+    **{f"px4_{name}": partial(case, kind=Px4) for name, case in faults.CASES.items()},
 }
 REAL_TIME = {f"ros_{kind.name}_{count}": (kind, count) for kind in (ArduCopter, Px4) for count in (2, 4)}
 

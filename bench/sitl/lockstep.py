@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import re
 import time
+from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 from pathlib import Path
@@ -13,9 +14,18 @@ from typing import Any
 import numpy as np
 
 from sitl.programs import FIRST, Judge, Sitl
+from sitl.wire import Wire
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.messages import LifeState, Odometry, Status, TickInput, TickOutput, VehicleState
+from swarm_consensus.robot.messages import (
+    ExternalInput,
+    LifeState,
+    Odometry,
+    Status,
+    TickInput,
+    TickOutput,
+    VehicleState,
+)
 from swarm_consensus.ros.drivers.mavlink_node import load_task
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.scenario import CommandSpec
@@ -32,22 +42,26 @@ from swarm_consensus.systems.operators.scripted import body_of
 from swarm_consensus.vehicles.mavlink.link import Link
 from swarm_consensus.vehicles.mavlink.pilot import Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
-from swarm_consensus.vehicles.mavlink.transport import connect
 
 REPORT_TICKS = 10  # interval of a node's status messages and of an order's repetitions
 REPEATS = 6  # transmissions of each order
+HELD_S = 0.5  # a node uses its last odometry for this long
+TRUTH_S = 0.05  # the ground truth has no time stamp, and is at most this much older or newer than it seems
+WAITING = ("waiting for the driver", VehicleState(LifeState.BOOTING), None)
+UNDER_WAY = (LifeState.TAKING_OFF, LifeState.IN_SWARM)  # the driver's states in which its error bounds must hold
 
 
 class Driver:
     """The logic of the driver's ROS node, without ROS."""
 
-    def __init__(self, world: Path, robot: str, connection: str) -> None:
-        _, task = load_task({"scenario": str(world), "connection": connection, "configure": True}, robot)
-        self.pilot, self.link = Pilot(task), Link(connect(connection))
+    def __init__(self, world: Path, robot: str, wire: Wire, parameters: Mapping[str, Any]) -> None:
+        _, self.task = load_task({"scenario": str(world), "configure": True, **parameters}, robot)
+        self.pilot, self.link, self.wire = Pilot(self.task), Link(wire), wire
         self._moved = False
 
     def listen(self, now: float) -> None:
         """Pass the autopilot's messages to the pilot."""
+        self.wire.now = now
         for message in self.link.poll(now):
             self.pilot.take_message(message, now)
             self._moved = self._moved or message.get_type() == "LOCAL_POSITION_NED"
@@ -82,6 +96,10 @@ class Field:
         Parameter overrides for each autopilot.
     misplaced
         Each drone's offset east and north of its start position in the world file, m.
+    grounds
+        The height of each drone's pad above the origin, m. With them the drivers run with ``level:=false``.
+    baud
+        The rate of the drivers' links; 0 for no limit.
     """
 
     substeps = 1
@@ -94,6 +112,9 @@ class Field:
         world: Mapping[str, Any],
         parameters: Sequence[Mapping[str, float]] = (),
         misplaced: Sequence[Sequence[float]] = (),
+        *,
+        grounds: Sequence[float] = (),
+        baud: int = 0,
     ) -> None:
         self._file = folder / "world.yaml"
         self._file.write_text(write(dict(world)))
@@ -104,23 +125,28 @@ class Field:
         self.pads = [each.position[:2] + (misplaced[i] if misplaced else 0) for i, each in enumerate(self._robots)]
         self.programs: list[Any] = []
         for i, name in enumerate(self.names):
-            self.programs.append(
-                kind(FIRST + i, self.pads[i], folder / name, parameters[i] if parameters else {}, True)
-            )
+            spot = (*self.pads[i], grounds[i] if grounds else 0.0)
+            self.programs.append(kind(FIRST + i, spot, folder / name, parameters[i] if parameters else {}, True, baud))
             stack.callback(self.programs[i].close)
         self.judge = Judge(self.programs)
         self.judge.ordered = self.scenario.armed
         self.contacts: list[Contact] = []
         self.each_second: Callable[[float], None] = lambda _: None
+        self.each_tick: Callable[[], None] = lambda: None
+        self.external: dict[int, Callable[[], ExternalInput]] = {}  # a user's program, by drone
+        self.track: list[Array] = []  # m, the true positions at each tick
         self.drivers: list[Driver | None] = [None] * len(self.names)
         self.status: list[Status | None] = [None] * len(self.names)
         self.seen: list[Seen | None] = [None] * len(self.names)
         self.now = 0.0  # s since power-on
+        self._level = not grounds
+        self._truths: deque[tuple[float, Array]] = deque(maxlen=200)  # the recent times and true positions
+        self._held: dict[int, tuple[float, Odometry]] = {}  # the last odometry of each drone, and when it arrived
         self._zero = [program.reached() for program in self.programs]
         self._simulation = Engine(self.scenario, self._robots, self, np.random.default_rng(0))
         self._make = Disks().making(Agent)
         self._agents = [self._make(config) for config in agent_configs(self.scenario, self._robots)]
-        self._reports = [("waiting for the driver", VehicleState(LifeState.BOOTING), None)] * len(self.names)
+        self._reports = [WAITING] * len(self.names)
         self._orders: list[tuple[int, bytes]] = []  # first tick, and packet
         self._said = [""] * len(self.names)
         for i in range(len(self.names)):
@@ -129,7 +155,9 @@ class Field:
 
     def start_driver(self, drone: int) -> None:
         """Start a new driver, without any state from an earlier one."""
-        self.drivers[drone] = Driver(self._file, self.names[drone], self.programs[drone].connection)
+        program = self.programs[drone]
+        parameters = {"connection": program.connection, "level": self._level}
+        self.drivers[drone] = Driver(self._file, self.names[drone], Wire(program.transport(), drone), parameters)
 
     def stop_driver(self, drone: int) -> None:
         """Stop a driver abruptly, as in a crash."""
@@ -141,10 +169,37 @@ class Field:
         """Stop a robot's node abruptly, as in a crash."""
         self._simulation.set_power(drone, False)
 
-    def start_node(self, drone: int) -> None:
-        """Restart a robot's node from its disk."""
-        self._agents[drone] = self._make(agent_configs(self.scenario, self._robots, rejoin=True)[drone])
+    def start_node(self, drone: int, rejoin: bool = True) -> None:
+        """Restart a robot's node from its disk. The start script of a fleet passes `rejoin` except after a boot."""
+        self._agents[drone] = self._make(agent_configs(self.scenario, self._robots, rejoin=rejoin)[drone])
         self._simulation.set_power(drone, True)
+        self._held.pop(drone, None)
+
+    def stop_computer(self, drone: int) -> None:
+        """Cut the power of the computer that runs a drone's node and driver."""
+        self.stop_node(drone)
+        self.stop_driver(drone)
+
+    def start_computer(self, drone: int) -> None:
+        """Boot a drone's computer."""
+        self._reports[drone] = WAITING
+        self.start_node(drone, rejoin=False)
+        self.start_driver(drone)
+
+    def start_autopilot(self, drone: int) -> None:
+        """Boot an autopilot again after `Sitl.power_off`."""
+        self.programs[drone].power_on()
+        self._zero[drone] = self.programs[drone].reached() - self.now
+
+    def cut(self, *drones: int) -> None:
+        """Make these radios fail, and all others work."""
+        self._simulation.radio_cut = frozenset(drones)
+
+    def flown(self, drone: int, seconds: float) -> float:
+        """Return the length of a drone's true path in the last seconds, sampled twice a second, m."""
+        rate = self.scenario.control.rate_hz
+        path = np.array(self.track[-round(seconds * rate) :: rate // 2])[:, drone]
+        return float(np.linalg.norm(np.diff(path, axis=0), axis=1).sum())
 
     def order(self, order: Any, **details: Any) -> None:
         """Send an operator's signed order to all robots."""
@@ -176,6 +231,7 @@ class Field:
         tick, inputs = self._simulation.tick, self._simulation.begin()
         if tick % self.scenario.control.rate_hz == 0:
             self.each_second(self.now)
+        self.each_tick()
         due = range(0, REPEATS * REPORT_TICKS, REPORT_TICKS)
         packets = tuple(packet for first, packet in self._orders if tick - first in due)
         outputs = []
@@ -186,17 +242,37 @@ class Field:
                 driver.steer(self.now, outputs[i], tick % REPORT_TICKS == 0)
             self._narrate(i, always=tick % 40 == 0)
         self._simulation.finish(outputs)
+        self.track.append(self._truths[-1][1])
 
     def _sense(self, drone: int, told: TickInput, packets: tuple[bytes, ...]) -> TickInput:
-        told.odometry, told.frames = None, told.frames + packets
+        told.frames += () if drone in self._simulation.radio_cut else packets
         if driver := self.drivers[drone]:
             report, charge = driver.pilot.report(self.now), driver.pilot.heard.charge
             self._reports[drone] = report.why, report.vehicle, None if math.isnan(charge) else charge
-            if seen := driver.odometry():
+            if (seen := driver.odometry()) and (age := max(self.now - seen.time, 0.0)) < HELD_S:
                 parts = seen.position, seen.orientation, seen.velocity, seen.rates
-                told.odometry, self.seen[drone] = Odometry(told.tick, *map(np.array, parts)), seen
+                measured = told.tick - round(age * self.scenario.control.rate_hz)
+                self._held[drone], self.seen[drone] = (self.now, Odometry(measured, *map(np.array, parts))), seen
+                if report.vehicle.state in UNDER_WAY:
+                    self._compare(drone, seen, report.vehicle, driver.task.model.height)
+        arrived, odometry = self._held.get(drone, (0.0, None))
+        told.odometry = odometry if self.now - arrived < HELD_S else None
+        told.external = self.external[drone]() if drone in self.external else None
         told.away, told.vehicle, told.charge = self._reports[drone]
         return told
+
+    def _compare(self, drone: int, seen: Seen, vehicle: VehicleState, height: float) -> None:
+        """Check an estimate against the true position of the body's centre when it was measured."""
+        then = [truth[drone] for at, truth in self._truths if abs(at - min(seen.time, self.now)) <= TRUTH_S]
+        off = (
+            np.array(then)
+            + np.array([0.0, 0.0, height if self._level else self.programs[drone].antenna])
+            - seen.position
+        )
+        errors, misses = (np.hypot(*off.T[:2]).min(), np.abs(off[:, 2]).min()), len(self.judge.misses)
+        self.judge.compare(errors, (vehicle.horizontal, vehicle.vertical))
+        if len(self.judge.misses) > misses:
+            self.say(f"{self.names[drone]} has an error of {np.round(errors, 2)} m and reports {vehicle}")
 
     def _narrate(self, drone: int, always: bool) -> None:
         program, status, seen, name = self.programs[drone], self.status[drone], self.seen[drone], self.names[drone]
@@ -222,14 +298,16 @@ class Field:
         step = self.programs[0].step
         for _ in range(round(1.0 / self.scenario.control.rate_hz / step)):
             self.now = round(self.now + step, 6)
-            for program, zero in zip(self.programs, self._zero, strict=True):
+            running = [each for each in zip(self.programs, self._zero, strict=True) if each[0].powered]
+            for program, zero in running:
                 program.allow(zero + self.now)
-            for program in self.programs:
+            for program, _zero in running:
                 program.reached()
             self.judge.observe()
+            self._truths.append((self.now, np.array([program.position for program in self.programs])))
             for driver in filter(None, self.drivers):
                 driver.listen(self.now)
-        if self.programs[0].name == "px4" and not all(program.alive for program in self.programs):
+        if self.programs[0].name == "px4" and any(each.powered and not each.alive for each in self.programs):
             time.sleep(0.1)  # its start script runs in real time
         return self.truth().position[None]
 

@@ -1,7 +1,6 @@
-"""ArduCopter and PX4 in their own simulators (SITL), observed on a MAVLink link that the driver does not use.
+"""An autopilot in its own simulator (SITL), observed on a MAVLink link that the driver does not use.
 
-``SWARM_ARDUCOPTER`` names ArduCopter's program and ``SWARM_ARDUCOPTER_DEFAULTS`` its ``copter.parm``. ``SWARM_PX4``
-names PX4's build folder, with ``bin/px4`` and ``etc``. docs/flight-tests.md describes the hook that lockstep needs.
+docs/flight-tests.md describes the variables that name the programs, and the hook that lockstep needs.
 """
 
 from __future__ import annotations
@@ -10,13 +9,12 @@ import math
 import os
 import signal
 import socket
-import struct
 import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 from itertools import combinations
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar
 
 import numpy as np
 
@@ -24,21 +22,14 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin
 from swarm_consensus.vehicles.mavlink.link import dialect
 from swarm_consensus.vehicles.mavlink.requests import encode
+from swarm_consensus.vehicles.mavlink.transport import Transport, connect
 
 ORIGIN = GeoPlace(52.0, 4.0, 3.0)
 NORTH, EAST = 111_267.4, 68_678.0  # m per degree at the origin
 FIRST = int(os.environ.get("SWARM_SITL_FIRST", "3"))  # instance; PX4 locks its number across network namespaces
 CONTACT = 0.72  # m, between the centres of two drones of radius 0.36 m
 LOW = 0.4  # m, altitude below which a drone counts as on the ground
-ARDUCOPTER_STREAMS = ((0, 1e5), (30, 2e5), (108, 2e4))  # HEARTBEAT, ATTITUDE, SIM_STATE, and their intervals in us
-PX4_LINKS = """#!/bin/sh
-mavlink start -x -u $((14580+px4_instance)) -r 4000000 -f -m onboard -o $((14540+px4_instance))
-observer=$((19450+px4_instance))
-mavlink start -x -u $observer -r 4000000 -m custom -o $((19410+px4_instance))
-mavlink stream -r 50 -s HIL_STATE_QUATERNION -u $observer
-mavlink stream -r 10 -s HEARTBEAT -u $observer
-mavlink stream -r 5 -s ATTITUDE -u $observer
-"""
+FENCE, INCLUSION = 1, 5001  # MAV_MISSION_TYPE_FENCE, MAV_CMD_NAV_FENCE_POLYGON_VERTEX_INCLUSION
 
 
 def isolate() -> None:
@@ -52,51 +43,70 @@ def isolate() -> None:
 
 
 class Sitl:
-    """One autopilot process and its ground truth.
+    """One autopilot process, its ground truth, and what people and faults can do to it.
 
     Parameters
     ----------
     number
         The instance number, which selects the ports.
     spot
-        The drone's start position: east, north, m.
+        The drone's start position: east, north and, if it is not 0, the height of the ground above the origin, m.
     folder
         Receives the files that the process writes.
     parameters
         Overrides of the autopilot's defaults.
     stepped
         Whether its time advances only through `allow`.
+    baud
+        The rate of the driver's link; 0 for no limit.
     """
 
-    name = ""
+    name = preset = ""  # of the autopilot, and of the vehicle that matches its airframe
     step = 0.0  # s, between two exchanges of messages in lockstep
+    antenna = 0.0  # m, height of the simulated GNSS antenna above `position`
+    with_switch: ClassVar[Mapping[str, float]] = {}  # parameters that `hold_switch` needs
+    with_fence: ClassVar[Mapping[str, float]] = {}  # parameters that enable a polygon fence
+    with_rtk: ClassVar[Mapping[str, float]] = {}  # parameters for a receiver that reports an accuracy of centimetres
+    with_plain_gnss: ClassVar[Mapping[str, float]] = {}  # the same for metres
+    with_gnss_height: ClassVar[Mapping[str, float]] = {}  # parameters that make GNSS the source of the height
 
     def __init__(
-        self, number: int, spot: Sequence[float], folder: Path, parameters: Mapping[str, float], stepped: bool
+        self,
+        number: int,
+        spot: Sequence[float],
+        folder: Path,
+        parameters: Mapping[str, float],
+        stepped: bool,
+        baud: int = 0,
     ) -> None:
         self.connection = f"udpin:127.0.0.1:{14540 + number}"  # for the driver
-        self.position: Array = np.array([*spot, 0.0])  # m, ground truth
-        self.armed = self.alive = False
+        self.ground = spot[2] if len(spot) > 2 else 0.0  # m, above the origin
+        self.position: Array = np.array([*spot[:2], self.ground])  # m, ground truth
+        self.armed = self.alive = self.powered = False
         self.texts: list[str] = []
         self.clock = 0.0  # s, the autopilot's clock
         self.wind = math.nan  # m/s, at the vehicle; known for ArduCopter in lockstep
-        self._number, self._folder = number, folder
-        self._place = ORIGIN.latitude + spot[1] / NORTH, ORIGIN.longitude + spot[0] / EAST
+        self._number, self._folder, self._parameters = number, folder, parameters
+        self._stepped, self._baud = stepped, baud
         self._mav: Any = dialect().MAVLink(None, srcSystem=254, srcComponent=190)
         self._mav.robust_parsing = True
         self._observer = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self._observer.bind(("127.0.0.1", 19410 + number))
         self._observer.setblocking(False)
         self._peer: Any = None
-        self._system = 0
+        folder.mkdir(parents=True)
+        self.power_on()
+
+    def power_on(self) -> None:
+        """Start the program where the drone stands, with the parameters that it has stored."""
+        self._place, self._system = degrees(*self.position[:2]), 0
         self._gate, theirs = socket.socketpair()
         self._gate.settimeout(120.0)
-        folder.mkdir(parents=True)
-        command, environment = self._command(parameters, theirs.fileno() if stepped else None)
-        with theirs, (folder / "autopilot.log").open("w") as log:
+        command, environment = self._command(self._parameters, theirs.fileno() if self._stepped else None)
+        with theirs, (self._folder / "autopilot.log").open("a") as log:
             self._process = subprocess.Popen(
                 command,
-                cwd=folder,
+                cwd=self._folder,
                 env={**os.environ, **environment},
                 stdin=subprocess.DEVNULL,
                 stdout=log,
@@ -104,6 +114,21 @@ class Sitl:
                 pass_fds=(theirs.fileno(),),
                 start_new_session=True,
             )
+        self.powered = True
+
+    def power_off(self) -> None:
+        """Kill the program and the shells that it has started in its process group."""
+        os.killpg(self._process.pid, signal.SIGKILL)
+        self._process.wait()
+        self._gate.close()
+        self.observe()
+        self.armed = self.alive = self.powered = False
+
+    def close(self) -> None:
+        """End the program for good."""
+        if self.powered:
+            self.power_off()
+        self._observer.close()
 
     def _command(self, parameters: Mapping[str, float], gate: int | None) -> tuple[list[str], dict[str, str]]:
         raise NotImplementedError
@@ -116,11 +141,54 @@ class Sitl:
         """Wait until the program has stopped, and return its time, s."""
         raise NotImplementedError
 
+    @staticmethod
+    def with_wind(speed: float) -> dict[str, float]:
+        """Return the parameters for a wind of this speed at flight altitude, m/s."""
+        raise NotImplementedError
+
+    @staticmethod
+    def gnss_error(east: float, north: float, up: float = 0.0) -> dict[str, float]:
+        """Return the parameters for an error of the GNSS position, m."""
+        raise NotImplementedError
+
+    def lose_gnss(self, lost: bool) -> None:
+        """Take the receiver's fix away, or give it back."""
+        raise NotImplementedError
+
+    def hold_switch(self, held: bool) -> None:
+        """Engage or release the switch that keeps the motors from starting."""
+        raise NotImplementedError
+
+    def take_over(self, forward: float) -> None:
+        """Fly by hand in a mode that holds the position, with the stick this far forward, from -1 to 1."""
+        raise NotImplementedError
+
+    def hand_back(self) -> None:
+        """Select the mode in which the autopilot follows the driver."""
+        raise NotImplementedError
+
+    def transport(self) -> Transport:
+        """Open the driver's end of its link."""
+        return connect(self.connection)
+
+    def shift_gnss(self, east: float, north: float, up: float = 0.0) -> None:
+        """Set the error of the GNSS position, m."""
+        self.set(**self.gnss_error(east, north, up))
+
     def set(self, **parameters: float) -> None:
         """Set parameters; for PX4 a Python int is an integer parameter."""
         for name, value in parameters.items():
             kind = 6 if self.name == "px4" and isinstance(value, int) else 9
             self._send(self._mav.param_set_encode(self._system, 1, name.encode(), encode(value, kind), kind))
+
+    def command(self, number: int, *values: float) -> None:
+        """Send a COMMAND_LONG."""
+        self._send(self._mav.command_long_encode(self._system, 1, number, 0, *values, *(0,) * (7 - len(values))))
+
+    def upload_fence(self, corners: Sequence[Sequence[float]]) -> None:
+        """Begin to upload an inclusion polygon, as a ground station does. The autopilot asks for each corner."""
+        self._corners = corners
+        self._send(self._mav.mission_count_encode(self._system, 1, len(corners), FENCE))
 
     def observe(self) -> None:
         """Read the ground truth that has arrived."""
@@ -135,18 +203,17 @@ class Sitl:
     def _take(self, message: Any, kind: str) -> None:
         if kind == "HEARTBEAT" and message.get_srcComponent() == 1:
             self._system, self.armed = message.get_srcSystem(), bool(message.base_mode & 128)
-            for number, interval in () if self.alive or self.name == "px4" else ARDUCOPTER_STREAMS:
-                self._send(self._mav.command_long_encode(self._system, 1, 511, 0, number, interval, 0, 0, 0, 0, 0))
-        elif kind == "SIM_STATE":
-            self._locate(message.lat_int, message.lon_int, message.alt)
         elif kind == "ATTITUDE":
             self.clock = message.time_boot_ms * 1e-3
-        elif kind == "HIL_STATE_QUATERNION":
-            self._locate(message.lat, message.lon, message.alt * 1e-3 + 0.15)  # SIH rests 0.15 m below its origin
         elif kind == "STATUSTEXT":
             self.texts.append(message.text)
+        elif kind in ("MISSION_REQUEST", "MISSION_REQUEST_INT") and message.target_system == self._mav.srcSystem:
+            place = (round(each * 1e7) for each in degrees(*self._corners[message.seq]))
+            item = (message.seq, 0, INCLUSION, 0, 0, len(self._corners), 0, 0, 0, *place, 0, FENCE)
+            self._send(self._mav.mission_item_int_encode(self._system, 1, *item))
 
     def _locate(self, latitude: int, longitude: int, altitude: float) -> None:
+        """Set the ground truth from 1e-7 degrees, and the altitude of the drone's underside above sea level, m."""
         if latitude:
             self.position = np.array(
                 [*from_origin(ORIGIN, latitude / 1e7, longitude / 1e7), altitude - ORIGIN.altitude]
@@ -156,71 +223,6 @@ class Sitl:
     def _send(self, message: Any) -> None:
         self._observer.sendto(message.pack(self._mav), self._peer)
         self._mav.seq = (self._mav.seq + 1) % 256
-
-    def close(self) -> None:
-        """Kill the autopilot and the shells that PX4 starts in its process group."""
-        os.killpg(self._process.pid, signal.SIGKILL)
-        self._process.wait()
-        self._observer.close()
-        self._gate.close()
-
-
-class ArduCopter(Sitl):
-    """ArduCopter with the physics model ``+``."""
-
-    name, step = "arducopter", 0.025
-
-    def _command(self, parameters: Mapping[str, float], gate: int | None) -> tuple[list[str], dict[str, str]]:
-        own = self._folder / "own.parm"
-        own.write_text("".join(f"{name} {value:.9g}\n" for name, value in parameters.items()))
-        command = [
-            _named("SWARM_ARDUCOPTER"),
-            *("--model", "+", "--speedup", "1", f"-I{self._number}"),
-            *("--home", f"{self._place[0]:.8f},{self._place[1]:.8f},{ORIGIN.altitude},{70 * self._number % 360}"),
-            *("--defaults", f"{_named('SWARM_ARDUCOPTER_DEFAULTS')},{own}"),
-            *("--serial0", f"udpclient:127.0.0.1:{14540 + self._number}"),
-            *("--serial1", f"udpclient:127.0.0.1:{19410 + self._number}"),
-        ]
-        return command, {} if gate is None else {"LOCKSTEP": f"{gate},{gate}"}
-
-    def allow(self, time: float) -> None:
-        self._gate.send(struct.pack("d", time * 1e6))
-
-    def reached(self) -> float:
-        time, *_, self.wind, _ = struct.unpack("10d", self._gate.recv(80))
-        return float(time * 1e-6)
-
-    def shift_gnss(self, east: float, north: float) -> None:
-        """Set the error of the GNSS position, m."""
-        self.set(**gnss_error(east, north))
-
-
-class Px4(Sitl):
-    """PX4 with its built-in simulator SIH, as a quadrotor."""
-
-    name, step = "px4", 0.01
-
-    def _command(self, parameters: Mapping[str, float], gate: int | None) -> tuple[list[str], dict[str, str]]:
-        build = Path(_named("SWARM_PX4"))
-        (self._folder / "px4-rc.mavlink").write_text(PX4_LINKS)  # found on PATH before the stock list of links
-        (self._folder / "px4-rc.mavlink").chmod(0o755)
-        environment = {
-            "PATH": f"{self._folder}:{os.environ['PATH']}",
-            "PX4_SYS_AUTOSTART": "10040",
-            "PX4_SIM_MODEL": "sihsim_quadx",
-            "PX4_HOME_LAT": f"{self._place[0]:.8f}",
-            "PX4_HOME_LON": f"{self._place[1]:.8f}",
-            "PX4_HOME_ALT": f"{ORIGIN.altitude}",
-            **{f"PX4_PARAM_{name}": str(value) for name, value in parameters.items()},
-            **({} if gate is None else {"SIH_GATE_FD": str(gate)}),
-        }
-        return [f"{build}/bin/px4", "-d", "-i", str(self._number), "-w", str(self._folder), f"{build}/etc"], environment
-
-    def allow(self, time: float) -> None:
-        self._gate.send(struct.pack("Q", round(time * 1e6)))
-
-    def reached(self) -> float:
-        return float(struct.unpack("Q", self._gate.recv(8))[0] * 1e-6)
 
 
 class Judge:
@@ -232,6 +234,7 @@ class Judge:
         self.nearest = math.inf  # m, minimum distance between two centres
         self.misses: list[str] = []
         self.figures: dict[str, Any] = {}
+        self.beyond = [-math.inf, -math.inf]  # m, largest position error minus its bound: horizontal, vertical
         self._armed = [False] * len(programs)
 
     def observe(self) -> None:
@@ -248,9 +251,15 @@ class Judge:
         if not holds and miss not in self.misses:
             self.misses.append(miss)
 
+    def compare(self, errors: Sequence[float], bounds: Sequence[float]) -> None:
+        """Check the horizontal and the vertical error of a drone that has not stopped against its bounds, m."""
+        for i, axis in enumerate(("horizontal", "vertical")):
+            self.beyond[i] = max(self.beyond[i], errors[i] - bounds[i])
+            self.expect(errors[i] <= bounds[i], f"the {axis} error exceeds the reported bound")
+
     def landed(self) -> bool:
         """Return whether all drones are on the ground with their motors off."""
-        return all(not program.armed and program.position[2] < LOW for program in self.programs)
+        return all(not each.armed and each.position[2] < each.ground + LOW for each in self.programs)
 
     def farthest(self, spots: Sequence[Sequence[float]]) -> float:
         """Return the greatest horizontal distance of a drone from its spot, m."""
@@ -262,12 +271,14 @@ class Judge:
 
     def result(self) -> dict[str, Any]:
         self.expect(self.nearest >= CONTACT, "contact")
-        return {"nearest_m": round(self.nearest, 2), **self.figures, "misses": self.misses}
+        nearest = {"nearest_m": round(self.nearest, 2)} if math.isfinite(self.nearest) else {}
+        beyond = {"beyond_bound_m": np.round(self.beyond, 2).tolist()} if math.isfinite(self.beyond[0]) else {}
+        return {**nearest, **beyond, **self.figures, "misses": self.misses}
 
 
-def gnss_error(east: float, north: float) -> dict[str, float]:
-    """Return ArduCopter's parameters for an error of the GNSS position, m."""
-    return {"SIM_GPS1_GLTCH_X": north / NORTH, "SIM_GPS1_GLTCH_Y": east / EAST}
+def degrees(east: float, north: float) -> tuple[float, float]:
+    """Return the latitude and longitude of a place in the world frame, m."""
+    return ORIGIN.latitude + north / NORTH, ORIGIN.longitude + east / EAST
 
 
 def site(starts: Sequence[Sequence[float]], goals: Sequence[Sequence[float]] = (), **vehicle: Any) -> dict[str, Any]:
@@ -301,7 +312,8 @@ def crossing(count: int, **vehicle: Any) -> dict[str, Any]:
     return site([(x, y, 5) for x, y in spots], [(-x, -y) for x, y in spots], **vehicle)
 
 
-def _named(variable: str) -> str:
+def named(variable: str) -> str:
+    """Return the path in an environment variable, or exit if it is not set."""
     if not os.environ.get(variable):
         sys.exit(f"{variable} is not set: see docs/flight-tests.md")
     return str(Path(os.environ[variable]).resolve())

@@ -20,7 +20,8 @@ from diagnostic_msgs.msg import DiagnosticArray
 from rclpy.executors import SingleThreadedExecutor
 from rclpy.signals import SignalHandlerOptions
 
-from sitl.programs import FIRST, Judge, Px4, Sitl
+from sitl.programs import FIRST, Judge, Sitl
+from sitl.px4 import Px4
 from swarm_consensus.ros.qos import CLOCK
 
 GUIDE = Path(__file__).resolve().parents[2] / "docs" / "flying.md"
