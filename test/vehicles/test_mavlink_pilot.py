@@ -140,9 +140,10 @@ def test_failsafe_landing_is_not_cancelled_and_needs_a_new_order(kind: Kind) -> 
     crew.firmware.battery_critical = True
     crew.until(FAILSAFE, 0.5)
     assert "battery" in crew.report.why.lower()
-    assert crew.until(READY) == [FAILSAFE, READY]
+    assert crew.until(PREFLIGHT)[0] is FAILSAFE
     crew.firmware.battery_critical = False
     crew.wait(5.0)
+    assert crew.state is READY
     assert crew.vehicle.commands == []
 
 

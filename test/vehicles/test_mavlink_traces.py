@@ -18,6 +18,7 @@ from swarm_consensus.vehicles.mavlink.frames import GeoPlace
 from swarm_consensus.vehicles.mavlink.link import decoded, dialect
 from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
+from swarm_consensus.vehicles.mavlink.px4 import REPORT
 from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE, FlightOrder, Request
 from swarm_consensus.vehicles.mavlink.telemetry import PREARM, STANDBY
 
@@ -88,6 +89,8 @@ def test_take_off_and_battery_failsafe(name: str, late: float, failsafe: str) ->
             message.onboard_control_sensors_health |= PREARM
         elif message.get_type() == "COMMAND_ACK":
             message.result = 0
+        elif message.get_type() == "EVENT" and message.id == REPORT:
+            message.id = 0
         elif message.get_type() == "HEARTBEAT":
             message.system_status = message.system_status or STANDBY
 

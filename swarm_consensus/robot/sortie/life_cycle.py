@@ -23,7 +23,7 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.messages import Descent, LifeState, Motors
 from swarm_consensus.safety.reasons import Hold, Reason
 
-ARM_VALID_S: Final = 120.0  # an unexecuted `arm` expires, so that the motors never start unexpectedly
+ARM_VALID_S: Final = 10.0  # an unexecuted `arm` expires, so that the motors never start unexpectedly
 CONTACT_S: Final = 20.0  # for which ``armed: true`` waits for an absent vehicle; later, a person has plugged it in
 ON_GROUND: Final = frozenset({LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.READY})  # as a driver reports them
 # Faults that a person repairs at the drone. They cancel a pending `arm`, or else the repair would start the motors.
@@ -112,8 +112,9 @@ class LifeCycle:
             self._spent, self._flown = tick, True
         self.active = self.released = self._rejoins = False
         self._cancel_on_fault(tick, facts, vehicle)
-        if self.descent is not Descent.NONE and self._active_orders.arming_at is not None:
-            self._spent = max(self._spent or 0, self._active_orders.arming_at + 1)
+        given = self._active_orders.arming_at
+        if self.descent is not Descent.NONE and given is not None:
+            self._spent = max(self._spent or 0, given + 1)
         self.motors, self.hold = "disarmed", facts.unfit or facts.blocked
         if not facts.located or vehicle is LifeState.BOOTING:
             self.state = LifeState.BOOTING
@@ -121,10 +122,11 @@ class LifeCycle:
             self.state, self.hold = LifeState.PREFLIGHT, facts.unfit
         else:
             self.state = LifeState.LANDED if self._flown else LifeState.READY
-            if not self._is_ordered(tick):
+            if not self._is_ordered():
                 self.hold = _NEEDS_ORDER if facts.blocked is None or self.descent else facts.blocked
-            elif self._is_cancelled():
-                words = f"on the ground, disarmed: waits for a new order to arm; the last was cancelled: {self._cause}"
+            elif self._is_cancelled() or (given is not None and tick - given > self._valid):
+                cause = self._cause if self._is_cancelled() else f"it expired after {ARM_VALID_S:g} s"
+                words = f"on the ground, disarmed: waits for a new order to arm; the last was cancelled: {cause}"
                 self.hold = facts.blocked or Hold(Reason.DISARMED, words)
             elif facts.blocked is None and not facts.halted:
                 self.motors, self.climbs, self._parked = "armed", True, False
@@ -141,7 +143,7 @@ class LifeCycle:
         else:
             faults = [hold.text for hold in (facts.unfit, facts.blocked) if hold and hold.reason in _BY_HAND]
         if faults:
-            if given != self._explained or not self._is_ordered(tick):  # the first fault explains the cancellation
+            if given != self._explained or not self._is_ordered():  # the first fault explains the cancellation
                 self._cause = faults[0]
             self._cancelled, self._explained = tick, given
 
@@ -149,11 +151,11 @@ class LifeCycle:
         given = self._active_orders.arming_at
         return self._cancelled is not None and (given is None or given <= self._cancelled)
 
-    def _is_ordered(self, tick: int) -> bool:
+    def _is_ordered(self) -> bool:
         given = self._active_orders.arming_at
         if self.descent is not Descent.NONE or self._spent is None:
             return False
-        return self._at_boot and not self._flown if given is None else self._spent <= given >= tick - self._valid
+        return self._at_boot and not self._flown if given is None else self._spent <= given
 
     def _in_flight(self, facts: Facts, vehicle: LifeState) -> None:
         self.active, descends = True, self.descent is not Descent.NONE

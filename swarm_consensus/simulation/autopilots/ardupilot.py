@@ -165,8 +165,8 @@ class SimulatedArduPilot(Firmware):
 
     def _monitor(self) -> None:
         estimator = self.estimator
-        if not self.armed and (refusal := self.refusal()) != self._reported:
-            self._reported = refusal
+        if not self.armed and (refusal := self.refusal()) != self.reported:
+            self.reported = refusal
             if refusal:
                 self._say(f"PreArm: {refusal}")
         if estimator.glitch != self._glitch_reported:

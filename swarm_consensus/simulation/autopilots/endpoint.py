@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 
 from swarm_consensus.simulation.autopilots.firmware import (
     ACCEPTED,
+    BOOTING,
     DENIED,
     FAILED,
     REJECTED,
@@ -18,6 +19,7 @@ from swarm_consensus.vehicles.mavlink.place import HORIZONTAL_95
 from swarm_consensus.vehicles.mavlink.requests import (
     ARM,
     REQUEST_MESSAGE,
+    RUN_CHECKS,
     SET_INTERVAL,
     SET_MODE,
     TAKE_OFF,
@@ -31,7 +33,7 @@ from swarm_consensus.vehicles.mavlink.requests import (
 _QUADROTOR, _ARMED, _CUSTOM_MODE = 2, 128, 1
 _HEARTBEAT, _ORIGIN, _TIMESYNC, _CURRENT_MODE = 0, 49, 111, 436  # message numbers
 _INT32, _REAL32 = 6, 9  # MAV_PARAM_TYPE
-_PREARM = 1 << 28  # MAV_SYS_STATUS_PREARM_CHECK
+_PREARM, _MOTORS = 1 << 28, 1 << 15  # MAV_SYS_STATUS_PREARM_CHECK and _SENSOR_MOTOR_OUTPUTS
 _HALF = math.sqrt(0.5)
 _STATUS_S = 0.5  # PX4 sends CURRENT_MODE only when its status is updated: this often, and on each change
 _EARLY = 1e-6  # s, so that rounding never delays a message by a tick
@@ -115,7 +117,9 @@ class MavlinkEndpoint:
             return firmware.take_off(values)
         if number in (SET_INTERVAL, REQUEST_MESSAGE):
             return self._stream(round(values[0]), values[1] * 1e-6 if number == SET_INTERVAL else None)
-        return UNSUPPORTED
+        if number == RUN_CHECKS:
+            firmware.reported = None
+        return ACCEPTED if number == RUN_CHECKS else UNSUPPORTED
 
     def _disarm(self) -> int:
         if self._firmware.airborne:
@@ -181,12 +185,13 @@ class MavlinkEndpoint:
 
     def _system_status(self) -> MavlinkMessage:
         firmware = self._firmware
+        is_safe = firmware.switch_engaged or firmware.system_status == BOOTING
         return MavlinkMessage(
             mavpackettype="SYS_STATUS",
-            onboard_control_sensors_enabled=0 if self._is_px4 else _PREARM,
+            onboard_control_sensors_enabled=0 if self._is_px4 else _PREARM | _MOTORS * (not is_safe),
             onboard_control_sensors_health=_PREARM if firmware.armed or not firmware.refusal() else 0,
             battery_remaining=round(100.0 * firmware.charge),
-            voltage_battery=round(10267.0 + 2333.0 * firmware.charge),  # mV, three cells; 10.5 V at a tenth
+            voltage_battery=round(10267.0 + 2333.0 * firmware.charge) * firmware.has_battery,  # mV; 10.5 V at a tenth
             current_battery=1500 if firmware.armed else 0,  # cA
         )
 

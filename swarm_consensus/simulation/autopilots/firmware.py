@@ -93,6 +93,8 @@ class Firmware(ABC):
         self.charge = 1.0
         self.battery_critical = False
         self.switch_engaged = False  # ArduPilot's safety switch or PX4's kill switch, which prevents arming
+        self.awaits_button = False  # PX4's safety button has not been pressed
+        self.has_battery = True  # false: only USB powers the autopilot
         self.heading = 0.0  # rad, counter-clockwise from east
         self.sticks: Vector = ZERO  # m/s, world frame: the pilot's command in `pilot_mode`
         self.pilot_lands = False
@@ -102,7 +104,7 @@ class Firmware(ABC):
         self._left_ground = False  # in this flight
         self._armed_at = self._landed_at = self._flew_at = self._charged_at = -math.inf
         self._climbs_from = math.inf  # s, start of the take-off
-        self._reported = ""  # the pre-arm check that failed when it last reported them
+        self.reported: str | None = ""  # the pre-arm check that failed when it last reported them
         self._hold: Vector | None = None  # m, the position that the present mode holds
 
     @property

@@ -28,7 +28,7 @@ from swarm_consensus.simulation.autopilots.firmware import (
     MavlinkMessage,
 )
 from swarm_consensus.simulation.autopilots.guidance import limited
-from swarm_consensus.vehicles.mavlink.px4 import PX4, event_id
+from swarm_consensus.vehicles.mavlink.px4 import PX4
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 
 DEFAULTS = {
@@ -48,8 +48,9 @@ _COASTS_S = 7.3  # from the loss of GNSS until the flags of a predicted position
 _DEVIATION, _DEVIATION_GROWTH = 0.29, 0.055  # m, and m/s^2 without GNSS: 0.55 m after 2 s, 1.1 m after 4 s
 _LAND = 4  # of COM_OBL_RC_ACT
 _CHECK_SUMMARY, _FAILSAFE_HOLD, _FAILSAFE = 27825120, 30481910, 26528394  # event numbers
-_CHECKS = {"battery": 19404811, "position": 30612409, "kill": event_id("check_man_control_kill_engaged")}
-_ERROR, _OFFBOARD_MASK, _ACTION_LAND, _CRITICAL_BATTERY = 3, 0x4000, 7, 4  # in events
+_CHECKS = {"battery": 19404811, "position": 30612409, "kill": 25855193, "button": 17054001}
+_ARMABLE = 0x807F7BB0  # the modes that can be armed; every check but that of the position bars them all
+_ERROR, _INFO, _OFFBOARD_MASK, _ACTION_LAND, _CRITICAL_BATTERY = 3, 6, 0x4000, 7, 4  # in events
 
 
 class SimulatedPx4(Firmware):
@@ -145,8 +146,8 @@ class SimulatedPx4(Firmware):
 
     def refusal(self) -> str:
         """Return the pre-arm check that fails, or ''."""
-        if self.switch_engaged:
-            return "kill"
+        if self.switch_engaged or self.awaits_button:
+            return "kill" if self.switch_engaged else "button"
         if self.battery_critical:
             return "battery"
         if not self.estimator.valid or not self.estimator.has_fix or self.estimator.glitch:
@@ -168,11 +169,12 @@ class SimulatedPx4(Firmware):
             self._enter(mode)
             if self.failsafe == "battery":
                 self._report_battery()
-        if not self.armed and (refusal := self.refusal()) != self._reported:
-            self._reported = refusal
-            self._event(_CHECK_SUMMARY, b"")
+        if not self.armed and (refusal := self.refusal()) != self.reported:
+            self.reported = refusal
+            self._event(_CHECK_SUMMARY, struct.pack("<B3I", 0, 0, 0, _ARMABLE * (refusal in ("", "position"))))
             if refusal:
-                self._event(_CHECKS[refusal], struct.pack("<IB", _OFFBOARD_MASK, 0))
+                level = _INFO if refusal == "button" else _ERROR
+                self._event(_CHECKS[refusal], struct.pack("<IB", _OFFBOARD_MASK, 0), level)
 
     def _report_battery(self) -> None:
         if self.mode == "HOLD":
@@ -181,9 +183,9 @@ class SimulatedPx4(Firmware):
         else:
             self._event(_FAILSAFE, struct.pack("<IBB", _OFFBOARD_MASK, _ACTION_LAND, _CRITICAL_BATTERY))
 
-    def _event(self, number: int, arguments: bytes) -> None:
+    def _event(self, number: int, arguments: bytes, level: int = _ERROR) -> None:
         padded = list(arguments.ljust(40, b"\0"))
-        self.outbox.append(MavlinkMessage(mavpackettype="EVENT", id=number, log_levels=_ERROR, arguments=padded))
+        self.outbox.append(MavlinkMessage(mavpackettype="EVENT", id=number, log_levels=level, arguments=padded))
 
     def _failsafe(self) -> tuple[str, str]:
         """Return the cause of the most severe failsafe, or '', and the mode in which it flies."""

@@ -30,6 +30,7 @@ from swarm_consensus.robot.messages import Fix, LifeState, VehicleState, Velocit
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
+from swarm_consensus.vehicles.mavlink.interlocks import Interlocks
 from swarm_consensus.vehicles.mavlink.parameters import Stated
 from swarm_consensus.vehicles.mavlink.place import Accuracy, Seen, WorldTransform
 from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE, TAKE_OFF, FlightOrder, Fly, Request, Stay
@@ -86,7 +87,7 @@ class Pilot:
         self._task = task
         self.scanners = task.model.scanners
         self._orders = MotorOrders()
-        self._throttle = Throttle()
+        self._throttle, self._interlocks = Throttle(), Interlocks()
         self._accuracy = Accuracy(task.origin is not None, task.level)
         self._transform = WorldTransform(task.origin, task.model.height, task.level)
         self._tuning: Tuning | None = None
@@ -106,6 +107,7 @@ class Pilot:
         telemetry.update(message, now)
         if telemetry.restarts != restarts:
             self._tuning, self._had_mode = None, False
+            self._interlocks = Interlocks("the autopilot has rebooted", now)
             self._transform = WorldTransform(self._task.origin, self._task.model.height, self._task.level)
         if telemetry.armed != armed:
             self._rising = telemetry.armed and now - self._asked < ANSWER_S
@@ -113,6 +115,7 @@ class Pilot:
             self._asked = -math.inf
             self._orders.spent = not telemetry.armed and self._orders.order == "armed"
         self._flown = self._flown or telemetry.airborne
+        self._interlocks.take(message, telemetry, now)
         if self._tuning is not None and message.get_type() == "PARAM_VALUE":
             self._tuning.take_parameter(message.param_id, message.param_value, message.param_type)
 
@@ -144,7 +147,8 @@ class Pilot:
         telemetry, accuracy, tuning = self.heard, self._accuracy, self._tuning
         state, why = self._state(now)
         fix = Fix.LOST if telemetry.silent(now) else accuracy.fix(telemetry)
-        cancels = bool(self._orders.cancelled) or now - self._booted > SETTLE_S
+        cancels = bool(self._orders.cancelled) or (why != "" and why == self._interlocks.why(now))
+        cancels = cancels or now - self._booted > SETTLE_S
         return FlightReport(
             why=why,
             armed=telemetry.armed,
@@ -158,7 +162,7 @@ class Pilot:
     def tick(self, now: float) -> list[Request]:
         """Return the requests that are due; call it about twenty times a second."""
         telemetry, autopilot, task = self.heard, self.heard.autopilot, self._task
-        requests = telemetry_requests(telemetry, self._throttle, now)
+        requests = telemetry_requests(telemetry, self._throttle, now, self._interlocks.bars_arming is not False)
         if autopilot is None or telemetry.kind not in MULTIROTORS or telemetry.silent(now):
             self._trajectory = None
             self._watch(now)
@@ -196,7 +200,7 @@ class Pilot:
             return LifeState.PILOT if telemetry.armed else LifeState.PREFLIGHT, why
         if telemetry.armed:
             return self._armed_state(now, autopilot)
-        problem = next(self._problems(autopilot), "")
+        problem = self._interlocks.why(now) or next(self._problems(autopilot), "")
         if problem:
             return LifeState.PREFLIGHT, problem
         return LifeState.READY, next(self._orders.missing(now), "arming")
@@ -260,7 +264,7 @@ class Pilot:
                 f"the take-off altitude is {task.altitude:g} m, must be at least {LOWEST:g} m above the vehicle: "
                 "raise its position_m and altitude_m in the world file"
             )
-        if telemetry.fails_checks:
+        if telemetry.fails_checks or self._interlocks.bars_arming:
             yield telemetry.refusal
 
     def _act(self, state: LifeState, now: float, autopilot: Autopilot) -> list[Request]:  # noqa: PLR0911

@@ -27,44 +27,49 @@ HOLD_LAG_S = 0.6  # HOLD then aims at a point HOLD_LAG_S v + v^2 / (2 MPC_ACC_HO
 QUICKEST_S = SHORTEST + NOTICE_S + HOLD_LAG_S  # least sum of silence_s and lag_s that PX4 can keep
 _IDLE = "idle motors must stop by themselves"
 _OVERWRITES = "it would overwrite the speed limits"
-_ERROR = 3  # MAV_SEVERITY; a failed check that is this severe prevents arming
+_WARNING = 4  # MAV_SEVERITY; less severe checks do not prevent arming, except that of the safety switch
+# The arming checks of 1.15 and 1.16 by prefix, without those of other modes and the one for missing setpoints.
 _CHECKS = {
-    "check_armable_configuration": "COM_ARMABLE is 0",
-    "check_battery_low": "low battery",
-    "check_battery_preflight_low": "low battery",
-    "check_battery_critical": "critical battery",
-    "check_battery_emergency": "empty battery",
-    "check_battery_unhealthy": "unhealthy battery",
-    "check_system_usb_connected": "USB is connected",
-    "check_system_safety_button": "the safety button has not been pressed",
-    "check_system_no_global_pos": "no global position",
-    "check_system_no_home_pos": "no home position",
-    "check_man_control_kill_engaged": "the kill switch is engaged",
-    "check_man_control_rtl_engaged": "the return switch is engaged",
-    "check_modes_manual_control": "no RC input",
-    "check_modes_local_pos": "no position estimate",
-    "check_rc_dl_no_dllink": "no link to a ground station",
-    "check_estimator_heading_not_stable": "unstable heading estimate",
-    "check_estimator_hor_vel_not_stable": "unstable horizontal velocity estimate",
-    "check_estimator_vert_vel_not_stable": "unstable vertical velocity estimate",
-    "check_estimator_hor_pos_not_stable": "unstable position estimate",
-    "check_estimator_hgt_not_stable": "unstable altitude estimate",
-    "check_estimator_high_accel_bias": "high accelerometer bias",
-    "check_estimator_high_gyro_bias": "high gyro bias",
-    "check_estimator_mag_interference": "magnetic interference",
-    "check_imu_accel_inconsistent": "inconsistent accelerometers",
-    "check_imu_gyro_inconsistent": "inconsistent gyros",
-    "check_mag_consistency": "inconsistent compasses",
-    "check_accel_not_calibrated": "an accelerometer is not calibrated",
-    "check_gyro_not_calibrated": "a gyro is not calibrated",
-    "check_mag_not_calibrated": "a compass is not calibrated",
-    "check_failure_detector_roll": "the vehicle is tilted",
-    "check_failure_detector_pitch": "the vehicle is tilted",
-    "check_missing_fmu_sdcard": "no SD card",
-    "check_hardfault_present": "a crash dump is on the SD card",
-    "check_avionics_power_low": "low avionics voltage",
-    "check_avionics_power_missing": "no power module",
-    "check_cpuload_too_high": "high CPU load",
+    "": "above_wind_limits_warning baro_missing baro_no_data cpuload_too_high distance_sensor_invalid "
+    "distance_sensor_missing external_modes_unavailable external_modes_unresponsive flight_time_limit "
+    "high_wind_warning imu_accel_inconsistent imu_gyro_inconsistent man_control_landing_gear_up mission_failure "
+    "navigator_failure_hagl open_drone_id_missing open_drone_id_unhealthy optical_flow_sensor_invalid "
+    "optical_sensor_missing parachute_missing parachute_unhealthy power_oc_hipower power_oc_periph "
+    "power_oc_report ram_usage_too_high vtol_fixed_wing_system_failure wind_too_high",
+    "accel_": "missing no_data not_calibrated",
+    "airspeed_": "invalid no_data too_high",
+    "avionics_power_": "high low missing redundancy",
+    "battery_": "critical disconnected emergency fault low missing mode preflight_low rem_flight_time_low unhealthy",
+    "escs_": "fault offline telem_missing",
+    "estimator_": "gnss_fault gnss_warning_spoofing heading_not_stable hgt_est_err hgt_not_stable high_accel_bias "
+    "high_gyro_bias hor_pos_not_stable hor_vel_not_stable low_position_accuracy mag_fault "
+    "mag_interference missing_data nav_failure pos_est_err position_failure_imminent vel_est_err "
+    "vert_vel_not_stable yaw_est_err",
+    "estimator_gps_": "fix_too_low generic hor_pos_drift_too_high hor_pos_err_too_high hor_speed_drift_too_high "
+    "jamming_critical multiple_spoofing_indicated not_fusing num_sats_too_low pdop_too_high "
+    "speed_acc_too_low spoofed spoofing_indicated vert_pos_drift_too_high vert_pos_err_too_high "
+    "vert_speed_drift_too_high",
+    "failure_detector_": "alt arm_esc ext imbalanced_prop motor",
+    "gf_": "no_home violation_custom_gf violation_max_alt violation_max_hor_dist",
+    "gyro_": "missing no_data not_calibrated",
+    "mag_": "consistency fault missing no_data not_calibrated sys_has_mag_missing",
+    "missing_": "cpuload fmu_sdcard system_power",
+    "modes_": "angular_velocity attitude home_position local_alt",
+    "rc_": "dz_too_high max_too_high min_too_small trim_too_high trim_too_small",
+    "system_": "arm_auth_failed avoidance_not_ready flight_term_active no_global_pos no_home_pos usb_connected "
+    "vtol_in_fw_mode vtol_in_transition",
+}
+_WORDED = {  # checks whose names do not explain them
+    "armable_configuration": "COM_ARMABLE is 0",
+    "man_control_kill_engaged": "the kill switch is engaged",
+    "man_control_rtl_engaged": "the return switch is engaged",
+    "system_safety_button": "the safety switch is engaged",
+    "modes_local_pos": "no position estimate",
+    "modes_global_pos": "no global position",
+    "rc_dl_no_dllink": "no link to a ground station",
+    "failure_detector_roll": "the vehicle is tilted",
+    "failure_detector_pitch": "the vehicle is tilted",
+    "hardfault_present": "a crash dump is on the SD card",
 }
 _CAUSE_AT = {"commander_failsafe_enter": 5, "commander_failsafe_enter_hold": 7}  # byte of the arguments
 _CAUSES = {
@@ -175,13 +180,15 @@ def event_id(name: str) -> int:
 
 
 REPORT = event_id("commander_arming_check_summary")  # begins each complete list of failed checks
-_CHECK_IDS = {event_id(name): text for name, text in _CHECKS.items()}
+SAFETY_BUTTON = event_id("check_system_safety_button")
+_NAMES = [prefix + name for prefix, names in _CHECKS.items() for name in names.split()]
+_CHECK_IDS = {event_id(f"check_{name}"): _WORDED.get(name, name.replace("_", " ")) for name in (*_NAMES, *_WORDED)}
 _CAUSE_IDS = {event_id(name): index for name, index in _CAUSE_AT.items()}
 
 
 def failed_check(number: int, log_levels: int) -> str:
     """Return the check whose failure an event reports, or '' for any other event."""
-    return _CHECK_IDS.get(number, "") if log_levels & 0xF <= _ERROR else ""
+    return _CHECK_IDS.get(number, "") if log_levels & 0xF <= _WARNING or number == SAFETY_BUTTON else ""
 
 
 def failsafe_cause(number: int, arguments: Sequence[int]) -> str:

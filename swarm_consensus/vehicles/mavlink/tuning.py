@@ -125,8 +125,8 @@ class Throttle:
         return True
 
 
-def telemetry_requests(telemetry: Telemetry, throttle: Throttle, now: float) -> list[Request]:
-    """Return the requests for streams and single messages that are due at a time, s."""
+def telemetry_requests(telemetry: Telemetry, throttle: Throttle, now: float, doubts: bool) -> list[Request]:
+    """Return the requests for messages that are due at a time, s. `doubts` is true if PX4's checks may fail."""
     autopilot = telemetry.autopilot
     if autopilot is None:
         return []
@@ -144,7 +144,7 @@ def telemetry_requests(telemetry: Telemetry, throttle: Throttle, now: float) -> 
     late = not telemetry.airborne or "CURRENT_MODE" not in telemetry.names
     if autopilot.streamed and late and throttle.due("heartbeat", now, POLL_S):
         requests.append(FlightOrder(REQUEST_MESSAGE, (float(HEARTBEAT),)))
-    refuses = now - telemetry.refused < AGAIN_S or (telemetry.fails_checks and not telemetry.armed)
+    refuses = now - telemetry.refused < AGAIN_S or ((doubts or telemetry.fails_checks) and not telemetry.armed)
     if autopilot.streamed and refuses and throttle.due("checks", now, REFRESH_S):
         requests.append(FlightOrder(RUN_CHECKS))  # PX4 lists failed checks only when they change, or on request
     return requests
