@@ -46,7 +46,7 @@ class KnownPlaces:
         self.stays: vec[i64] = vec[i64]([0] * count)  # tick until which each has announced a stop
         # upper bound on the ticks for which each moved after its state; finite if it is known to have stopped
         self.walks: vec[i64] = vec[i64]([FOR_EVER] * count)
-        self.strays: vec[float] = vec[float]([math.inf] * count)  # m, upper bound on that motion
+        self.max_travel: vec[float] = vec[float]([math.inf] * count)  # m, upper bound on that motion
         self._steps: vec[float] = vec[float]([peer.speed * config.period for peer in peers])  # m, longest step per tick
         self._steps[own] = 0.0
         self.x: vec[float] = vec[float]([_FAR] * count)  # m, setpoints
@@ -68,7 +68,7 @@ class KnownPlaces:
             append(self.stays, 0),
             append(self.walks, FOR_EVER),
         )
-        self.strays = append(self.strays, math.inf)
+        self.max_travel = append(self.max_travel, math.inf)
         u, v, w = [*self.u, _FAR], [*self.v, _FAR], [*self.w, _FAR]
         self.x, self.y, self.z = append(self.x, _FAR), append(self.y, _FAR), append(self.z, _FAR)
         self.rho, self.distance = append(self.rho, 0.0), append(self.distance, _FAR)
@@ -85,7 +85,7 @@ class KnownPlaces:
 
     def forget(self, robot: i64) -> None:
         """Remove a robot's state."""
-        self.ticks[robot], self.stays[robot], self.strays[robot] = NEVER, 0, math.inf
+        self.ticks[robot], self.stays[robot], self.max_travel[robot] = NEVER, 0, math.inf
         self.put(robot, _FAR, _FAR, _FAR)
         self.trail(robot, _FAR, _FAR, _FAR)
 

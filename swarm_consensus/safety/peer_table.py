@@ -269,7 +269,7 @@ class PeerTable:
     def _learn(self, robot: i64, tick: i64, x: float, y: float, z: float) -> None:
         places = self.places
         first = places.ticks[robot] < 0
-        places.ticks[robot], places.strays[robot] = tick, math.inf
+        places.ticks[robot], places.max_travel[robot] = tick, math.inf
         self.lease.note_alive(robot, tick)
         places.put(robot, x, y, z)
         if first:
@@ -409,7 +409,7 @@ class PeerTable:
         if not self.is_stationary(robot) or 0 <= places.ticks[robot] < self.lease.last[robot]:
             return  # the limit applies to its last state, which other robots have and will relay
         distance, least = places.gap[robot], self.contact[robot]
-        bound = places.strays[robot] = min(places.strays[robot], farthest_travel(distance, distance - least))
+        bound = places.max_travel[robot] = min(places.max_travel[robot], farthest_travel(distance, distance - least))
         if self.is_uncertain[robot] or not self._config.roster[self._own].flies:
             gap = self.gap(robot)  # above or below the region, this robot must still be able to leave sideways
             bound = min(bound, farthest_travel(gap.across, gap.distance - least))

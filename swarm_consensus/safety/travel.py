@@ -58,7 +58,7 @@ class Odometer:
 
     def speed_limit(self, tick: i64, places: KnownPlaces, lease: Lease, contact: vec[float]) -> float:
         """Return the speed that keeps the invariant with every robot, m/s. `contact` is S by robot index, m."""
-        room, anybody = math.inf, lease.newest_grant()
+        allowed, anybody = math.inf, lease.newest_grant()
         robot: i64 = 0
         while robot < len(contact):
             granted = max(lease.granted[robot] if lease.is_direct(robot, tick) else anybody, tick - self._window)
@@ -66,6 +66,6 @@ class Odometer:
             most = self._stride * float(tick - granted)
             if robot != self._own and most + self._longest > _BETA * max(near - most, least):
                 travel = self._since(granted)  # D was at least S at that state, and is at least near - travel
-                room = min(room, _BETA * max(near - travel, least) - travel)
+                allowed = min(allowed, _BETA * max(near - travel, least) - travel)
             robot += 1
-        return max(room, 0.0) / self._ahead
+        return max(allowed, 0.0) / self._ahead
