@@ -116,7 +116,8 @@ def test_arducopter_glitch_widens_the_bound_and_does_not_move_the_odometry() -> 
 @pytest.mark.parametrize(("name", "lost"), [("arducopter_gnss", 78.15), ("px4_gnss", 17.5)])
 def test_gnss_loss_is_reported_within_a_second(name: str, lost: float) -> None:
     steps = replay(name)
-    before, after, back = (steps[round((lost + time) / 0.05)] for time in (-0.1, 1.0, 5.0))
+    # The fix returns after 3.5 s. PX4 then corrects its position by 1.1 m, which stops the drone for another second.
+    before, after, back = (steps[round((lost + time) / 0.05)] for time in (-0.1, 1.0, 6.0))
     assert [step.report.vehicle.state for step in (before, after, back)] == [IN_SWARM, FAILSAFE, IN_SWARM]
     assert after.report.vehicle.fix is Fix.LOST
     assert after.seen is not None

@@ -33,7 +33,7 @@ DEFAULTS = {
     "BATT_LOW_MAH": 0.0, "BATT_CRT_VOLT": 0.0, "BATT_CRT_MAH": 0.0, "FENCE_ENABLE": 0, "FENCE_AUTOENABLE": 0,
     "FENCE_TYPE": 7, "FENCE_ACTION": 1, "FENCE_RADIUS": 150.0, "FENCE_ALT_MAX": 100.0, "FENCE_ALT_MIN": -10.0,
     "FENCE_MARGIN": 2.0, "FENCE_TOTAL": 0, "AVOID_ENABLE": 3, "PRX1_TYPE": 0, "AVD_ENABLE": 0, "PLND_ENABLED": 0,
-    "EK3_SRC1_POSXY": 3,
+    "EK3_SRC1_POSXY": 3, "EK3_SRC1_POSZ": 1, "EK3_OGN_HGT_MASK": 0,
     "WP_SPD": 10.0, "WP_SPD_UP": 2.5, "WP_SPD_DN": 1.5, "RTL_SPEED_MS": 0.0, "LAND_SPD_MS": 0.5,
     "LAND_SPD_HIGH_MS": 0.0, "WP_ACC": 2.5, "PSC_JERK_NE": 5.0, "WP_ACC_Z": 1.0, "PSC_JERK_D": 5.0,
 }  # fmt: skip
@@ -165,6 +165,7 @@ class SimulatedArduPilot(Firmware):
 
     def _monitor(self) -> None:
         estimator = self.estimator
+        estimator.gnss_height = self.parameters["EK3_SRC1_POSZ"] == 3
         if not self.armed and (refusal := self.refusal()) != self.reported:
             self.reported = refusal
             if refusal:

@@ -15,7 +15,8 @@ from swarm_consensus.simulation.autopilots.firmware import (
     Firmware,
     MavlinkMessage,
 )
-from swarm_consensus.vehicles.mavlink.place import HORIZONTAL_95
+from swarm_consensus.vehicles.mavlink.jumps import HORIZONTAL_95
+from swarm_consensus.vehicles.mavlink.link import COMPANION
 from swarm_consensus.vehicles.mavlink.requests import (
     ARM,
     REQUEST_MESSAGE,
@@ -100,7 +101,8 @@ class MavlinkEndpoint:
         firmware = self._firmware
         if isinstance(request, FlightOrder):
             result = self._command(request.number, (*request.values, *(0.0,) * (7 - len(request.values))))
-            firmware.outbox.append(MavlinkMessage(mavpackettype="COMMAND_ACK", command=request.number, result=result))
+            answer = {"command": request.number, "result": result, "target_component": COMPANION}
+            firmware.outbox.append(MavlinkMessage(mavpackettype="COMMAND_ACK", **answer))
         elif isinstance(request, ParameterRead | Write):
             self._parameter(request)
         else:
@@ -198,15 +200,17 @@ class MavlinkEndpoint:
     def _gnss(self) -> MavlinkMessage:
         firmware = self._firmware
         sortie, estimator = firmware.sortie, firmware.estimator
-        accuracy = sortie.gnss_accuracy_m
+        accuracy = sortie.gnss_accuracy_m if estimator.accuracy is None else estimator.accuracy
         if accuracy is None:
             accuracy = max(sortie.gnss_error_m[1] / HORIZONTAL_95, LEAST_ACCURACY)
-        latitude, longitude = (0, 0) if firmware.frame is None else firmware.frame.to_global(estimator.measured)
+        north, east, up = (0, 0, 0) if firmware.frame is None else firmware.frame.to_global(estimator.measured)
         return MavlinkMessage(
             mavpackettype="GPS_RAW_INT",
             fix_type=3 if estimator.has_fix else 1,
-            lat=latitude,
-            lon=longitude,
+            time_usec=round(1e6 * (firmware.now - firmware.booted)),
+            lat=north,
+            lon=east,
+            alt=up,
             h_acc=round(1000.0 * accuracy),
             v_acc=round(1000.0 * accuracy),
         )

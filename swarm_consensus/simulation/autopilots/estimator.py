@@ -1,4 +1,4 @@
-"""An autopilot's state estimator: its local frame, slow drift, GNSS glitches and GNSS loss."""
+"""An autopilot's state estimator: its local frame, slow drift, height source, GNSS glitches and GNSS loss."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from swarm_consensus.vehicles.mavlink.frames import Projection
 
 ZERO: Vector = (0.0, 0.0, 0.0)
 GATE = 3.8  # m: ArduCopter's innovation test ratio was 1.34 for a GNSS step of 5 m, and 7.6 for one of 30 m
+WIDENS = 0.1  # m/s, growth of the gate while fixes are rejected: that ratio fell to 1.06 within 10 s
 ABSORBS = 0.6  # m/s, at which the estimate follows a step within the gate: ArduCopter took 4 s for 2 m
 FASTEST_DRIFT = 3.0  # m/s, of dead reckoning
 _SPAN = 100.0  # m, over which the projection is linearised
@@ -60,6 +61,9 @@ class Estimator:
     def __init__(self, drift: SensorDrift, traits: EstimatorTraits, period: float) -> None:
         self.offset = 0j  # m, GNSS glitch offset; set by faults
         self.jammed = False  # the receiver has no signal; set by faults
+        self.height_offset = 0.0  # m, error of the receiver's altitude
+        self.accuracy: float | None = None  # m, RMS error that the receiver claims; None: as the world file says
+        self.gnss_height = False  # the height follows the receiver, not the barometer; set by the parameters
         self.position = ZERO  # m
         self.error = ZERO  # m, estimation error, excluding resets
         self.velocity_error = 0j  # m/s
@@ -69,23 +73,23 @@ class Estimator:
         self.valid = False  # the horizontal position is valid
         self.glitch = False  # the glitch flag that the autopilot reports
         self.test_ratio = 0.0  # innovation test ratio of the GNSS position; above 1 it is rejected
-        self._drift, self._traits, self._period = drift, traits, period
+        self.drift, self._traits, self._period = drift, traits, period
         self._body = ZERO
         self._absorbed = self._jumped = 0j  # m, the errors that faults have caused, gradually and in resets
-        self._ready_at = math.inf
+        self._gate, self._barometer, self._ready_at = GATE, 0.0, math.inf  # the second: m, offset of its height
         self._agreed_at = self._flagged_at = self._signal_at = self._jammed_at = -math.inf
 
     @property
     def measured(self) -> Vector:
         """The position that the GNSS receiver reports, m."""
-        x, y, z = self.position
+        x, y, _ = self.position
         innovation = self.offset - self._absorbed - self._jumped
-        return x + innovation.real, y + innovation.imag, z
+        return x + innovation.real, y + innovation.imag, self._body[2] + self.height_offset
 
     @property
     def direction(self) -> complex:
         """The direction of the dead-reckoning error, as a unit vector."""
-        return self._drift.direction
+        return self.drift.direction
 
     def restart(self, ready_at: float) -> None:
         """Invalidate the position until the time `ready_at`, s."""
@@ -104,8 +108,13 @@ class Estimator:
         self.outage = now - self._signal_at
         self.has_fix = self.outage < traits.fix_delay
         self.glitch = now - self._flagged_at <= traits.flag_hold
-        east, north, up = self._drift.at(now)
-        east, north = east + self._absorbed.real, north + self._absorbed.imag
+        east, north, up = self.drift.at(now)
+        if now < self._ready_at + self._period:  # the origin takes the altitude of the first fix, and keeps it
+            self._barometer = self.height_offset
+        elif self.gnss_height and self.has_fix:
+            most = ABSORBS * self._period
+            self._barometer += min(max(self.height_offset - self._barometer - up, -most), most)
+        east, north, up = east + self._absorbed.real, north + self._absorbed.imag, up + self._barometer
         self.error = (east, north, up)
         self.position = (x + east + self._jumped.real, y + north + self._jumped.imag, z + up)
 
@@ -120,12 +129,13 @@ class Estimator:
     def _fuse(self, now: float) -> None:
         traits, innovation = self._traits, self.offset - self._absorbed - self._jumped
         self._signal_at, self.velocity_error, size = now, 0j, abs(innovation)
-        self.test_ratio = size / GATE
+        self._gate = GATE if size <= GATE else self._gate + WIDENS * self._period
+        self.test_ratio = size / self._gate
         if not self.valid:
             if now - self._jammed_at >= traits.recovery:
                 self.valid = True
                 self._reset(innovation, now)
-        elif size <= GATE:
+        elif size <= self._gate:
             self._agreed_at = now
             self._absorbed += innovation * min(ABSORBS * self._period / size, 1.0) if size else 0j
         elif now - self._agreed_at >= traits.reset:
@@ -168,10 +178,11 @@ class LocalFrame:
         x, y = position[0] - self._east, position[1] - self._north
         return a * x + b * y, c * x + d * y, self._up - position[2]
 
-    def to_global(self, position: Vector) -> tuple[int, int]:
-        """Return latitude and longitude of a point of the world frame, in 1e-7 deg."""
-        latitude, longitude = self._project(*self.to_local(position)[:2])
-        return round(latitude * 1e7), round(longitude * 1e7)
+    def to_global(self, position: Vector) -> tuple[int, int, int]:
+        """Return latitude and longitude, in 1e-7 deg, and altitude, mm, of a point of the world frame."""
+        north, east, down = self.to_local(position)
+        latitude, longitude = self._project(north, east)
+        return round(latitude * 1e7), round(longitude * 1e7), round(self.origin[2] - down * 1e3)
 
     def to_world(self, north: float, east: float, down: float) -> Vector:
         """Return east, north and up of a point of the local frame, m."""

@@ -1,6 +1,6 @@
 """A stand-in for PX4, with the timings and flags that version 1.16.0 showed in its built-in simulator.
 
-That simulator has no GNSS glitches: the reaction to one follows the source code.
+The reaction to a GNSS glitch and the height source follow the source code of 1.15 and 1.16.
 """
 
 from __future__ import annotations
@@ -40,10 +40,11 @@ DEFAULTS = {
     "MPC_XY_VEL_MAX": 12.0, "MPC_Z_VEL_MAX_UP": 3.0, "MPC_Z_VEL_MAX_DN": 1.5, "MPC_XY_VEL_ALL": -10.0,
     "MPC_Z_VEL_ALL": -3.0, "MPC_LAND_SPEED": 0.7, "MPC_ACC_HOR": 3.0, "MPC_JERK_AUTO": 4.0, "MPC_XY_P": 0.95,
     "MPC_XY_VEL_P_ACC": 1.8, "MPC_TILTMAX_AIR": 45.0, "COM_DISARM_LAND": 2.0, "COM_DISARM_PRFLT": 10.0,
-    "COM_SPOOLUP_TIME": 1.0, "MAV_FWDEXTSP": 1, "COM_THROW_EN": 0,
+    "COM_SPOOLUP_TIME": 1.0, "MAV_FWDEXTSP": 1, "COM_THROW_EN": 0, "EKF2_HGT_REF": 1, "EKF2_GPS_CTRL": 7,
 }  # fmt: skip
 _FLAGS_GOOD, _FLAGS_COASTING, _FLAGS_NO_POSITION = 0x37F, 0x365, 0x65  # ESTIMATOR_STATUS_FLAGS
 _FLAG_AT_REST, _FLAG_GLITCH = 0x80, 0x400
+_FLAGS_GLITCHES = 0x01100000  # version; 1.15 rejects a fix without setting the flag
 _COASTS_S = 7.3  # from the loss of GNSS until the flags of a predicted position clear
 _DEVIATION, _DEVIATION_GROWTH = 0.29, 0.055  # m, and m/s^2 without GNSS: 0.55 m after 2 s, 1.1 m after 4 s
 _LAND = 4  # of COM_OBL_RC_ACT
@@ -79,6 +80,7 @@ class SimulatedPx4(Firmware):
     _armable_mode = "HOLD"  # the last intended mode that allows arming; restored on disarming
     _battery_since = math.inf  # s, start of the battery failsafe
     _battery_overridden = False
+    _reference = 1.0  # EKF2_HGT_REF at the boot
 
     @property
     def landed_state(self) -> int:
@@ -90,7 +92,7 @@ class SimulatedPx4(Firmware):
     @property
     def system_status(self) -> int:
         """MAV_STATE."""
-        if self.armed:
+        if self.armed and not self.switch_engaged:
             return CRITICAL if self.failsafe else ACTIVE
         return TERMINATED if self.switch_engaged else UNINITIALISED if self.refusal() else STANDBY
 
@@ -136,10 +138,12 @@ class SimulatedPx4(Firmware):
         flags = (
             _FLAGS_GOOD if estimator.valid else _FLAGS_COASTING if estimator.outage < _COASTS_S else _FLAGS_NO_POSITION
         )
+        has_flag = self.traits.version >= _FLAGS_GLITCHES
         outage = estimator.outage if self.airborne else 0.0
         return MavlinkMessage(
             mavpackettype="ESTIMATOR_STATUS",
-            flags=flags | _FLAG_AT_REST * (not self.armed) | _FLAG_GLITCH * estimator.glitch,
+            flags=flags | _FLAG_AT_REST * (not self.armed) | _FLAG_GLITCH * (estimator.glitch and has_flag),
+            pos_horiz_ratio=estimator.test_ratio if flags != _FLAGS_NO_POSITION else math.nan,
             pos_horiz_accuracy=_DEVIATION + _DEVIATION_GROWTH * outage * outage,
             pos_vert_accuracy=_DEVIATION,
         )
@@ -164,6 +168,9 @@ class SimulatedPx4(Firmware):
         return REJECTED
 
     def _monitor(self) -> None:
+        if self.now < self.booted + self.sortie.boot_s:  # the reference is chosen when the sensors start
+            self._reference = self.parameters["EKF2_HGT_REF"]
+        self.estimator.gnss_height = self._reference == 1 and bool(int(self.parameters["EKF2_GPS_CTRL"]) & 2)
         self.failsafe, mode = self._failsafe() if self.armed else ("", self.intended_mode)
         if mode != self.mode:
             self._enter(mode)

@@ -26,6 +26,7 @@ class Stated:
     speed: float  # m/s, the robot's limit
     model: VehicleModel
     extent: tuple[float, float] = (0.0, 0.0)  # m, greatest distance and altitude from its start; 0: not known
+    barometric: bool = False  # it flies outdoors, and its altitude is measured from the pad
 
     def deceleration(self) -> float:
         """Return the least deceleration, m/s^2, that keeps the stated stopping distance from full speed."""
@@ -60,6 +61,7 @@ class Rule:
     names: Mapping[str, float]  # from the newest firmware to the oldest, each with its conversion factor to SI
     why: str  # the consequence of a wrong value
     among: tuple[float, ...] = ()  # allowed values, the recommended one first
+    clear: int = 0  # bit mask that must be clear
     most: Callable[[Stated], float] | None = None  # in SI
     least: Callable[[Stated, float], float] | None = None  # in SI, given the other parameter
     other: str = ""  # any name of the parameter on which the least value depends
@@ -67,6 +69,7 @@ class Rule:
     instead: str = ""  # advice if no accepted value satisfies the rule
     optional: bool = False  # not every firmware has it
     when: tuple[str, ...] = ()  # the rule applies only if one of these parameters is positive
+    barometric: bool = False  # the rule applies only with `Stated.barometric`
     manual: bool = False  # a safety setting that is the user's choice, so the driver never changes it
 
 
@@ -96,6 +99,7 @@ class ParameterFault:
 LONGER = "the vehicle would take longer to stop than the world file states"
 CROSSES = "a return to launch would cross the paths of other robots"
 FASTER = "the autopilot would fly faster than other robots expect"
+WANDERS = "the altitude must rest on the barometer, since GNSS height wanders by metres; with RTK, use level:=false"
 MEASURE = "state the measured lag_s and braking_m_s2 in the world file"
 _SLOWER = "give the vehicle a higher speed in the world file"
 _FENCED = "the autopilot's fence lies inside the world; widen it, or shrink bounds_m and altitude_m"
@@ -153,7 +157,7 @@ def untold(rules: Sequence[Rule], found: Mapping[str, ParameterValue]) -> list[s
 
 def check(rules: Sequence[Rule], found: Mapping[str, ParameterValue], stated: Stated) -> list[ParameterFault]:
     """Return the parameters that break their rules, in the order of the rules."""
-    known = [(rule, _reported(rule, found)) for rule in rules]
+    known = [(rule, _reported(rule, found)) for rule in rules if stated.barometric or not rule.barometric]
     faults = []
     for rule, reported in known:
         if reported is not None and (
@@ -178,6 +182,9 @@ def _other(rule: Rule, known: Sequence[tuple[Rule, tuple[str, float, float] | No
 
 
 def _fault(rule: Rule, name: str, value: float, unit: float, stated: Stated, other: float) -> ParameterFault | None:
+    if rule.clear:
+        rest = int(value) & ~rule.clear if math.isfinite(value) else 0
+        return None if value == rest else ParameterFault(name, value, rest, str(rest), rule.why)
     if rule.among:
         either = " or ".join(f"{each:g}" for each in rule.among)
         repair = None if rule.manual else rule.among[0]

@@ -168,11 +168,12 @@ class Pilot:
             self._watch(now)
             return requests
         if self._tuning is None:
-            self._tuning = Tuning(autopilot, Stated(task.speed, task.model, task.extent), task.configure)
+            stated = Stated(task.speed, task.model, task.extent, task.level and task.origin is not None)
+            self._tuning = Tuning(autopilot, stated, task.configure)
         self._transform.update(
             telemetry, now, grounded=not telemetry.armed or (telemetry.landed == ON_GROUND and not self._flown)
         )
-        self._accuracy.update(telemetry, now)
+        self._accuracy.update(telemetry, self._transform, now)
         writable = not (telemetry.armed or self.others or autopilot.unsupported(telemetry.version))
         return requests + self._tuning.tick(now, writable) + self._act(self._watch(now), now, autopilot)
 
@@ -220,7 +221,8 @@ class Pilot:
             return LifeState.LANDING, "landing"
         fix = self._accuracy.fix(telemetry)
         if self._rising and not self._flown:
-            if telemetry.follows_setpoints and fix is Fix.GOOD and self._orders.is_armed(now):
+            is_fit = telemetry.follows_setpoints and fix is Fix.GOOD and not telemetry.terminated
+            if is_fit and self._orders.is_armed(now):
                 return LifeState.ARMED, "armed"
             return LifeState.LANDING, "take-off cancelled"
         if not telemetry.follows_setpoints:
@@ -231,8 +233,8 @@ class Pilot:
     def _guided_state(self, fix: Fix, autopilot: Autopilot) -> tuple[LifeState, str]:
         """Return the state of a vehicle that has taken off and is in GUIDED or OFFBOARD."""
         telemetry, tuning = self.heard, self._tuning
-        if fix is not Fix.GOOD:
-            return LifeState.FAILSAFE, f"stopped: {_FIXES[fix]}"
+        if telemetry.terminated or fix is not Fix.GOOD:
+            return LifeState.FAILSAFE, f"stopped: {'the motors are killed' if telemetry.terminated else _FIXES[fix]}"
         if self._rising or telemetry.landed == TAKING_OFF:
             return LifeState.TAKING_OFF, "taking off"
         if telemetry.landed == ON_GROUND:
@@ -255,8 +257,7 @@ class Pilot:
         fix = self._accuracy.fix(telemetry)
         if fix is not Fix.GOOD:
             yield f"waiting for GNSS: {_FIXES[fix]}"
-        if self._transform.missing:
-            yield self._transform.missing
+        yield from filter(None, (self._transform.missing, self._accuracy.problem(telemetry)))
         if telemetry.landed != ON_GROUND:
             yield "waiting for the autopilot to detect the ground"
         if not self._transform.rise(telemetry, task.altitude) >= LOWEST:  # also true for nan

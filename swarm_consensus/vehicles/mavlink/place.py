@@ -5,14 +5,18 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
+from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.messages import Fix
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin, into_body, to_world
+from swarm_consensus.vehicles.mavlink.jumps import HORIZONTAL_95, LATENCY_S
 from swarm_consensus.vehicles.mavlink.telemetry import Telemetry
 
 WITHOUT_S = 5.0  # s, after which a vehicle that reports no global origin is taken to have none
-HORIZONTAL_95 = 1.62  # radius that holds 95 % of the positions, over the RMS horizontal error of a receiver
-VERTICAL_95 = 1.96  # the same for a standard deviation in one dimension
+VERTICAL_95 = 1.96  # half of the interval that holds 95 % of the altitudes, over their standard deviation
+ROUGHEST = 0.5  # m, largest vertical standard deviation of a receiver on which an altitude may rest
+PRECISE = 0.25  # m, the same for the change of a receiver's altitude, against which the barometer is checked
+CORRECTION_S = 1.0  # for which the position counts as lost after a correction, so that the robot expects the jump
 SETTLE_S = 5.0  # time for which a bound must be too wide before it shrinks
 WIDEST = 1000.0  # m
 
@@ -39,13 +43,17 @@ class WorldTransform:
         Resting height of the body's centre above the ground, m.
     level
         Whether all vehicles start at the altitude of the origin. Altitude is then measured from the ground on which the
-        vehicle last stood, because GNSS altitude is wrong by metres.
+        vehicle last stood, because GNSS altitude is wrong by metres. Otherwise that ground has the receiver's
+        altitude. The estimator's origin is no reference: it keeps the error of the first fix.
     """
 
     def __init__(self, origin: GeoPlace | None, height: float, level: bool) -> None:
         self.missing = "waiting for the estimator"  # why the transform is not known, or ''
         self._origin, self._height, self._level = origin, height, level
         self._ground: float | None = None  # m, down coordinate of the body's centre when it was last on the ground
+        self._datum: float | None = None  # m above sea level, of the estimator's zero by the receiver at that time
+        self.datum_accuracy = 0.0  # m, its standard deviation
+        self.drift = 0.0  # m, by which the receiver's altitude has risen above the odometry since then
         self._since: float | None = None  # when the estimator first had a position but no global origin
         self._local = False  # the estimator's frame is the world frame, even if an origin is reported later
 
@@ -55,6 +63,12 @@ class WorldTransform:
             self._ground = telemetry.motion.position[2]
         elif self._ground is None and telemetry.home is not None:  # the driver has started in the air
             self._ground = telemetry.home
+        gnss, motion, position = telemetry.gnss, telemetry.motion, telemetry.position
+        if gnss is not None and motion is not None and position is not None and telemetry.has_fix:
+            datum, slack = gnss.altitude + position[2], LATENCY_S * abs(motion.velocity[2])
+            if grounded or self._datum is None:
+                self._datum, self.datum_accuracy = datum, gnss.vertical
+            self.drift = min(max(self.drift, datum - self._datum - slack), datum - self._datum + slack)
         self.missing = self._missing(telemetry, now)
         if not (self.missing or self._local) and self._level and self._ground is None:  # indoors PX4 has no home
             self.missing = "waiting for the autopilot's home position"
@@ -88,7 +102,7 @@ class WorldTransform:
         motion, position = telemetry.motion, telemetry.position
         if motion is None or position is None or self.missing:
             return None
-        north, east, down = position
+        north, east, down = _corrected(position, telemetry)
         if self._origin is not None:
             if telemetry.origin is None:  # the autopilot has rebooted
                 return None
@@ -111,7 +125,7 @@ class WorldTransform:
             return self._height + self._ground - down
         if self._origin is None or telemetry.origin is None:
             return -down
-        return telemetry.origin.altitude - down - self._origin.altitude
+        return (telemetry.origin.altitude if self._datum is None else self._datum) - down - self._origin.altitude
 
 
 class Bound:
@@ -144,25 +158,45 @@ class Accuracy:
     def fix(self, telemetry: Telemetry) -> Fix:
         """Return the state of the position estimate. A receiver that never had a fix does not count."""
         satellites = self._outdoors and telemetry.gnss is not None
-        if telemetry.unsure() or (satellites and not telemetry.has_fix):
+        jumped = telemetry.heard - telemetry.resets.corrected_at < CORRECTION_S
+        if telemetry.unsure() or jumped or (satellites and not telemetry.has_fix):
             return Fix.LOST
         return Fix.GLITCH if satellites and telemetry.glitch else Fix.GOOD
 
-    def update(self, telemetry: Telemetry, now: float) -> None:
+    def problem(self, telemetry: Telemetry) -> str:
+        """Return why the altitude is too uncertain for a take-off, or ''."""
+        gnss = telemetry.gnss
+        if self._level or not self._outdoors or gnss is None or 0.0 < gnss.vertical <= ROUGHEST:
+            return ""
+        return (
+            f"the receiver's vertical accuracy is {f'{gnss.vertical:g} m' if gnss.vertical else 'not reported'}, "
+            f"must be at most {ROUGHEST:g} m with level:=false: wait for RTK, or use level:=true on level ground"
+        )
+
+    def update(self, telemetry: Telemetry, transform: WorldTransform, now: float) -> None:
         """Update the bounds at a time, s.
 
         The estimator's own accuracy is only a lower limit: it treats GNSS errors as independent, and they are not.
         """
         horizontal, vertical = (0.0, 0.0) if telemetry.unsure() else telemetry.deviation
-        if self._outdoors and telemetry.gnss is not None:
-            horizontal = max(horizontal, telemetry.gnss.horizontal)
-            vertical = vertical if self._level else max(vertical, telemetry.gnss.vertical)
+        gnss, resets = telemetry.gnss, telemetry.resets
+        shift, rise = resets.error(now), abs(resets.offset[2])
         if self._level:
             vertical *= math.sqrt(2.0)  # the altitude is the difference of two estimates
-        north, east, down = telemetry.resets.offset
-        shift = max(math.hypot(north, east), _disagreement(telemetry) if self.fix(telemetry) is Fix.GLITCH else 0.0)
+        if self._outdoors and gnss is not None:
+            horizontal = max(horizontal, gnss.horizontal)
+            if telemetry.has_fix and (telemetry.glitch or resets.recovers(now)):
+                shift = max(shift, _disagreement(telemetry))
+            receiver = math.hypot(gnss.vertical, transform.datum_accuracy if self._level else 0.0)
+            if not self._level or 0.0 < receiver <= PRECISE:
+                vertical, rise = max(vertical, receiver), max(rise, abs(transform.drift))
         self.horizontal.update(HORIZONTAL_95 * horizontal + shift, now)
-        self.vertical.update(VERTICAL_95 * vertical + abs(down), now)
+        self.vertical.update(VERTICAL_95 * vertical + rise, now)
+
+
+def _corrected(position: Vector, telemetry: Telemetry) -> Vector:
+    """Return the continuous position with those resets that are corrections: north, east, down, m."""
+    return position[0] + telemetry.resets.corrected.real, position[1] + telemetry.resets.corrected.imag, position[2]
 
 
 def _disagreement(telemetry: Telemetry) -> float:
@@ -170,5 +204,5 @@ def _disagreement(telemetry: Telemetry) -> float:
     origin, gnss, position, autopilot = telemetry.origin, telemetry.gnss, telemetry.position, telemetry.autopilot
     if origin is None or gnss is None or position is None or autopilot is None:
         return 0.0
-    estimate = autopilot.projection(origin.latitude, origin.longitude, position[0], position[1])
+    estimate = autopilot.projection(origin.latitude, origin.longitude, *_corrected(position, telemetry)[:2])
     return math.hypot(*from_origin(GeoPlace(*estimate, origin.altitude), gnss.latitude, gnss.longitude))

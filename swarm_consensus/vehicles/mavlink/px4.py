@@ -14,6 +14,7 @@ from swarm_consensus.vehicles.mavlink.parameters import (
     LONGER,
     MEASURE,
     SHORTEST,
+    WANDERS,
     Rule,
     Stated,
     fence,
@@ -26,6 +27,7 @@ NOTICE_S = 0.2  # PX4 enters HOLD up to this long after COM_OF_LOSS_T
 HOLD_LAG_S = 0.6  # HOLD then aims at a point HOLD_LAG_S v + v^2 / (2 MPC_ACC_HOR) ahead
 QUICKEST_S = SHORTEST + NOTICE_S + HOLD_LAG_S  # least sum of silence_s and lag_s that PX4 can keep
 _IDLE = "idle motors must stop by themselves"
+_REFERENCE = f"unless EKF2_HGT_REF has been 0 since the boot, the height follows GNSS; {WANDERS}"
 _OVERWRITES = "it would overwrite the speed limits"
 _WARNING = 4  # MAV_SEVERITY; less severe checks do not prevent arming, except that of the safety switch
 # The arming checks of 1.15 and 1.16 by prefix, without those of other modes and the one for missing setpoints.
@@ -121,6 +123,9 @@ RULES = (
     fence("GF_MAX_VER_DIST", 1, when=("GF_MAX_VER_DIST",)),
     Rule({"NAV_MIN_LTR_ALT": 1.0}, "the vehicle would climb in HOLD", among=(-1, 0), optional=True),
     Rule({"MAV_FWDEXTSP": 1.0}, "PX4 would ignore setpoints", among=(1,), optional=True),
+    Rule({"EKF2_HGT_REF": 1.0}, WANDERS, among=(0, 1, 3), optional=True, barometric=True, manual=True),  # 2: terrain
+    # Without GNSS height, PX4 falls back to the barometer at once. A new EKF2_HGT_REF would need a reboot.
+    Rule({"EKF2_GPS_CTRL": 1.0}, _REFERENCE, clear=2, optional=True, when=("EKF2_HGT_REF",), barometric=True),
     Rule({"COM_THROW_EN": 1.0}, "the vehicle would wait to be thrown", among=(0,), optional=True),
     Rule({"COM_DISARM_LAND": 1.0}, _IDLE, least=lambda *_: 0.5, limit=20.0, optional=True),
     Rule({"COM_DISARM_PRFLT": 1.0}, _IDLE, least=lambda *_: 5.0, limit=20.0, optional=True),

@@ -8,15 +8,15 @@ CURRENT_MODE (PX4)          custom_mode, intended_custom_mode (they differ durin
 EXTENDED_SYS_STATE          landed_state
 ATTITUDE_QUATERNION         q1 to q4, rollspeed, pitchspeed, yawspeed
 LOCAL_POSITION_NED          time_boot_ms, x, y, z, vx, vy, vz
-GPS_RAW_INT                 fix_type, lat, lon, h_acc, v_acc
+GPS_RAW_INT                 time_usec, fix_type, lat, lon, alt, h_acc, v_acc
 GPS_GLOBAL_ORIGIN           latitude, longitude, altitude; requested with command 512
 HOME_POSITION               z
 EKF_STATUS_REPORT           flags, pos_horiz_variance (ArduPilot)
-ESTIMATOR_STATUS (PX4)      flags, pos_horiz_accuracy, pos_vert_accuracy
+ESTIMATOR_STATUS (PX4)      flags, pos_horiz_ratio, pos_horiz_accuracy, pos_vert_accuracy
 SYS_STATUS                  battery_remaining, voltage_battery, current_battery, onboard_control_sensors_enabled and
                             onboard_control_sensors_health
 AUTOPILOT_VERSION           flight_sw_version; requested with command 512
-COMMAND_ACK                 command, result
+COMMAND_ACK                 command, result, target_component
 STATUSTEXT (ArduPilot)      text
 EVENT (PX4)                 id, log_levels, arguments
 PARAM_VALUE                 param_id, param_value, param_type
@@ -35,16 +35,19 @@ from swarm_consensus.arrays import Vector
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.clock_sync import RESTART, ClockSync
-from swarm_consensus.vehicles.mavlink.frames import GeoPlace
+from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin
+from swarm_consensus.vehicles.mavlink.jumps import Jumps
+from swarm_consensus.vehicles.mavlink.link import COMPANION
 from swarm_consensus.vehicles.mavlink.px4 import PX4, REPORT, failed_check, failsafe_cause
 from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE
 
 AUTOPILOTS = {each.number: each for each in (ARDUPILOT, PX4)}
-MULTIROTORS = {2, 3, 4, 13, 14, 15, 29, 35}  # MAV_TYPE: rotorcraft with 1 to 12 rotors
+MULTIROTORS = {2, 13, 14, 15, 29, 35, 43}  # MAV_TYPE: 3 to 12 rotors, and the generic multirotor
 ARMED = 128  # MAV_MODE_FLAG
 STANDBY, CRITICAL, TERMINATED = 3, 5, 8  # MAV_STATE
 PREARM = 1 << 28  # MAV_SYS_STATUS_PREARM_CHECK
 ON_GROUND, IN_AIR, TAKING_OFF = 1, 2, 3  # MAV_LANDED_STATE
+IN_PROGRESS = 5  # MAV_RESULT; the final answer follows
 FIX_3D = 3  # GPS_FIX_TYPE
 SILENT_S = 1.0  # time without any message after which contact is lost
 OLD_S = 0.3  # maximum age of the attitude that is paired with a position
@@ -58,9 +61,6 @@ _HORIZONTAL = 8 | 16  # relative or absolute position
 _CONSTANT, _PREDICTED = 128, 256  # PX4 sets both at rest; the first alone means that there is no position source
 
 Quaternion = tuple[float, float, float, float]
-MIN_RESET = 0.3  # m; smaller steps are ordinary corrections by the estimator
-MAX_ACCELERATION = 10.0  # m/s^2, assumed maximum between two samples
-MAX_SAMPLE_GAP_S = 0.5  # maximum gap between samples; across a longer one, a reset is indistinguishable from motion
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,6 +80,7 @@ class GnssReport:
 
     latitude: float  # deg
     longitude: float  # deg
+    altitude: float  # m above mean sea level
     horizontal: float  # m, RMS error that the receiver claims; 0: not reported
     vertical: float  # m
 
@@ -114,7 +115,7 @@ class Telemetry:
         self.home: float | None = None  # m, down coordinate of the arming position in the estimator's frame
         self.gnss: GnssReport | None = None  # the last one
         self.deviation = (0.0, 0.0)  # m, horizontal and vertical standard deviation of the estimate; PX4 only
-        self.resets = EstimatorResets()
+        self.resets = Jumps()
         self.names: set[str] = set()  # of the messages that have arrived
         self._latest_origin: GeoPlace | None = None
         self._flags: int | None = None  # of the estimator
@@ -143,6 +144,11 @@ class Telemetry:
         return self.armed and self.landed > ON_GROUND
 
     @property
+    def terminated(self) -> bool:
+        """Whether PX4's kill switch or flight termination has stopped the motors; it still reports being armed."""
+        return self._status == TERMINATED
+
+    @property
     def has_fix(self) -> bool:
         """Whether the GNSS receiver has a 3D fix at present."""
         return self.heard - self._fixed <= STALE_S
@@ -154,7 +160,7 @@ class Telemetry:
 
     @property
     def position(self) -> Vector | None:
-        """The position without the estimator's resets in this flight: north, east, down, m."""
+        """The position without any of the estimator's resets in this flight: north, east, down, m."""
         if self.motion is None:
             return None
         (north, east, down), offset = self.motion.position, self.resets.offset
@@ -170,7 +176,7 @@ class Telemetry:
         if self.autopilot is not PX4:
             return self._prearm_fails
         is_telling = self.mode == PX4.holding and self.origin is not None and self.has_fix
-        return self._status == TERMINATED or (is_telling and self._status != STANDBY)
+        return self.terminated or (is_telling and self._status != STANDBY)
 
     @property
     def refusal(self) -> str:
@@ -201,6 +207,9 @@ class Telemetry:
         read = _READERS.get(name)
         if read is not None:
             read(self, message, now)
+        uses_gnss = self.airborne and self.origin is not None and self.gnss is not None
+        if uses_gnss and (not self.has_fix or (self.resets.recovers(now) and self.unsure())):
+            self.resets.blind(now)
 
     def _on_heartbeat(self, message: Any, now: float) -> None:
         self.kind, self.number = message.type, message.autopilot
@@ -252,7 +261,7 @@ class Telemetry:
         if _finite(*position, *velocity) and self._attitude is not None and now - self._attitude[2] < OLD_S:
             self.motion = MotionReport(position, velocity, *self._attitude[:2], time)
             if self.airborne:
-                self.resets.update(boot, position, velocity)
+                self.resets.take_estimate(boot, position, velocity, now)
 
     def _on_time(self, message: Any, now: float) -> None:
         if message.tc1 > 0:  # otherwise the message is a request, not a reply
@@ -269,7 +278,11 @@ class Telemetry:
         self._fixed = -math.inf
         if message.fix_type >= FIX_3D:
             self._fixed = now
-            self.gnss = GnssReport(message.lat * 1e-7, message.lon * 1e-7, message.h_acc * 1e-3, message.v_acc * 1e-3)
+            place = (message.lat * 1e-7, message.lon * 1e-7, message.alt * 1e-3)
+            self.gnss = gnss = GnssReport(*place, message.h_acc * 1e-3, message.v_acc * 1e-3)
+            if self.armed and self.origin is not None and self.motion is not None:
+                east, north = from_origin(self.origin, gnss.latitude, gnss.longitude)
+                self.resets.take_fix(message.time_usec * 1e-6, north, east, self.motion.velocity, gnss.horizontal)
 
     def _on_origin(self, message: Any, _: float) -> None:
         self._latest_origin = GeoPlace(message.latitude * 1e-7, message.longitude * 1e-7, message.altitude * 1e-3)
@@ -287,7 +300,7 @@ class Telemetry:
 
     def _on_estimator_status(self, message: Any, now: float) -> None:
         self._flags = message.flags
-        if message.flags & 1 << 10:
+        if message.flags & 1 << 10 or message.pos_horiz_ratio > 1.0:  # 1.15 sets no flag while its compass is healthy
             self._glitched = now
         deviation = (message.pos_horiz_accuracy, message.pos_vert_accuracy)
         if _finite(*deviation):
@@ -307,6 +320,8 @@ class Telemetry:
         self.version = (number >> 24, number >> 16 & 0xFF, number >> 8 & 0xFF)
 
     def _on_ack(self, message: Any, now: float) -> None:
+        if message.result == IN_PROGRESS or message.target_component not in (0, COMPANION):  # 0: not addressed
+            return
         if not message.result:
             self.accepted[message.command] = now
         elif message.command in (ARM, SET_MODE) and not self.armed:
@@ -354,33 +369,3 @@ _READERS: dict[str, Callable[[Telemetry, Any, float], None]] = {
 
 def _finite(*numbers: float) -> bool:
     return all(map(math.isfinite, numbers))
-
-
-class EstimatorResets:
-    """Sums the steps of a position estimate that its velocity does not explain.
-
-    ArduPilot does not report its resets, and PX4 reports only a count, so they are inferred for both.
-    """
-
-    def __init__(self) -> None:
-        self.offset: Vector = (0.0, 0.0, 0.0)  # m, the estimate minus the continuous position
-        self._last: tuple[float, Vector, Vector] | None = None
-
-    def update(self, time: float, position: Vector, velocity: Vector) -> None:
-        """Process a sample: its time on the autopilot's clock, s, position, m, and velocity, m/s."""
-        last, self._last = self._last, (time, position, velocity)
-        if last is None or not 0.0 <= time - last[0] <= MAX_SAMPLE_GAP_S:
-            return
-        step = time - last[0]
-        north, east, down = (position[i] - last[1][i] - 0.5 * step * (velocity[i] + last[2][i]) for i in range(3))
-        least = MIN_RESET + 0.25 * MAX_ACCELERATION * step * step  # the error of the trapezoidal rule
-        x, y, z = self.offset
-        if math.hypot(north, east) > least:
-            x, y = x + north, y + east
-        if abs(down) > least:
-            z += down
-        self.offset = (x, y, z)
-
-    def clear(self) -> None:
-        """Discard the accumulated offset, so that the autopilot's estimate is used unchanged."""
-        self.offset, self._last = (0.0, 0.0, 0.0), None
