@@ -255,6 +255,8 @@ class Situation(msgspec.Struct, frozen=True):
         Sensor readings, in the order and the units of the world file's quantities.
     base : int or None
         Index of the stationary robot. None if all robots move.
+    standoff : float
+        Distance beyond `separation` at which the filter holds a vehicle that has a command timeout, m; else 0.
     """
 
     tick: int
@@ -277,6 +279,7 @@ class Situation(msgspec.Struct, frozen=True):
     charge: float | None = None
     readings: tuple[float, ...] = ()
     base: int | None = None
+    standoff: float = 0.0
 
     @property
     def moving(self) -> NDArray[np.bool_]:

@@ -30,8 +30,9 @@ def rendezvous(situation: Situation) -> PreferredVelocity:
     if ahead is goal:
         u, v, w = situation.repulsion(WIDTH, 0.5 * speed)
         x, y, z = shortened(x + u, y + v, z + w, speed)
-    # the disc that `count` discs of the largest separation fill at a packing density of one half
-    packed = widest * widest * float(situation.count) / 2.0
+    # the disc that `count` discs of the largest spacing fill at a packing density of one half
+    spacing = widest + situation.standoff
+    packed = spacing * spacing * float(situation.count) / 2.0
     u, v, w = aim[0] - here[0], aim[1] - here[1], aim[2] - here[2]
     return PreferredVelocity(
         velocity=vector(x, y, z, dims),

@@ -220,6 +220,13 @@ class Neighbours(PeerTable):
                 self._widest_kept = max(self._widest_kept, self.apart[robot])
         return self._widest_kept
 
+    @property
+    def standoff(self) -> float:
+        """`Situation.standoff`, m: how far the others move during the command timeout, and a margin for settling."""
+        if not self._config.roster[self._own].silence:
+            return 0.0
+        return max([self.places.rho[robot] for robot in self._known], default=0.0) + 0.3
+
     def linked(self) -> NDArray[np.bool_]:
         """Return whether this robot maintains a link to each."""
         truths = Truths()

@@ -119,6 +119,10 @@ class LazySituation:
     def widest(self) -> float:
         return self.context.neighbours.widest
 
+    @property
+    def standoff(self) -> float:
+        return self.context.neighbours.standoff
+
     def towards(self, goal: Array) -> Array:
         way = self.waypoint
         return goal if way is None else self._planner.in_company(self.context, way(self.position, goal), goal)
@@ -148,6 +152,7 @@ class LazySituation:
             charge=self.charge,
             readings=self.readings,
             base=self.base,
+            standoff=self.standoff,
         )
 
 

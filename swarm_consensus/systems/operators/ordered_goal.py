@@ -141,10 +141,10 @@ class OrderedGoal:
         k robots fill a radius of `share` sqrt(k) times their spacing.
         """
         neighbours, places, nearer, spacing = context.neighbours, context.neighbours.places, 0, 0.0
-        here, there = context.here.numbers, point.tolist()
+        here, there, standoff = context.here.numbers, point.tolist(), neighbours.standoff
         for other in neighbours.placed:
             place = places.x[other], places.y[other], places.z[other]
-            apart = neighbours.apart[other] + (places.rho[other] if other in neighbours.lost else 0.0) + BESIDE
+            apart = neighbours.apart[other] + (places.rho[other] if other in neighbours.lost else standoff) + BESIDE
             nearer += math.dist(place, there) < distance
             if math.dist(place, here) < apart:
                 spacing = max(spacing, apart)
