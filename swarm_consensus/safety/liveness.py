@@ -19,6 +19,8 @@ class Liveness:
         Bitmap of the robots that were recently alive, including this one.
     has_quorum, has_lease
         Whether they are a quorum, and whether a quorum has recently heard this robot (`Lease`).
+    casting
+        Bitmap of the robot that breaks a tie if there is no ledger.
     """
 
     def __init__(self, config: SafetyConfig, boot: int, ledger: Ledger | None = None) -> None:
@@ -27,7 +29,7 @@ class Liveness:
         self._max_age: i64 = config.max_age
         self._lost_after: i64 = config.lost_after
         self.lease = Lease(config, self.is_quorum, self._running)
-        self.present = 0
+        self.present, self.casting = 0, 1
         self.has_quorum = self.has_lease = False
         self.boot: i64 = 0  # tick at which this robot was switched on
         self._tick: i64 = 0  # of the last update
@@ -43,7 +45,7 @@ class Liveness:
     def is_quorum(self, robots: int) -> bool:
         if self._ledger is not None:
             return self._ledger.is_quorum(robots)
-        return is_majority(robots, self._everybody & ~robots, self._everybody)
+        return is_majority(robots, self._everybody & ~robots, self.casting)
 
     def _running(self) -> int:
         return self._everybody if self._ledger is None else self._ledger.members | self._ledger.joiners

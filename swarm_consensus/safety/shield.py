@@ -90,6 +90,8 @@ class Shield:
         self._constraints: Constraints | None = None  # of this tick
         self._must_land = False
         self._grounded = -1  # tick of its last state on the ground, until a quorum has heard a later one
+        self._other_rests = False  # the only other robot is a drone on the ground
+        self._spare = 0.0  # m, that it may still move sideways while it is cut off
         self.is_placed = self.admitted = self.reserves = False
         self.cut_off: Hold | None = None
 
@@ -126,7 +128,8 @@ class Shield:
     def land(self, reserves: bool, ground: float, is_forced: bool) -> None:
         """Reserve the column down to the altitude `ground`, m, or give it up.
 
-        A drone whose landing `is_forced` moves although it is cut off. The constraints apply, but no proof covers it.
+        A drone whose landing `is_forced` moves although it is cut off: down, and sideways within the region in which
+        the others assume it.
         """
         if self.reserves and not reserves and self._tail is not None and self._drift is None:
             self._setpoint = self._tail
@@ -154,11 +157,29 @@ class Shield:
         """Find where the other robots may be during this tick. `position` is the vehicle's, m, if it is known."""
         self._tick, self._constraints = tick, None
         self.filter.observe(position, self._setpoint, self._tail)
+        self._choose_casting(self._grounded >= 0)
+        if self._grounded >= 0 and self.peers.lease.is_granted(self._grounded + 1):
+            self._grounded = -1
+        if self.reserves:  # that moves no vehicle
+            self._choose_casting(False)
         self.peers.view_from(self._setpoint, tick, self._tail)
+
+    def _choose_casting(self, is_down: bool) -> None:
+        """Of two robots, let the second break the tie while only the first is on the ground, or may be taken to be."""
+        config, peers, other = self.config, self.peers, 1 - self.config.index
+        if len(config.roster) == 2 and not config.anywhere:
+            places, is_newest = peers.places, 0 <= peers.newest(other) == peers.lease.last[other]
+            rests = self._other_rests = is_newest and is_grounded(
+                config.roster[other], places.z[other], places.w[other]
+            )
+            first, second = (is_down, rests) if other else (rests, is_down)
+            peers.liveness.casting = 2 if first and not second else 1
 
     def supervise(self, admitted: bool, barred: Hold | None) -> None:
         """Decide whether the robot is cut off. `barred` is the admission protocol's reason to stop, if it has one."""
-        self.admitted, self.cut_off = admitted, barred or self._out_of_contact()
+        before, self.admitted, self.cut_off = self.cut_off, admitted, barred or self._out_of_contact()
+        if before is None and self.cut_off is not None:
+            self._spare = self._odometer.spare(self._tick, self.peers.lease, self.peers.contact)
 
     def _out_of_contact(self) -> Hold | None:
         config, peers, liveness, tick = self.config, self.peers, self.peers.liveness, self._tick
@@ -182,14 +203,13 @@ class Shield:
     @property
     def in_column(self) -> Hold | None:
         """Set while other robots may take this drone to be on the ground, and so assume that it stays in its column."""
-        if self._grounded >= 0 and self.peers.lease.is_granted(self._grounded + 1):
-            self._grounded = -1
         return _IN_COLUMN if self._grounded >= 0 and not self.reserves else None
 
     @property
     def is_unlinked(self) -> bool:
         """Whether the robot maintains no link although it should, so that its mission could take it out of range."""
-        return not self.peers.links.held and self.peers.links.enabled and len(self.config.roster) > 1
+        links = self.peers.links
+        return not links.held and links.enabled and len(self.config.roster) > 1 and not self._other_rests
 
     def constraints(self, closed: Sequence[Closed] = ()) -> Constraints:
         """Return this tick's constraints, to which a proposer may add. Only the first call reads the discs `closed`."""
@@ -199,9 +219,23 @@ class Shield:
 
     def travel_limit(self) -> float:
         """Return the speed at which the robot's unacknowledged `travel` stays within what the others assume, m/s."""
-        if self._must_land:
+        if self._is_blind or self._other_rests:
             return math.inf
         return self._odometer.speed_limit(self._tick, self.peers.places, self.peers.lease, self.peers.contact)
+
+    @property
+    def _is_blind(self) -> bool:
+        return self._must_land and (self.cut_off is not None or self.in_column is not None)
+
+    def _blind_share(self, result: FilterResult, share: float) -> float:
+        """Reduce the share of a velocity to what a forced landing may use, and charge it to the spare travel."""
+        across, silence = norm(result.x, result.y, 0.0), self._peer.silence
+        if result.z > TOLERANCE or (across > TOLERANCE and self._grounded >= 0):
+            return 0.0
+        if across > TOLERANCE:
+            share = min(share, self._spare / (across * (self._period + silence)))
+            self._spare = max(self._spare - share * across * self._period, 0.0)
+        return share
 
     def step(self, request: MotionRequest | None, stop: ActiveStop | None, follower: SetpointFollower) -> ShieldStep:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
@@ -223,6 +257,7 @@ class Shield:
             if result.x != 0.0 or result.y != 0.0 or result.z != 0.0:
                 share = follower.admitted(start, (result.x, result.y, result.z))
                 share = min(share, 1.0) if share > 0.0 else 0.0
+                share = self._blind_share(result, share) if self._is_blind else share
                 u, v, w = self._velocity = (share * result.x, share * result.y, share * result.z)
                 self._setpoint = (x + period * u, y + period * v, z + period * w)
             if tail is not None:
@@ -239,6 +274,7 @@ class Shield:
         """Return the velocity nearest to the request that keeps the speed limit and every constraint."""
         constraints, (x, y, z) = self.constraints(), request.velocity
         x, y, z = 0.0 if self.reserves else x, 0.0 if self.reserves else y, z if self._flies else 0.0
+        z = min(z, 0.0) if self._is_blind else z
         size, limit = norm(x, y, z), min(self.filter.perception.setpoint_limit(self._speed), self.travel_limit())
         is_valid = size < math.inf
         for row in constraints.rows:  # whoever added a row, zero velocity must satisfy it

@@ -43,6 +43,7 @@ class Odometer:
         self._stride: float = me.speed * config.period  # m, longest step
         self._ahead: float = config.period + me.silence  # s, for which the vehicle may keep one command
         self._longest: float = me.speed * self._ahead  # m, on one command
+        self._shortest: float = 2 * config.max_age * self._stride  # m, in the shortest lease that the others assume
         self._steps: deque[tuple[int, float]] = deque(maxlen=int(self._window))  # tick and length, m; newest first
 
     def add(self, tick: int, length: float) -> None:
@@ -55,6 +56,14 @@ class Odometer:
                 break
             total += length
         return total
+
+    def spare(self, tick: i64, lease: Lease, contact: vec[float]) -> float:
+        """Return how much farther a robot that was just cut off may ever travel, m. D is never less than S."""
+        most, oldest = self._shortest, tick
+        for robot in range(len(contact)):
+            if robot != self._own:
+                most, oldest = min(most, _BETA * contact[robot]), min(oldest, lease.granted[robot])
+        return max(most - self._since(oldest), 0.0)
 
     def speed_limit(self, tick: i64, places: KnownPlaces, lease: Lease, contact: vec[float]) -> float:
         """Return the speed that keeps the invariant with every robot, m/s. `contact` is S by robot index, m."""

@@ -27,8 +27,8 @@ from swarm_consensus.robot.tick_context import TickContext
 
 # Seconds without progress after which a drone does the following:
 RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as long with a low battery
-SIDESTEP_S: Final = 5  # move away from a robot or an obstacle below, even while cut off from the swarm
-LANDING_PATIENCE_S: Final = 15  # land without a reserved column, if nothing is known to be below
+SIDESTEP_S: Final = 5  # move away from a robot or an obstacle below; while cut off, as far as the shield allows
+LANDING_PATIENCE_S: Final = 15  # land without a reserved column, if nothing is known below or it is cut off
 LAST_RESORT_S: Final = 60  # land regardless of what is below
 NEAR: Final = 0.3  # m, arrival tolerance at a spot or an altitude
 _UPRIGHT: Final = 0.1  # m, largest horizontal distance from tail to setpoint in a column
@@ -75,7 +75,7 @@ class Landing:
         here, in_control = context.neighbours.here, facts.vehicle is None or facts.vehicle is LifeState.IN_SWARM
         waits = self.returns and facts.forced is Descent.NONE and (cut_off or not in_control)
         if context.tick % self._config.rate == 0 and not (waits or (facts.halted and facts.forced is not Descent.HERE)):
-            self._review(context, facts)
+            self._review(context, facts, cut_off)
         off = math.hypot(here.x - self._site.spot[0], here.y - self._site.spot[1])
         if not in_control or off > (NEAR if self.phase is LandingPhase.APPROACH else 2.0 * NEAR):
             self.phase = LandingPhase.APPROACH
@@ -83,7 +83,7 @@ class Landing:
             self.phase, self.returns = self._next(context, facts.vehicle is not None), False
         self.insists = self.insists and cut_off and self.phase is LandingPhase.APPROACH
 
-    def _review(self, context: TickContext, facts: Facts) -> None:
+    def _review(self, context: TickContext, facts: Facts, cut_off: bool) -> None:
         """Update the landing spot, and apply the timeouts for a lack of progress."""
         site, here = self._site, context.neighbours.here
         site.review(context.neighbours, context.reference, self.phase is not LandingPhase.APPROACH)
@@ -93,9 +93,11 @@ class Landing:
                 self.returns = False
                 site.aim(here.x, here.y)
         elif facts.vehicle is not None:
-            is_clear = site.below(context.neighbours) is None and site.is_open((here.x, here.y))
+            is_open = site.is_open((here.x, here.y))
+            is_clear = is_open and site.below(context.neighbours) is None
             self.insists = self.insists or (not is_clear and site.stalled >= SIDESTEP_S)
-            self.gives_up = site.stalled >= (LANDING_PATIENCE_S if is_clear else LAST_RESORT_S)
+            is_pointless = is_clear or (is_open and cut_off)  # it would not learn that the robot below has left
+            self.gives_up = site.stalled >= (LANDING_PATIENCE_S if is_pointless else LAST_RESORT_S)
 
     def _next(self, context: TickContext, has_driver: bool) -> LandingPhase:
         """Return the phase of a robot that is above its spot."""
@@ -106,7 +108,7 @@ class Landing:
             return LandingPhase.SINK
         if not has_driver:
             low = odometry is not None and odometry.position[2] < self._ground + model.localisation[1] + 2.0 * NOISE
-            self._resting = self._resting + 1 if low and here.z <= self._ground else 0
+            self._resting = self._resting + 1 if low and here.z <= self._ground + NOISE else 0
             return LandingPhase.DOWN if self._resting >= self._config.rate else self.phase
         if self.phase is not LandingPhase.SINK:
             return LandingPhase.DOWN if here.z <= self._ground else self.phase
