@@ -44,6 +44,7 @@ class ActiveOrders:
         self.descends = False  # the robot descends or stays down, overriding its behaviour
         self.motors: Motors = "disarmed"
         self.stop: Hold | None = None  # the halt, landing or disarming in force, whoever ordered it
+        self.landed_at = -1  # tick of the last landing, which ends the orders to move that were given before it
         self.is_new = False  # the robot has yet to take the last `change`
 
     def change(self, task: Task, area: Area | None) -> None:

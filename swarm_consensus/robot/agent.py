@@ -78,11 +78,11 @@ class Agent:
         # Sense.
         pose = tracking.observe(given, admission.started)
         notes = robot.radio.receive(given.frames, tick, robot.guidance.arbiter.topic)
+        sortie.vehicle.observe(given, pose)
         if pose is not None and admission.place(pose, robot.neighbours, shield.filter.perception, sortie, tick):
             tracking.body.begin(pose)
         robot.systems.act(shield.setpoint if admission.started else None)
         robot.guidance.follow_orders(admission.fleet)
-        sortie.vehicle.observe(given, pose)
         if not shield.is_placed:
             sortie.boot(tick)
             return

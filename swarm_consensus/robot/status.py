@@ -15,7 +15,7 @@ from swarm_consensus.safety.reasons import Reason
 def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
     """Return the status at the end of a tick."""
     shield, neighbours, life, cause = robot.shield, robot.neighbours, robot.sortie.life, decision.cause
-    refused = robot.radio.refused()
+    refused, geofence = robot.radio.refused(), robot.geofence
     status = Status(  # positional arguments, and the rest afterwards: twice as fast
         MOVING if decision.is_moving or cause is None else cause.text,
         np.array(shield.setpoint),
@@ -38,9 +38,9 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         status.reason, status.detail, status.awaited = cause.reason, cause.detail, cause.awaited
         status.faulty = cause.reason is Reason.FAULT
     if cause is not None and decision.is_moving:
-        status.errand = cause.text
-    elif robot.geofence.outside and (robot.geofence.index or life.state is LifeState.TAKING_OFF):
-        status.errand = robot.geofence.errand
+        status.errand = cause.text if geofence.within else f"outside the fence: {cause.text}"
+    elif geofence.outside and (geofence.index or life.state is LifeState.TAKING_OFF or cause is None):
+        status.errand = geofence.errand
     if cause is None and life.state is LifeState.IN_SWARM:
         reason, detail = robot.guidance.progress.report()
         if reason is not Reason.ARRIVED or not status.errand:  # a dock is not the goal of its mission

@@ -23,6 +23,7 @@ from swarm_consensus.safety.walls import WallPiece, keep_clear
 
 _NEIGHBOURHOOD: Final = 1.0  # m, extra radius of a spatial query, so that its result can be reused
 _RIM: Final = 1.0  # m, thickness of the wall that represents the geofence; more than a robot moves in a tick
+_ON_FENCE: Final = 1e-6  # m; from nearer, the direction away from the fence is not defined
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,10 +68,35 @@ def _decomposed(outlines: tuple[bytes, ...]) -> Decomposition:
     return Decomposition(polygons[1:], polygons[0])
 
 
+class Enclosure:
+    """Tells on which side of a fence, (m, 2) m, a segment is. An empty fence encloses everything."""
+
+    def __init__(self, fence: Array) -> None:
+        self._inside = Polygon(fence) if len(fence) else None
+        self._holds, self._around = (
+            True,
+            0.0 if len(fence) else np.inf,
+        )  # the last answer, and its radius of validity, m
+        self._ends = (0.0, 0.0, 0.0, 0.0)  # m, of the segment that it was for
+
+    def holds(self, x: float, y: float, u: float, v: float) -> bool:
+        """Return whether the whole segment between two points, m, is inside."""
+        a, b, c, d = self._ends
+        if self._inside is not None and max(norm(x - a, y - b), norm(u - c, v - d)) >= self._around:
+            segment = shapely.LineString([(x, y), (u, v)])
+            self._ends, self._around = (x, y, u, v), float(self._inside.exterior.distance(segment)) - _ON_FENCE
+            self._holds = self._around > 0.0 and bool(shapely.contains_xy(self._inside, x, y))
+        return self._holds
+
+
 class FreeSpace:
-    """The space inside the geofence and outside the obstacles. `fence` has shape (m, 2), m, and may be empty."""
+    """The space inside the geofence and outside the obstacles. `fence` has shape (m, 2), m, and may be empty.
+
+    The geofence constrains only a segment that is inside, and so keeps it there. One that was put outside may come in.
+    """
 
     def __init__(self, obstacles: Sequence[Prism], fence: Array, name: str = "obstacle") -> None:
+        self._enclosure, self._is_fenced = Enclosure(fence), True
         self._name = name  # of the obstacles in the labels of constraints
         self._map = decomposed(obstacles, fence)
         self._heights: list[float] = [float(prism.height) for prism in obstacles]
@@ -85,6 +111,7 @@ class FreeSpace:
         `clearance` is the minimum distance from the robot's segment to a piece, m. Pieces more than `horizon`, m,
         beyond the clearance are omitted. `gain` is the CBF gain, 1/s.
         """
+        self._locate(own)
         x, y, z = own.x, own.y, own.z
         at_x, at_y, at_z, around = self._free
         if not own.trails and norm(x - at_x, y - at_y, z - at_z) < around:
@@ -99,8 +126,14 @@ class FreeSpace:
 
     def within(self, own: RobotPlace, reach: float) -> list[WallPiece]:
         """Return the pieces within `reach`, m, of a ground robot's segment, each measured from it."""
+        self._locate(own)
         self._update_nearby(own.x, own.y, reach + norm(own.x - own.u, own.y - own.v))
         return [piece for piece in self._near if piece.measure(own, False) <= reach]
+
+    def _locate(self, own: RobotPlace) -> None:
+        u, v = (own.u, own.v) if own.trails else (own.x, own.y)
+        if self._enclosure.holds(own.x, own.y, u, v) != self._is_fenced:
+            self._is_fenced, self._query, self._free = not self._is_fenced, (0.0, 0.0, -1.0), (0.0, 0.0, 0.0, 0.0)
 
     def _update_nearby(self, x: float, y: float, reach: float) -> None:
         """Cache the pieces that may be within `reach`, in file order, unless the last query still covers them."""
@@ -108,7 +141,8 @@ class FreeSpace:
         if norm(x - at_x, y - at_y) + reach > queried:
             self._query = (x, y, reach + _NEIGHBOURHOOD)
             found = self._map.tree.query(shapely.Point(x, y), predicate="dwithin", distance=self._query[2])
-            self._near = [self._piece(index) for index in sorted(found.tolist())]
+            pieces = [self._piece(index) for index in sorted(found.tolist())]
+            self._near = [piece for piece in pieces if self._is_fenced or piece.limit.kind != "fence"]
 
     def _piece(self, index: int) -> WallPiece:
         piece = self._pieces.get(index)

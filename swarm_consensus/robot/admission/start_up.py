@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import Final
 
 from msgspec import Raw
@@ -52,6 +53,11 @@ class FixedStart(Admission):
     def place(
         self, pose: VehiclePose, neighbours: Neighbours, scans: Perception, sortie: SortieControl, tick: int
     ) -> bool:
+        if sortie.resumes_flight and not self._config.restarted:  # a reboot in the air: go on as with ``rejoin``
+            self._config = replace(self._config, start=None)
+            self._roll_call, self.out = RollCall(self._config), False
+            neighbours.links.drop_all()
+            neighbours.liveness.wait_to_be_heard(tick)
         if self.started:
             return False
         fault = astray(pose.odometry, self._config)

@@ -1,11 +1,10 @@
-"""An ordered geofence on one robot: a wall from inside, a goal from outside.
+"""The geofence in force on one robot: a wall from inside, a goal from outside.
 
-It adds to the world file's fence, which no order changes. A robot inside the geofence is kept there by the same
-constraints that keep it off walls. For a robot outside, those constraints would freeze it or keep it out. Such a robot
-instead heads for the nearest point inside, through the safety filter, and the constraints apply from the tick at which
-it is inside.
+An ordered geofence adds to the world file's fence, which no order changes. A robot inside is kept there by the same
+constraints that keep it off walls. A robot is outside after an order, or after a pilot or a failsafe has moved it. It
+then heads for the nearest point inside, through the safety filter.
 
-A multirotor below its altitude band also counts as outside: it restarts where it came down, and takes off first.
+A multirotor above or below its altitude band also counts as outside: one that restarts where it came down takes off.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ import shapely
 from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.robot.active_orders import Area
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.safety.obstacles import FreeSpace
+from swarm_consensus.safety.obstacles import Enclosure, FreeSpace
 
 DEEP: Final = 0.3  # m, how far beyond the boundary a returning robot aims
 ANEW: Final = 5.0  # s after which a robot that is still outside picks a new target
@@ -36,7 +35,8 @@ class Geofence:
         self.band: tuple[float, float] = config.altitude  # m
         self.wall: FreeSpace | None = None  # set once the robot is inside
         self.outside = False
-        self._within = True  # inside the polygon, at any altitude
+        self.within = True  # inside the polygon, at any altitude
+        self.enclosure = Enclosure(config.fence)
         self._free: shapely.Geometry = shapely.Polygon()  # where the setpoint may be
         self._aim: Array | None = None  # (2,) m
         self._looked = 0  # tick at which the target was picked
@@ -50,21 +50,28 @@ class Geofence:
         self.corners.flags.writeable = False  # systems can read it
         low, high = self._config.altitude
         self.band = (max(low, area.altitude[0]), min(high, area.altitude[1])) if area.altitude else (low, high)
+        self.wall, self.enclosure = None, Enclosure(self.corners)
+        self._note_outside()
+
+    def _note_outside(self) -> None:
         self._free = shapely.Polygon(self.corners).buffer(-self._clearance)
-        self.wall, self.outside, self._within, self._aim = None, True, False, None
+        self.outside, self.within, self._aim = True, False, None
 
     def look(self, reference: Vector, tail: Vector | None = None) -> None:
-        """Activate the constraints once the setpoint and the tail, m, are both inside."""
-        if not self.outside and (not self._flies or reference[2] >= self.band[0]):
+        """Update whether the setpoint and the tail, m, are both inside. An ordered geofence applies once they are."""
+        u, v, _ = reference if tail is None else tail
+        if self.within and not self.enclosure.holds(reference[0], reference[1], u, v):
+            self._note_outside()
+        if not self.outside and (not self._flies or self.band[0] <= reference[2] <= self.band[1] + _TOUCHING):
             return
         ends = [reference] if tail is None else [reference, tail]
-        if not self._within and all(self._free.distance(shapely.Point(end[:2])) <= _TOUCHING for end in ends):
-            self.wall, self._within = FreeSpace((), self.corners), True
-        self.outside = not self._within or not all(self._is_level(end[2]) for end in ends)
+        if not self.within and all(self._free.distance(shapely.Point(end[:2])) <= _TOUCHING for end in ends):
+            self.wall, self.within = FreeSpace((), self.corners) if self.index else None, True
+        self.outside = not self.within or not all(self._is_level(end[2]) for end in ends)
 
     def aim(self, reference: Array, tick: int) -> Array:
         """Return the target for getting inside, (3,) m."""
-        if self._within:
+        if self.within:
             self._aim = reference[:2]
         elif self._aim is None or tick - self._looked >= ANEW * self._config.rate:
             self._aim, self._looked = self._nearest(reference[:2]), tick
@@ -107,4 +114,4 @@ class Geofence:
         """Status text of a robot outside; '' for one inside."""
         if not self.outside:
             return ""
-        return "returns into the fence" if self.index else "takes off"
+        return "returns into the fence" if self.index or not self.within else "takes off"

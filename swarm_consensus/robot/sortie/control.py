@@ -62,7 +62,7 @@ class SortieControl:
         self._flies: bool = model.dims == 3
         self._rate: int = config.rate
         self.orders = LocalOrders(config, active_orders, disk)
-        self.life = LifeCycle(active_orders, config.rate, self._flies, config.restarted, self.orders.flown)
+        self.life = LifeCycle(active_orders, config.rate, self._flies, self.orders.rejoins, self.orders.flown)
         self.vehicle = VehicleMonitor(config, self.life)
         self._facts, self._arming = Facts(), Arming(config)
         self._site = LandingSite(config, geofence, planner)
@@ -71,6 +71,10 @@ class SortieControl:
         self.top: float = takeoff_altitude(model, config.altitude[0], self._cruise or math.inf)  # m, top of the column
         self.ground: float = model.height  # m, altitude of the body's centre at rest on the take-off point
         self._pad = None if me.home is None or config.start is not None else (me.home[0], me.home[1])  # m
+        if (pad := self.orders.pad) is not None:
+            self._pad, self.ground = (pad[0], pad[1]), pad[2]
+        self._is_up = False  # it has flown since it was last on the ground
+        self._was_up = pad is not None  # the same before this start
         self._landing: Landing | None = None
         self._cut_off = self._climbing = 0  # ticks for which the robot has been cut off, and has been climbing
         self._no_clearance: Hold | None = None
@@ -87,6 +91,7 @@ class SortieControl:
         control.carried, control.column, control.floor = self.unpowered, self.column, self._geofence.band[0]
         control.top = 0.0 if vehicle.is_lost else self.top  # without a position it does not take off
         control.horizontal, control.vertical = vehicle.horizontal, vehicle.vertical
+        control.fence = self._geofence.enclosure
         return control
 
     @property
@@ -126,8 +131,13 @@ class SortieControl:
         return self.vehicle.state is None and self.life.motors == "disarmed"
 
     def forget_start(self) -> None:
-        """Take the next position as the point that ``home`` returns to."""
-        self._pad = None
+        """Take the next position as the point that ``home`` returns to, unless a flight is under way."""
+        self._pad = self._pad if self._was_up else None
+
+    @property
+    def resumes_flight(self) -> bool:
+        """Whether the node has started during the drone's flight, as both its disk and its driver say."""
+        return self._was_up and self.vehicle.state is not None and self.vehicle.state not in ON_GROUND
 
     def boot(self, tick: int) -> None:
         """Advance the life cycle before the robot has its first position."""
@@ -173,6 +183,10 @@ class SortieControl:
     def _step(self, tick: int) -> None:
         life, active_orders, vehicle = self.life, self._active_orders, self.vehicle.state
         life.step(tick, self._facts)
+        self._is_up = self._is_up or life.active or life.state is LifeState.IN_SWARM
+        if self._flies and (vehicle in (LifeState.PREFLIGHT, LifeState.READY) or life.state is LifeState.LANDED):
+            self.orders.note_ground(tick, self._is_up)
+            self._is_up = self._was_up = False
         active_orders.motors = life.motors
         active_orders.descends = life.descent is not Descent.NONE and (
             vehicle is not None or active_orders.descent is not Descent.NONE or self._arming.sinks
@@ -180,7 +194,7 @@ class SortieControl:
         if vehicle is None:
             return
         if life.active:
-            self.orders.note_flight()
+            self.orders.note_flight(None if self._pad is None else (self._pad[0], self._pad[1], self.ground))
         if life.state in (LifeState.PILOT, LifeState.FAILSAFE):
             self.uncontrolled = True
         elif life.released:

@@ -22,12 +22,14 @@ _DISARMED: Final = Hold(Reason.DISARMED, "disarmed")
 
 
 class LocalRecord(msgspec.Struct, omit_defaults=True):
-    """The content of `FILE`. A start without ``rejoin`` discards everything except the halt."""
+    """The content of `FILE`. A start without ``rejoin`` on the ground keeps only the halt and the landing."""
 
     halted_at: int | None = None  # tick
     armed: bool | None = None  # None: as the world file says
     descent: Descent = Descent.NONE
     flown: bool = False  # the take-off that ``armed: true`` allows has happened
+    pad: tuple[float, float, float] | None = None  # m, the body's centre at the take-off; None on the ground
+    landed_at: int = -1  # tick
 
 
 def may_rejoin(disk: Disk, asked: bool) -> bool:
@@ -45,7 +47,8 @@ class LocalOrders:
     def __init__(self, config: AgentConfig, active_orders: ActiveOrders, disk: Disk) -> None:
         self._active_orders, self._disk = active_orders, disk
         stored = self._load()
-        self._record = stored if config.restarted else LocalRecord(stored.halted_at)
+        self.rejoins: bool = config.restarted or stored.pad is not None  # a reboot in flight comes without ``rejoin``
+        self._record = stored if self.rejoins else LocalRecord(stored.halted_at, landed_at=stored.landed_at)
         if self._record != stored:
             self._save()
         armed = self._record.armed
@@ -53,7 +56,7 @@ class LocalOrders:
             active_orders.disarmed = None if config.armed else NOT_ARMED
         else:
             active_orders.disarmed, active_orders.arming_at = None if armed else _DISARMED, -1
-        active_orders.descent = self._record.descent
+        active_orders.descent, active_orders.landed_at = self._record.descent, self._record.landed_at
         self._unchecked = bool(disk.load(UNCHECKED))
         self._resumed = -1
 
@@ -66,6 +69,11 @@ class LocalOrders:
     def flown(self) -> bool:
         """Whether the robot has taken off since its last start without ``rejoin``."""
         return self._record.flown
+
+    @property
+    def pad(self) -> tuple[float, float, float] | None:
+        """Where the flight began, m; None if the robot has been on the ground since."""
+        return self._record.pad
 
     def give(self, order: LocalOrder, tick: int) -> None:
         """Apply and store an order."""
@@ -101,10 +109,18 @@ class LocalOrders:
             return False
         return active_orders.disarmed is None or active_orders.arming_at is None or active_orders.arming_at < since
 
-    def note_flight(self) -> None:
-        """Remember that the motors have run."""
-        if not self._record.flown:
-            self._record.flown = True
+    def note_flight(self, pad: tuple[float, float, float] | None) -> None:
+        """Remember that the motors run, and where they started, m, if that is known."""
+        if not self._record.flown or self.pad != pad:
+            self._record.flown, self._record.pad = True, pad
+            self._save()
+
+    def note_ground(self, tick: int, has_landed: bool) -> None:
+        """Remember the end of a flight, also of one that ended while the node was down."""
+        record = self._record
+        if has_landed or record.pad is not None or record.landed_at > tick:  # the clock may have been set back
+            record.pad = None
+            record.landed_at = self._active_orders.landed_at = tick
             self._save()
 
     def note_checked(self) -> None:

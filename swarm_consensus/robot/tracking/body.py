@@ -22,6 +22,7 @@ from swarm_consensus.robot.tracking.jump_check import JumpCheck
 from swarm_consensus.robot.tracking.jump_recovery import JumpRecovery
 from swarm_consensus.robot.tracking.odometry_checks import ASTRAY, Off, first_reference, responds_late
 from swarm_consensus.robot.tracking.response_monitor import ResponseMonitor
+from swarm_consensus.safety.obstacles import Enclosure
 from swarm_consensus.safety.shield import STILL, Shield
 from swarm_consensus.safety.tracking_monitor import TrackingMonitor
 from swarm_consensus.safety.trail import off_by
@@ -41,6 +42,7 @@ class VehicleControl:
         self.top = 0.0  # m, lowest altitude of that column's upper end
         self.floor = 0.0  # m, altitude below which a multirotor counts as landed
         self.horizontal = self.vertical = 0.0  # m, position error beyond the world file's bounds
+        self.fence: Enclosure | None = None  # the one in force
 
 
 class Body:
@@ -155,6 +157,10 @@ class Body:
             self.recovery.update(self.off is not None, math.hypot(self.rests[0] - head[0], self.rests[1] - head[1]))
             if self.recovery.active and self.off is None:
                 self.off = before
+        elif self.off is not None and self.off.regains and control.fence is not None and self.traits.trails:
+            x, y, _ = self.rests
+            if not control.fence.holds(x, y, x, y):  # the filter would never let the setpoint follow it there
+                self.begin(pose)
 
     def _off_segment(self, body: Vector, head: Vector, low: bool) -> float:
         """Return the distance from the body to the segment between tail and setpoint, m.

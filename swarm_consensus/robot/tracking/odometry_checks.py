@@ -51,7 +51,8 @@ def astray(odometry: Odometry, config: AgentConfig) -> str:
     """Return the status text for a start pose that contradicts the world file, or ''.
 
     The initial links rest on that pose, and a mismatch may mean that odometry uses another frame. A multirotor may be
-    on the ground below its start. A robot that rejoins may be anywhere up to its ceiling.
+    on the ground below its start. One with an autopilot may stand on a slope, as far below the origin as its start is
+    above it. A robot that rejoins may be anywhere up to its ceiling.
     """
     (x, y, z), start = odometry.position.tolist(), config.start
     tolerance = start_tolerance(config.vehicle.reach, config.vehicle.localisation[0])
@@ -62,7 +63,8 @@ def astray(odometry: Odometry, config: AgentConfig) -> str:
         if abs(math.remainder(faces - config.heading, 2.0 * math.pi)) > TURNED:
             return f"odom says it faces {faces:.1f} rad, the world file {config.heading:.1f}"
     highest = config.altitude[1] if start is None else float(start[2])
-    if config.vehicle.dims == 3 and not -ASTRAY <= z <= highest + ASTRAY:
+    lowest = -highest if config.vehicle.trails else 0.0
+    if config.vehicle.dims == 3 and not lowest - ASTRAY <= z <= highest + ASTRAY:
         return f"odom says {z:.1f} m up, the world file {'at most ' if start is None else ''}{highest:.1f}"
     return ""
 

@@ -99,6 +99,7 @@ class OperatorsComponent(SystemComponent):
             if self.minutes.stopped:  # orders are obeyed all the same
                 self._retry = self._tick + RETRY_S * config.rate
                 desk.refused["journal not written"] += 1
+        desk.note_landing(active_orders.landed_at)
         if desk.decide(self._tick):
             altitude = float(config.altitude[0] if position is None else position[2])
             if not active_orders.cruises or position is None or altitude < config.altitude[0]:

@@ -82,7 +82,8 @@ AROUND = 64  # bytes that a log entry adds to a request: machine name, proposer,
 LONGEST = 160  # characters of a reason in a reply
 OBJECTION = 14  # bytes that an objection adds to a log entry, besides its reason
 AGAIN_S = 3  # s after which a repeated request without a ruling is proposed again
-_TASK = {"goal", "altitude", "behaviour", "fence"}  # subjects that change the task
+_MOTION = {"goal", "altitude", "behaviour"}  # subjects that a landing ends
+_TASK = {*_MOTION, "fence"}  # subjects that change the task
 _DESCENTS = {"land": Descent.HERE, "home": Descent.HOME}
 _encoder = msgspec.msgpack.Encoder()
 
@@ -215,6 +216,7 @@ class OrderDesk:
         self.leads = False  # whether this robot is the leader of its log
         self.released = -1  # arrival tick of the last order that released this robot
         self._arming_at = -1  # arrival tick of the `arm` or `disarm` in force; -1: before this robot started
+        self._landed = -1  # tick
         self._denied = ""
         self._checks: list[bytes] = []  # authors whose signatures were verified in this tick
 
@@ -400,8 +402,17 @@ class OrderDesk:
     def standing(self) -> dict[str, StandingOrder]:
         """The orders in force for this robot, by subject."""
         if self._standing[0] is not self.machine.standing:
-            self._standing = self.machine.standing, self.machine.standing_of(self._own)
+            found = self.machine.standing_of(self._own)
+            ended = {
+                about for about in _MOTION & found.keys() if self.machine.brought(found[about].index) < self._landed
+            }
+            self._standing = self.machine.standing, {about: found[about] for about in found if about not in ended}
         return self._standing[1]
+
+    def note_landing(self, tick: int) -> None:
+        """End this robot's goal, altitude and behaviour if they were ordered before a tick."""
+        if tick != self._landed:
+            self._landed, self._standing = tick, ({}, {})
 
     def _undecided(self) -> list[tuple[str, StandingOrder]]:
         found = [
