@@ -52,7 +52,7 @@ class Perception:
         self._stopping: float = vehicle.stopping(speed)
         self._lookout = lookout + self._stopping + speed * self._age
         self._memory = ScanMemory(self._models, vehicle.radius + vehicle.reach if vehicle.dims == 3 else math.inf)
-        self._zones = [NearZone(model, speed * model.timeout) for model in self._models]
+        self._zones = [NearZone(model, speed * model.timeout, vehicle.radius) for model in self._models]
         self._sectors = Sectors()
         self._views: dict[int, ScanView] = {}  # the newest of each scanner
         self._times = [-math.inf] * count  # s, of each scanner's newest usable scan

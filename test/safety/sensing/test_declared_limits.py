@@ -6,6 +6,8 @@ import numpy as np
 import pytest
 from seen_space import CLEARANCE, ScannedSetpoint, scan_of
 
+from swarm_consensus.safety.sensing.near_zone import NearZone
+from swarm_consensus.safety.sensing.sectors import Sectors
 from swarm_consensus.safety.vehicle import ScannerModel
 
 NEAR = 0.9  # m
@@ -108,3 +110,34 @@ def test_clearance_holds_among_posts_that_hide_in_the_near_zone_and_behind_each_
         assert robot.distance(discs) >= CLEARANCE - ROUNDING
         farthest = max(farthest, math.hypot(robot.own.x, robot.own.y))
     assert farthest > 0.7
+
+
+def walk_up(robot, until):
+    """Let a person walk up to the standing robot at 1 m/s, and return their disc."""
+    for x in np.arange(2.0, until, -0.1):
+        robot.drive((0.0, 0.0), person := [x, 0.0, 0.15], 2)
+    return person
+
+
+def test_what_walks_into_the_near_zone_stays_an_obstacle_and_the_robot_can_leave():
+    robot = FarSighted(VELODYNE | {"memory_s": 1})
+    person = walk_up(robot, 0.65)
+    robot.drive((1.0, 0.0), person, 40)  # longer than memory_s
+    assert robot.distance(person) >= CLEARANCE
+    robot.drive((-1.0, 0.0), person, 30)
+    assert robot.own.x < -0.5
+
+
+def test_near_zone_is_free_again_when_beams_pass_through_it():
+    robot, wall = FarSighted(VELODYNE), [6.0, 0.0, 3.0]
+    walk_up(robot, 0.65)
+    robot.drive((1.0, 0.0), wall, 30)
+    assert robot.own.x > 1.0
+
+
+def test_zone_within_the_clearance_is_doubted_where_a_tracking_error_takes_it_beyond():
+    model, seen = ScannerModel(min_range=0.45), Sectors()
+    seen.begin((0.0, 0.0), (0.0, 0.0), 0.5, 2.0)  # only the clearance is known to be free
+    assert NearZone(model, 0.5, 0.33).doubtful(scan_of([], model), seen, 0.5) == []
+    doubtful = NearZone(model, 0.5, 0.33).doubtful(scan_of([], model, at=(0.15, 0.0)), seen, 0.5)
+    assert (doubtful[0], doubtful[180]) == (False, True)  # behind and ahead
