@@ -14,18 +14,19 @@ from swarm_consensus.preflight.readiness import LinkStats, Readiness, ScanStats
 from swarm_consensus.robot.admission.start_check import StartCheck
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry
+from swarm_consensus.robot.scanner_presets import SCANNERS
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, astray
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.vehicles.scanners import scan_topic
+from swarm_consensus.vehicles.scanners.drivers import SHORTFALL
 
 SLOWEST_HZ = 2.0 / DEADMAN_S  # lowest odometry rate at which one lost message does not make it stale
 LOW, EMPTY = 0.3, 0.15  # state of charge
 MIN_FREE_BYTES = 50e6  # required free disk space
 SLOW_DISK_S = 0.1  # two ticks; a tick blocks on disk writes
-SHORTFALL = 0.8  # share of a scanner's stated rate, field of view and beam density that it must reach
 MOST_INVALID = 0.3  # share of a scanner's beams
 
 
@@ -103,6 +104,12 @@ def _scanner(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
             yield Problem("scanner", f"{topic} is unusable: {stats.fault}")
         else:
             yield from (Problem("scanner", f"{topic} {words}", red) for words, red in _scan_problems(stats, model))
+        if stats is not None and stats.like in SCANNERS and not model.like:
+            preset = SCANNERS[stats.like]
+            least = preset.model.min_range
+            hidden = max(model.min_range, preset.limits[0]) <= config.vehicle.radius < least
+            why = f", which is blind within {least:g} m, but min_range_m is {model.min_range:g}" if hidden else ""
+            yield Problem("scanner", f"{topic} looks like a {stats.like}{why}: set like: {stats.like}", hidden)
 
 
 def _scan_problems(stats: ScanStats, model: ScannerModel) -> Iterator[tuple[str, bool]]:

@@ -34,6 +34,7 @@ class ScanStats(msgspec.Struct, frozen=True):
     invalid: float = 0.0  # median share of the unmasked beams in that field of view that carry no information
     position: tuple[float, float] = (0.0, 0.0)  # m, of the scan's frame: forward and left of the body's centre
     body: tuple[tuple[float, float], ...] = ()  # unmasked sectors with returns on the robot itself
+    like: str = ""  # the preset whose driver publishes such messages
 
 
 class Readiness(msgspec.Struct, frozen=True):

@@ -46,8 +46,8 @@ class ScanMeter:
         own = (np.abs(ends) <= self._radius) | (scan.ranges[: len(ranges)][hit] == -math.inf)
         self._scans.append((now, float(invalid), angles[hit][own]))
 
-    def measured(self, now: float) -> ScanStats | None:
-        """Return the statistics of the window, or None if it holds fewer than two messages."""
+    def measured(self, now: float, like: str = "") -> ScanStats | None:
+        """Return the statistics of the window, or None if it holds fewer than two messages. `like` is passed on."""
         for window in (self._arrivals, self._scans):
             while window and window[0][0] < now - WINDOW_S:
                 window.popleft()
@@ -56,7 +56,7 @@ class ScanMeter:
             return None
         rate = (len(arrivals) - 1) / max(arrivals[-1][0] - arrivals[0][0], 1e-3)
         if self._fault or scan is None or not self._scans:
-            return ScanStats(rate, fault=self._fault or "it waits for odometry: check odom")
+            return ScanStats(rate, fault=self._fault or "it waits for odometry: check odom", like=like)
         step, half = scan.angle_increment, 0.5 * self._model.field_of_view
         directions = np.linspace(-half, half, 720)
         spanned = (directions - scan.angle_min + 0.5 * step) % math.tau <= step * len(scan.ranges)
@@ -69,6 +69,7 @@ class ScanMeter:
             invalid=median(share for _, share, _ in self._scans),
             position=self._position,
             body=_sectors(np.concatenate(own), step) if 2 * len(own) > len(self._scans) else (),
+            like=like,
         )
 
 

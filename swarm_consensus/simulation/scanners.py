@@ -1,8 +1,8 @@
 """Simulated range scanners.
 
-A scanner is level, at the height of its robot's centre, and takes a sweep in an instant. It sees the solid obstacles
-and the pedestrians that reach that height, and the bounding spheres of the other robots. The ranges come from the
-ground truth; the pose in a `Scan` comes from the robot's odometry.
+A scanner is level, at the height of its robot's centre, and sees the solid obstacles and the pedestrians that reach
+that height, and the bounding spheres of the other robots. The ranges come from the ground truth; the pose in a `Scan`
+comes from the robot's odometry. Without a preset, a scanner takes a sweep in an instant and follows REP 117.
 """
 
 from __future__ import annotations
@@ -11,12 +11,15 @@ import math
 from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
+from types import SimpleNamespace
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import Odometry, TickInput
+from swarm_consensus.robot.scanner_presets import SCANNERS
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.sensing.scan import MOST_BEAMS, Scan, masked_beams
 from swarm_consensus.scenario import Scenario
@@ -27,8 +30,12 @@ from swarm_consensus.scenario.world import is_present, is_temporary
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.rays import Fan, Outlines
+from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
+from swarm_consensus.vehicles.scanners.reader import ScanReader
 
 _ROUNDED = 1e-9  # ticks
+_PIECE = 0.02  # m of a scanner's motion during a sweep, within which its beams start at one point
+_MOST_PIECES = 16
 
 
 class Scene:
@@ -71,6 +78,7 @@ class _Scanner:
     def __init__(self, scenario: Scenario, robot: PlacedRobot, row: int, index: int, rng: np.random.Generator) -> None:
         self.row = row
         self.latest: Scan | None = None  # the last scan delivered
+        self.message: Any = None  # the LaserScan that it was read from, if there is a driver
         self._index, self._rng, self._rate = index, rng, scenario.control.rate_hz
         self._model = model = robot.model.scanners[index]
         self._errors = scanners_of(scenario.vehicles[robot.vehicle])[index]
@@ -83,7 +91,10 @@ class _Scanner:
         self._masked = np.flatnonzero(masked_beams(blank, model))
         self._delay = math.ceil(self._errors.delay_s * self._rate - _ROUNDED)  # ticks
         self._swept = -1  # number of the last sweep
-        self._under_way: deque[tuple[int, Scan]] = deque()  # each with the tick of its arrival
+        self._under_way: deque[tuple[int, Any]] = deque()  # each with the tick of its arrival
+
+    def follow(self, tick: int, truth: Truth, odometry: Odometry | None) -> None:
+        """Note the robot's motion. Call it first in every tick."""
 
     def is_due(self, tick: int) -> bool:
         """Return whether to sweep in this tick. Call it only in ticks in which the odometry can place a scan."""
@@ -131,13 +142,87 @@ class _Scanner:
         return complex(position[0], position[1]) + mount, heading + self._model.heading
 
 
+class _DriverScanner(_Scanner):
+    """A preset: sweeps while the robot moves, and passes its driver's messages through the node's `ScanReader`."""
+
+    def __init__(self, scenario: Scenario, robot: PlacedRobot, row: int, index: int, rng: np.random.Generator) -> None:
+        super().__init__(scenario, robot, row, index, rng)
+        model, self._preset, self._poses = self._model, SCANNERS[self._model.like], PoseHistory()
+        self._duration = self._preset.sweep / model.rate  # s
+        self._track: deque[tuple[float, complex, float]] = deque(maxlen=math.ceil(self._duration * self._rate) + 1)
+        mount = RigidPose.level(*model.position, model.heading)
+        self._reader = ScanReader(index, robot.model, self._poses, lambda _: mount)
+
+    def follow(self, tick: int, truth: Truth, odometry: Odometry | None) -> None:
+        self._track.append((tick / self._rate, *self._pose(truth.position[self.row], truth.orientation[self.row])))
+        if odometry is not None:
+            half = 0.5 * heading_of(odometry.orientation)
+            level = np.array([0.0, 0.0, math.sin(half), math.cos(half)])
+            self._poses.add(tick / self._rate, replace(odometry, position=odometry.position.copy(), orientation=level))
+
+    def sweep(self, tick: int, scene: Scene, truth: Truth, odometry: Odometry) -> None:
+        model, preset, rng, end = self._model, self._preset, self._rng, tick / self._rate
+        if end - self._duration <= max(self._track[0][0] - _ROUNDED, _ROUNDED):  # the first turn is not complete
+            return
+        (first, last, step), reach = preset.angles, max(model.range, preset.model.range)
+        count = model.beams + int(rng.integers(-preset.jitter, preset.jitter + 1))
+        step = (last - first) / ((last - first) / step + count - preset.model.beams)
+        first += step * rng.random() * preset.trims
+        ranges = self._cast(scene, first, step, count, reach)
+        ranges += self._errors.noise_std_m * rng.standard_normal(count).clip(-LIKELY, LIKELY)
+        failed = (ranges < model.min_range) | (rng.random(count) < self._errors.dropout)
+        ranges = np.where(failed, preset.near, np.where(ranges > reach, preset.far, ranges)).astype(np.float32)
+        if preset.trims:
+            if len(hit := np.flatnonzero(np.isfinite(ranges))) < 3:
+                return
+            first, last, ranges = first + step * hit[0], first + step * hit[-1], ranges[hit[0] : hit[-1]]
+        sec, nanosec = divmod(round(1e9 * (end if preset.stamps_end else end - self._duration)), 10**9)
+        message = SimpleNamespace(angle_min=float(first), angle_max=float(last), angle_increment=step, ranges=ranges)
+        message.header = SimpleNamespace(stamp=SimpleNamespace(sec=sec, nanosec=nanosec), frame_id="")
+        message.range_min, message.range_max = min(preset.limits[0], model.min_range), max(preset.limits[1], reach)
+        message.time_increment = preset.is_timed * self._duration / (len(ranges) - 1)
+        self._under_way.append((tick + self._delay, message))
+
+    def _cast(self, scene: Scene, first: float, step: float, count: int, reach: float) -> Array:
+        """Return the true ranges of a sweep that ends now, m, each from the scanner's pose at its own time."""
+        times, origins, headings = map(np.array, zip(*self._track, strict=True))
+        when = times[-1] - self._duration * np.linspace(0.0, 1.0, count)[:: 1 if self._model.last_beam_first else -1]
+        origins = np.interp(when, times, origins)
+        angles = np.interp(when, times, np.unwrap(headings)) + first + step * np.arange(count)
+        pieces = max(math.ceil(abs(origins[-1] - origins[0]) / _PIECE), len(times) - 1, 2)
+        ranges = np.empty(count)
+        for beams in np.array_split(np.arange(count), min(pieces, _MOST_PIECES, count // 2)):
+            start, spread = angles[beams[0]], angles[beams[-1]] - angles[beams[0]]
+            fan = Fan(complex(origins[beams].mean()), start, max(spread / (len(beams) - 1), 1e-6), len(beams))
+            scene.add_to(fan, self.row, reach)
+            ranges[beams] = fan.ranges
+        return ranges
+
+    def arrived(self, tick: int) -> Scan | None:
+        if self._under_way and self._under_way[0][0] <= tick:
+            self.message = self._under_way.popleft()[1]
+            self._reader.receive(self.message, tick / self._rate)
+        scan = self._reader.take(tick / self._rate)
+        self.latest = scan or self.latest
+        return scan
+
+    def switch_off(self) -> None:
+        super().switch_off()
+        self._track.clear()
+
+
 class Scanners:
     """The scanners of all robots. Each draws from its own child of `rng`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], rng: np.random.Generator) -> None:
         self._scene, self._rate = Scene(scenario, robots), scenario.control.rate_hz
         self._by_robot = [
-            [_Scanner(scenario, robot, row, index, rng.spawn(1)[0]) for index in range(len(robot.model.scanners))]
+            [
+                (_DriverScanner if model.like and model.cloud_heights is None else _Scanner)(
+                    scenario, robot, row, index, rng.spawn(1)[0]
+                )
+                for index, model in enumerate(robot.model.scanners)
+            ]
             for row, robot in enumerate(robots)
         ]
         self._scanners = [scanner for scanners in self._by_robot for scanner in scanners]
@@ -154,6 +239,7 @@ class Scanners:
             if not alive[scanner.row]:
                 scanner.switch_off()
                 continue
+            scanner.follow(tick, truth, tick_input.odometry)
             if tick_input.odometry is not None and scanner.is_due(tick):
                 if not is_current:
                     self._scene.update(tick / self._rate, truth.position)
@@ -161,6 +247,10 @@ class Scanners:
                 scanner.sweep(tick, self._scene, truth, tick_input.odometry)
             if (scan := scanner.arrived(tick)) is not None:
                 tick_input.scans += (scan,)
+
+    def message(self, robot: int, index: int) -> Any:
+        """Return the fields of the last LaserScan that a scanner's driver has published; None without a preset."""
+        return self._by_robot[robot][index].message
 
     def latest_copies(self) -> tuple[tuple[Scan, ...], ...]:
         """Return `latest` for all robots, with ranges that the caller may change."""

@@ -72,7 +72,7 @@ class ScanInput:
 
     def measured(self) -> tuple[ScanStats | None, ...]:
         """Return the preflight measurements of each scanner."""
-        return tuple(meter.measured(self._now()) for meter in self._meters)
+        return tuple(meter.measured(self._now(), self._readers[i].like) for i, meter in enumerate(self._meters))
 
     def _now(self) -> float:
         return float(self._clock.now().nanoseconds * 1e-9)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable, Sequence
+from functools import partial
 
 from rclpy.node import Node
 
@@ -81,8 +82,8 @@ class Fleet:
     def _open(self, robot: int, rejoin: bool) -> None:
         name, rate = self._simulation.robots[robot].name, self._simulation.scenario.control.rate_hz
         self.ports[robot] = self._port(self._node, name, rate, self._qualities, lambda: self._heard(robot))
-        if scanners := self._simulation.robots[robot].model.scanners:
-            self.ports[robot].add_scanners(scanners)
+        if (scanners := self._simulation.robots[robot].model.scanners) and self._simulation.scanners is not None:
+            self.ports[robot].add_scanners(scanners, partial(self._simulation.scanners.message, robot))
         self.newcomers.add(robot)
         self._processes.start(robot, rejoin)
 

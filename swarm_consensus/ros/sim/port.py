@@ -69,11 +69,11 @@ class Port:
         self._rx = node.create_publisher(UInt8MultiArray, f"/{name}/rx", qualities.air)
         self._subscriptions = self._listen()
 
-    def add_scanners(self, scanners: Sequence[ScannerModel]) -> None:
-        """Create the topics of the robot's scanners."""
+    def add_scanners(self, scanners: Sequence[ScannerModel], message: Callable[[int], Any]) -> None:
+        """Create the topics of the robot's scanners. `message` returns what a scanner's driver has published."""
         from swarm_consensus.ros.sim.scan_topics import ScanTopics  # noqa: PLC0415 - most robots have none
 
-        self._scans = ScanTopics(self._node, self.name, scanners, self._qualities)
+        self._scans = ScanTopics(self._node, self.name, scanners, self._qualities, message)
 
     def _listen(self) -> list[Any]:
         """Subscribe to the robot's output."""

@@ -26,7 +26,10 @@ _TOUCHING = 1e-3  # m, distance of the point for a return below the minimum rang
 class ScanTopics:
     """Publishes each scan as its driver would, and in lockstep also each tick's scans without rounding."""
 
-    def __init__(self, node: Node, name: str, scanners: Sequence[ScannerModel], qualities: QosProfiles) -> None:
+    def __init__(
+        self, node: Node, name: str, scanners: Sequence[ScannerModel], qualities: QosProfiles, raw: Callable[[int], Any]
+    ) -> None:
+        self._raw = raw
         self._frames = [f"{name}/{scan_topic(index)}" for index in range(len(scanners))]
         self._clouds = [scanner.cloud_heights is not None for scanner in scanners]
         self.publishers = [
@@ -46,7 +49,15 @@ class ScanTopics:
         for scan in tick_input.scans:
             if wanted[scan.scanner] and scan.time > 0.0:  # a stamp of 0 means that there is none
                 convert = _to_cloud if self._clouds[scan.scanner] else scan_to_ros
-                self.publishers[scan.scanner].publish(convert(scan, self._frames[scan.scanner]))
+                raw, frame = self._raw(scan.scanner), self._frames[scan.scanner]
+                self.publishers[scan.scanner].publish(convert(scan, frame) if raw is None else _as_given(raw, frame))
+
+
+def _as_given(raw: Any, frame: str) -> LaserScan:
+    message = LaserScan(**{name: value for name, value in vars(raw).items() if isinstance(value, float)})
+    message.header.stamp.sec, message.header.stamp.nanosec = raw.header.stamp.sec, raw.header.stamp.nanosec
+    message.header.frame_id, message.ranges = frame, array("f", raw.ranges.tobytes())
+    return message
 
 
 def _to_cloud(scan: Scan, frame: str) -> PointCloud2:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 import numpy as np
 import shapely
 
+from swarm_consensus.robot.scanner_presets import SCANNERS
 from swarm_consensus.safety.sensing.scan import masked_beams
 from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
 from swarm_consensus.scenario import Robot, Scanner, Scenario
@@ -44,6 +45,9 @@ def _vehicle_problems(scenario: Scenario, name: str) -> Iterator[str]:
         yield from _mask_problems(f"{path}.mask_rad", scanner)
         if scanner.min_range >= scanner.range:
             yield f"{path}.min_range_m is {scanner.min_range:g}, must be below range_m, which is {scanner.range:g}"
+        if scanner.like and scanner.field_of_view > (view := SCANNERS[scanner.like].model.field_of_view) + 0.01:
+            given = f"{path}.field_of_view_rad is {scanner.field_of_view:g}"
+            yield f"{given}, must be at most {view:.2f} for a {scanner.like}; or remove like"
         low, high = scanner.cloud_heights or (0.0, 1.0)
         if not low < high:
             yield f"{path}.cloud_heights_m is [{low:g}, {high:g}], the first must be below the second"
@@ -120,6 +124,7 @@ def _timing_notes(path: str, given: Scanner, scanner: ScannerModel, rate: int) -
     if (given.rate_hz or 0.0) > rate:
         yield f"{path}.rate_hz is above control.rate_hz: the simulator takes one scan per tick, {rate} per second"
     oldest = (math.ceil(given.delay_s * rate - 1e-9) + math.ceil(rate / scanner.rate - 1e-9) - 1) / rate
+    oldest += SCANNERS[scanner.like].sweep / scanner.rate if scanner.like else 0.0
     if oldest > scanner.timeout:
         yield (
             f"{path}.delay_s is {given.delay_s:g}, so the newest scan is up to {oldest:.3g} s old: the robot stops "

@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.robot.scanner_presets import HOKUYO_NO_ECHO, SCANNERS
 from swarm_consensus.safety.sensing.scan import MOST_BEAMS, Scan, ScanError
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.vehicles.scanners.poses import RigidPose
@@ -29,13 +30,13 @@ def sweep_time(message: Any) -> float:
         if not math.isfinite(getattr(message, name)):
             raise ScanError(f"{name} is {getattr(message, name)}, must be finite: set it in the scanner's driver")
     first, last, step = message.angle_min, message.angle_max, message.angle_increment
-    if step <= 0.0 or last <= first:
+    if step * (last - first) <= 0.0:
         raise ScanError(
-            f"its angles run from {first:.4g} to {last:.4g} in steps of {step:.4g}, must increase:"
-            " publish the beams counter-clockwise, and an upside-down mounting in tf"
+            f"angle_increment is {step:.4g}, must lead from angle_min, {first:.4g}, to angle_max, {last:.4g}:"
+            " check the scanner's driver"
         )
     expected = (last - first) / step + 1.0
-    if abs(count - expected) > 1.5:  # drivers disagree on whether there is a beam at angle_max
+    if abs(count - expected) > 2.5:  # some drivers have no beam at angle_max, and that of the LDS-03 omits one more
         raise ScanError(f"it has {count} ranges, but its angles imply {expected:.0f}: check the scanner's driver")
     if not 0.0 <= message.range_min < message.range_max:
         limits = f"range_min is {message.range_min:g}, must be from 0 to below range_max, {message.range_max:g}"
@@ -49,7 +50,7 @@ def sweep_time(message: Any) -> float:
     return duration
 
 
-def laser_beams(message: Any, model: ScannerModel, pose: RigidPose, slack: float) -> Scan:
+def laser_beams(message: Any, model: ScannerModel, pose: RigidPose, slack: float, trimmed: bool = False) -> Scan:
     """Project a valid message onto the horizontal plane. Raises `ScanError`.
 
     Parameters
@@ -58,6 +59,8 @@ def laser_beams(message: Any, model: ScannerModel, pose: RigidPose, slack: float
         Of the message's frame in the world frame.
     slack
         Height by which a tilted beam may leave the scanner's own, m. What lies beyond that point is ignored.
+    trimmed
+        The driver cuts the beams without a return off both ends of the turn from 0 to 2 pi.
 
     Returns
     -------
@@ -72,6 +75,15 @@ def laser_beams(message: Any, model: ScannerModel, pose: RigidPose, slack: float
         )
     ranges, first, step = _ranges(message, model), message.angle_min, message.angle_increment
     least, most = message.range_min, message.range_max
+    pace = -abs(message.time_increment) if model.last_beam_first else message.time_increment
+    if step < 0.0:
+        ranges, first, step, pace = ranges[::-1], first + step * (len(ranges) - 1), -step, -pace
+    if trimmed:  # time_increment is that of a whole turn, divided by the beams that are left
+        count, before = len(ranges), max(math.floor(first / step), 0)
+        after = max(round((math.tau - first) / step) - count, 0)
+        ranges = np.pad(ranges, (before, after), constant_values=math.inf if model.no_return == "nan" else math.nan)
+        ranges[before + count : before + count + 1] = math.nan  # there was a return at angle_max
+        first, pace = first - before * step, pace * (count - 1) / (len(ranges) - 1)
     if tilt > 1e-4:
         angles = first + step * np.arange(len(ranges))
         rise = pose.rotation[2, 0] * np.cos(angles) + pose.rotation[2, 1] * np.sin(angles)
@@ -80,7 +92,6 @@ def laser_beams(message: Any, model: ScannerModel, pose: RigidPose, slack: float
         if most <= least:
             raise ScanError(f"at a tilt of {tilt:.2f} rad it sees nothing at the body's height: mount it level")
         ranges[ranges > most] = math.inf
-    pace = -abs(message.time_increment) if model.last_beam_first else message.time_increment
     if pose.upside_down:
         ranges, first, pace = ranges[::-1], -(first + step * (len(ranges) - 1)), -pace
     return Scan(
@@ -95,13 +106,18 @@ def _ranges(message: Any, model: ScannerModel) -> Array:
     valid = np.isinf(given) | ((given >= message.range_min) & (given <= message.range_max) & (given > 0.0))
     if model.no_return == "never":
         valid &= given != math.inf
-    if np.count_nonzero(valid) < 2:  # whatever `no_return` says, since a dead scanner publishes the same
+    empty = {"zero": given == 0.0, "nan": np.isnan(given), "above_max": given > message.range_max}
+    coded = (np.abs(given - HOKUYO_NO_ECHO) < 5e-4) & empty["above_max"]
+    if model.no_return in ("nan", "above_max") and (coded.any() or model.like == "hokuyo_ust"):
+        given[coded], valid, empty = math.inf, valid | coded, {}  # its NaN and its other codes are errors
+    # Whatever `no_return` says, a value that a dead or covered scanner also publishes is no sign of life.
+    alive = np.count_nonzero(valid & (given != SCANNERS[model.like].near) if model.like else valid)
+    if alive < 2:
         raise ScanError(
-            f"{np.count_nonzero(valid)} of its {len(given)} ranges are valid, must be at least 2:"
-            " check that the scanner turns and is not covered"
+            f"{alive} of its {len(given)} ranges are valid, must be at least 2:"
+            " check that the scanner turns, is not covered, and has something within its range"
         )
     ranges = np.where(valid, given, math.nan)
-    empty = {"zero": given == 0.0, "nan": np.isnan(given), "above_max": given > message.range_max}
     if model.no_return in empty:
         ranges[empty[model.no_return]] = math.inf
     return ranges

@@ -10,9 +10,11 @@ from typing import Any
 
 import numpy as np
 
+from swarm_consensus.robot.scanner_presets import SCANNERS
 from swarm_consensus.safety.sensing.scan import Scan, ScanError
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.vehicles.scanners.beams import cloud_beams, cloud_points, laser_beams, sweep_time
+from swarm_consensus.vehicles.scanners.drivers import check_declaration, recognised
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
 
 AHEAD_S = 0.1  # s by which a stamp may be in the future: /clock can arrive after a simulated scan
@@ -43,6 +45,7 @@ class ScanReader:
         self._waiting: deque[tuple[Any, float]] = deque(maxlen=_BACKLOG)  # with their times of arrival
         self._latest = 0.0  # stamp of the last message
         self.mount: RigidPose | None = None  # of the last message's frame, in the body frame
+        self.like = ""  # the preset whose driver publishes messages like the last one
 
     def receive(self, message: Any, now: float) -> bool:
         """Queue a message, or None for an unreadable one. Return False for a repetition, which is no measurement."""
@@ -72,16 +75,15 @@ class ScanReader:
             raise ScanError("the message cannot be deserialised: check the scanner's driver")
         model = self._model
         stamp = self._stamp(message, arrived, now)
-        duration = sweep_time(message) if model.cloud_heights is None else 0.0
-        # A sweep has ended when it arrives, although some drivers stamp it only then.
-        start = stamp - min(max(stamp + duration - arrived, 0.0), duration)
+        start, duration = self._sweep(message, stamp, arrived) if model.cloud_heights is None else (stamp, 0.0)
         if not self._poses.reaches(start + duration) and now - start <= model.timeout:
             return None
         mount = self._mount(message.header.frame_id)
         body = self._body(start)
         last = self._body(start + duration) if duration else body
         if model.cloud_heights is None:
-            scan = laser_beams(message, model, body.of(mount), self._radius)
+            trimmed = self.like in SCANNERS and SCANNERS[self.like].trims
+            scan = laser_beams(message, model, body.of(mount), self._radius, trimmed)
         else:
             scan = self._cloud(message, body, mount, model.cloud_heights)
         begin, end = body.of(mount), last.of(mount)
@@ -95,6 +97,18 @@ class ScanReader:
             scan.angle_min += math.remainder(begin.heading - heading, math.tau)
         x, y, z = begin.position.tolist()
         return replace(scan, scanner=self._index, time=min(start, now), position=(x, y, z), heading=heading)
+
+    def _sweep(self, message: Any, stamp: float, arrived: float) -> tuple[float, float]:
+        """Validate a LaserScan, and return the start and the duration of its sweep, s."""
+        model, duration = self._model, sweep_time(message)
+        self.like = recognised(message)
+        if model.like:
+            check_declaration(message, model, self.like)
+        preset = SCANNERS.get(model.like or self.like)
+        if preset is not None and preset.stamps_end:  # without times, the middle of the sweep errs least
+            return stamp - (duration if preset.is_timed or duration else 0.5 / model.rate), duration
+        # A sweep has ended when it arrives, even if an unknown driver stamps it only then.
+        return stamp - min(max(stamp + duration - arrived, 0.0), duration), duration
 
     def _stamp(self, message: Any, arrived: float, now: float) -> float:
         stamp, timeout = stamp_of(message), self._model.timeout

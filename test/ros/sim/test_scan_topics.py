@@ -27,9 +27,9 @@ SCANNERS = [
 WORLD = parsed(site(SCANNERS, {"heading_rad": 0.5, "sensors": EXACT}, obstacles=[box(2, 0, 3, 2, known=False)]))
 
 
-def published(qualities: QosProfiles) -> tuple[dict[str, list[Any]], list[TickInput], Any]:
+def published(qualities: QosProfiles, world: Any = WORLD) -> tuple[dict[str, list[Any]], list[TickInput], Any]:
     """Return the messages and inputs of four ticks, and the vehicle. Scans are taken in ticks 0 and 2."""
-    engine, node, inputs = make_engine(Options(world="", physics="kinematic"), WORLD), FakeNode(), []
+    engine, node, inputs = make_engine(Options(world="", physics="kinematic"), world), FakeNode(), []
     fleet = Fleet(node, engine, FakeCrew(), qualities, lambda _: None)
     fleet.open_all()
     for _ in range(4):
@@ -58,3 +58,11 @@ def test_lockstep_gets_the_scans_of_every_tick_even_if_there_are_none() -> None:
     sent, _, _ = published(LOCKSTEP)
     ticks = [unpack_scans(frame_from_ros(data)) for data in sent["/a/scans"]]
     assert [(tick, len(scans)) for tick, scans in ticks] == [(0, 0), (1, 2), (2, 0), (3, 2)]
+
+
+def test_a_preset_is_published_as_its_driver_does_and_not_as_the_robot_reads_it() -> None:
+    sent, inputs, _ = published(CLOCK, parsed(site({"like": "hokuyo_ust"}, obstacles=[box(2, 0, 3, 2)])))
+    message, (scan,) = sent["/a/scan"][-1], inputs[-1].scans
+    assert (message.header.frame_id, message.range_max, len(message.ranges)) == ("a/scan", 30.0, 1081)
+    assert message.header.stamp.nanosec == pytest.approx(1e9 * scan.time)
+    np.testing.assert_allclose(message.ranges, np.minimum(scan.ranges, 65.533), rtol=1e-6)
