@@ -64,6 +64,7 @@ class ArduCopter(Sitl):
     """ArduCopter with the physics model ``+``."""
 
     name, preset, step = "arducopter", "copter_450", 0.025
+    antenna = 0.1
     with_fence: ClassVar = {"FENCE_ENABLE": 1, "FENCE_TYPE": 4, "AVOID_ENABLE": 0}
     with_rtk: ClassVar = {"SIM_GPS1_ACC": 0.02}
     with_plain_gnss: ClassVar = {"SIM_GPS1_ACC": 1.5}
@@ -138,4 +139,4 @@ class ArduCopter(Sitl):
             for number, interval in STREAMS:
                 self.command(511, number, interval)
         elif kind == "SIM_STATE":
-            self._locate(message.lat_int, message.lon_int, message.alt)
+            self._locate(message.lat_int, message.lon_int, message.alt - self.antenna)
