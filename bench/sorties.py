@@ -259,7 +259,7 @@ class StaysAlone(Agent):
         return output
 
     def _is_alone(self) -> bool:
-        return self.parts.shield.cut_off is not None or self.parts.shield.is_unlinked
+        return self.parts.shield.cut_off is not None or not self.parts.neighbours.links.held
 
 
 class IgnoresColumns(Agent):
