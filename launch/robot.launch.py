@@ -31,7 +31,8 @@ DRIVERS = {  # executable, and an example of `connection`
     "mavlink": ("mavlink_node", EXAMPLES),
     "crazyflie": ("crazyflie_node", "cf231, its name in crazyflies.yaml"),
 }
-MAVLINK = {"system": "0", "configure": "false", "level": "true"}  # arguments of the MAVLink driver only
+# Arguments of the MAVLink driver only.
+MAVLINK = {"system": "0", "configure": "false", "restore": "false", "backup": "", "level": "true"}
 CONFIG = Path(__file__).resolve().parents[1] / "config"
 TOPICS = {name: name for name in ("odom", "cmd_vel", "readings", "battery", "cmd_vel_in", "plan", "goal_pose")}
 TOPICS |= {name: name for name in map(scan_topic, range(8))}  # as many as a vehicle can have
@@ -115,6 +116,15 @@ def generate_launch_description() -> LaunchDescription:
                 description="true: the driver corrects wrong autopilot parameters",
             ),
             DeclareLaunchArgument(
+                "restore",
+                default_value=MAVLINK["restore"],
+                choices=["true", "false"],
+                description="true: the driver writes back the parameters that configure saved, and does not fly",
+            ),
+            DeclareLaunchArgument(
+                "backup", default_value="", description="file of the saved parameters; default: in ~/.swarm/parameters"
+            ),
+            DeclareLaunchArgument(
                 "level",
                 default_value=MAVLINK["level"],
                 choices=["true", "false"],
@@ -188,7 +198,8 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
             if not argument("system").isdecimal():
                 raise InputError([f"system:={argument('system')}: not a whole number from 0 to 255"])
             settings |= {"system": int(argument("system"))}
-            settings |= {name: argument(name) == "true" for name in ("configure", "level")}
+            settings |= {name: argument(name) == "true" for name in ("configure", "restore", "level")}
+            settings["backup"] = ParameterValue(argument("backup"), value_type=str)
         nodes.append(node(executable, [settings]))
     foreign = [f"{name}:={argument(name)}" for name, usual in MAVLINK.items() if argument(name) != usual]
     if foreign and driver != "mavlink":

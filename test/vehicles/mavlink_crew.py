@@ -42,7 +42,7 @@ class Vehicle:
         self.heading = 0.0  # rad, counter-clockwise from east
         self.requests: list[Request] = []
         self.passes: Callable[[Any], bool] = lambda _: True  # filters messages and requests
-        self._endpoint = MavlinkEndpoint(self.firmware)
+        self.endpoint = MavlinkEndpoint(self.firmware)
         self.boot()
 
     @property
@@ -53,7 +53,7 @@ class Vehicle:
 
     def boot(self) -> None:
         self.firmware.boot(self.time)
-        self._endpoint.reset()
+        self.endpoint.reset()
 
     def step(self) -> None:
         command = np.array(self.firmware.control()[:3])
@@ -68,12 +68,12 @@ class Vehicle:
 
     def poll(self, _: float) -> list[Any]:
         turned = (0.0, 0.0, math.sin(self.heading / 2), math.cos(self.heading / 2))
-        return list(filter(self.passes, self._endpoint.send((*self.position, *turned, *self.velocity, 0.0, 0.0, 0.0))))
+        return list(filter(self.passes, self.endpoint.send((*self.position, *turned, *self.velocity, 0.0, 0.0, 0.0))))
 
     def send(self, request: Request) -> None:
         self.requests.append(request)
         if self.passes(request):
-            self._endpoint.take(request)
+            self.endpoint.take(request)
 
 
 class Crew:

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.vehicles.mavlink.link import Link, dialect
-from swarm_consensus.vehicles.mavlink.requests import FlightOrder, Track
+from swarm_consensus.vehicles.mavlink.requests import ARM, FENCE, FenceRead, FlightOrder, Track
 from swarm_consensus.vehicles.mavlink.transport import Datagrams, connect
 
 
@@ -164,6 +164,30 @@ def test_missing_pymavlink_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(builtins, "__import__", without)
     with pytest.raises(SwarmError, match="pip install pymavlink"):
         Link(Wire())
+
+
+def test_only_an_unanswered_command_counts_as_a_repetition() -> None:
+    wire, autopilot = Wire(heartbeat()), dialect().MAVLink(None, srcSystem=1, srcComponent=1)
+    link = Link(wire)
+    link.poll(0.0)
+    for value in (1.0, 1.0, 1.0, 0.0, 0.0):
+        link.send(FlightOrder(ARM, (value,)))
+    wire.packets.append(bytes(autopilot.command_ack_encode(ARM, 0).pack(autopilot)))
+    link.poll(0.0)
+    link.send(FlightOrder(ARM, (0.0,)))
+    assert [each.confirmation for each in wire.sent[-6:]] == [0, 1, 2, 0, 1, 0]
+
+
+def test_fence_download_is_encoded_and_a_ground_stations_is_ignored() -> None:
+    autopilot = dialect().MAVLink(None, srcSystem=1, srcComponent=1)
+    counts = [bytes(autopilot.mission_count_encode(1, to, to, FENCE).pack(autopilot)) for to in (190, 191)]
+    wire = Wire(heartbeat(), *counts)
+    link = Link(wire)
+    assert [each.count for each in link.poll(0.0)[1:]] == [191]
+    for request in (FenceRead(), FenceRead(0), FenceRead(is_last=True)):
+        link.send(request)
+    names = ("MISSION_REQUEST_LIST", "MISSION_REQUEST_INT", "MISSION_ACK")
+    assert [(each.get_type(), each.mission_type) for each in wire.sent[-3:]] == [(name, FENCE) for name in names]
 
 
 def test_trajectory_setpoint_goes_to_the_vehicles_system_with_all_but_the_yaw() -> None:

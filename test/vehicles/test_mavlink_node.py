@@ -7,23 +7,27 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any, cast
 
 import pytest
+import yaml
 
 pytest.importorskip("rclpy", reason="rclpy is not installed: pip install '.[ros]'")
 
 from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
 from mavlink_crew import HERE, MODEL, STEP, Vehicle
 
+from swarm_consensus.cli import main
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.drivers.mavlink_node import MavlinkNode, load_task
 from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.wire import ODOMETRY, TWIST, pack_stamp, pack_texts, read_numbers, write_numbers
 from swarm_consensus.simulation.autopilots.ardupilot import SimulatedArduPilot
+from swarm_consensus.vehicles.mavlink.fence import conflict
 from swarm_consensus.vehicles.mavlink.link import Link
-from swarm_consensus.vehicles.mavlink.pilot import FlightTask, Pilot
+from swarm_consensus.vehicles.mavlink.pilot import RESTORED, FlightTask, Pilot
 
 pytestmark = pytest.mark.dds
 WORLD = """
@@ -146,6 +150,42 @@ def test_the_task_comes_from_the_world_file(world: Path) -> None:
     assert not task.configure
 
 
+def test_configure_saves_before_it_writes_and_a_restored_backup_is_retired(node: Topics, world: Path) -> None:
+    firmware, backup = node.vehicle.firmware, world.with_name("drone_1.param")
+    node.backup = world / "below a file"
+    with pytest.raises(SwarmError, match="cannot be written"):
+        node.until("taking off")
+    assert firmware.parameters == firmware.traits.parameters
+    node.backup = backup
+    node.until("arming")
+    given = {"scenario": str(world), "connection": "tcp:127.0.0.1:5760", "restore": True, "backup": str(backup)}
+    node._flight = node._pilot = Pilot(load_task(given, "/drone_1")[1])
+    node.backup, node.restored = None, backup
+    firmware.disarm()
+    node.until(RESTORED)
+    node.until(RESTORED)
+    assert firmware.parameters == pytest.approx(firmware.traits.parameters)
+    assert sorted(each.name for each in world.parent.glob("drone_1*")) == ["drone_1.param.restored"]
+
+
+def test_world_imported_from_a_fence_fits_that_fence(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    corners = [(51.999, 3.999), (51.999, 4.001), (52.0, 4.0006), (52.001, 4.001), (52.001, 3.999)]
+    items = [*((5001, 5, *corner) for corner in corners), (5004, 20, 52.0005, 3.9995)]
+    rows = [f"{i}\t0\t0\t{c}\t{p}\t0\t0\t0\t{x}\t{y}\t0\t1" for i, (c, p, x, y) in enumerate(items)]
+    fence, world = tmp_path / "fence.waypoints", tmp_path / "site.yaml"
+    fence.write_text("\n".join(["QGC WPL 110", *rows]))
+    site = yaml.safe_load(WORLD) | {"robots": [{"name": "a", "vehicle": "multirotor", "position_m": [0, 0, 2]}]}
+    assert main(["import", str(fence)]) == 0
+    imported = yaml.safe_load(capsys.readouterr().out)
+    world.write_text(yaml.safe_dump(site | {key: imported[key] for key in ("origin", "bounds_m", "obstacles")}))
+    task = load_task({"scenario": str(world), "connection": "tcp:127.0.0.1:5760"}, "/a")[1]
+    assert task.origin is not None
+    stored = [SimpleNamespace(command=c, param1=p, x=x * 1e7, y=y * 1e7) for c, p, x, y in items]
+    assert conflict(stored, task.area, task.origin) == ""
+    stored[-1].param1 += 2.0
+    assert "forbids" in conflict(stored, task.area, task.origin)
+
+
 @pytest.mark.parametrize(
     ("given", "said"),
     [
@@ -156,6 +196,9 @@ def test_the_task_comes_from_the_world_file(world: Path) -> None:
             {"connection": ""},
             "parameter connection is missing: how to reach the autopilot, such as udpin:0.0.0.0:14550",
         ),
+        ({"restore": True, "configure": True}, "configure and restore are both true"),
+        ({"restore": True, "backup": "/no/such.param"}, "backup /no/such.param cannot be read"),
+        ({"restore": True, "backup": __file__}, "must be a parameter and its value"),
         ({"system": 300}, "parameter system is 300, must be from 1 to 255"),
     ],
 )

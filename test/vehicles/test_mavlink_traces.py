@@ -19,7 +19,7 @@ from swarm_consensus.vehicles.mavlink.link import decoded, dialect
 from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
 from swarm_consensus.vehicles.mavlink.px4 import REPORT
-from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE, FlightOrder, Request
+from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE, FlightOrder, ParameterRead, Request
 from swarm_consensus.vehicles.mavlink.telemetry import PREARM, STANDBY
 
 DATA = Path(__file__).parents[1] / "data" / "mavlink"
@@ -48,14 +48,20 @@ def replay(name: str, edit: Callable[[Any], None] = lambda _: None, ordered: flo
     model = presets()["px4_quad" if name.startswith("px4") else "copter_450"]
     pilot = Pilot(FlightTask(model, 3.0, 5.0 if name.endswith("gnss") else 3.0, GeoPlace(52.0, 4.0, 0.0)))
     parser, pending, steps, now = dialect().MAVLink(None), list(frames(name))[::-1], [], 0.0
+    known: dict[str, Any] = {}
     while pending:
         now += 0.05
         while pending and pending[-1][0] <= now + 1e-6:
             message = decoded(parser.parse_char(pending.pop()[1]))
             edit(message)
             pilot.take_message(message, now)
+            if message.get_type() == "PARAM_VALUE":
+                known[message.param_id] = message
         pilot.told("armed" if now >= ordered else "disarmed", now)
         requests = pilot.steer(STOP, now) + pilot.tick(now)
+        for request in requests:  # the recorded driver asked for each parameter only once
+            if isinstance(request, ParameterRead) and request.name in known:
+                pilot.take_message(known[request.name], now)
         steps.append(Step(now, pilot.report(now), pilot.see(), requests))
     return steps
 

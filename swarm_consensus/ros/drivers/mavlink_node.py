@@ -7,11 +7,15 @@ Its parameters are in `PARAMETERS`. The state machine is `swarm_consensus.vehicl
 from __future__ import annotations
 
 import math
+import os
 import sys
 import time
 from collections.abc import Callable, Mapping
+from contextlib import suppress
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+import shapely
 from diagnostic_msgs.msg import DiagnosticStatus
 from sensor_msgs.msg import BatteryState
 
@@ -25,9 +29,11 @@ from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.wire import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.scenario.world import top_of
+from swarm_consensus.vehicles.mavlink.backup import add_to_backup, read_backup
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
 from swarm_consensus.vehicles.mavlink.link import OBSTACLES, Link, dialect
-from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pilot
+from swarm_consensus.vehicles.mavlink.pilot import RESTORED, FlightReport, FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
 from swarm_consensus.vehicles.mavlink.requests import Request, Write
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES, connect
@@ -42,6 +48,11 @@ PARAMETERS = {
     "connection": (str, "Link to the autopilot: udpin:HOST:PORT, udpout:HOST:PORT, tcp:HOST:PORT or /dev/NAME[,BAUD]"),
     "system": (int, "MAVLink system ID; 0 (default) until the first autopilot is detected"),
     "configure": (bool, "Whether to correct autopilot parameters that contradict the world file; default false"),
+    "restore": (bool, "Whether to write back the parameters that configure saved, instead of flying; default false"),
+    "backup": (
+        str,
+        "File in which configure saves the values that it changes; default ~/.swarm/parameters/ROBOT.param",
+    ),
     "level": (bool, "True (default): altitude is above the ground under the vehicle; false: from sea level"),
 }
 
@@ -51,6 +62,9 @@ class MavlinkNode(DriverNode):
 
     `robot` is the prefix of frame IDs, and `steady` a monotonic clock in s.
     """
+
+    backup: Path | None = None  # receives the values that the driver overwrites
+    restored: Path | None = None  # the backup that it restores; renamed afterwards, so that the next one is current
 
     def __init__(
         self, pilot: Pilot, link: Link, robot: str, steady: Callable[[], float] = time.monotonic, **node: Any
@@ -65,7 +79,9 @@ class MavlinkNode(DriverNode):
             self._obstacles = obstacle_relay.ObstacleRelay(self, robot, pilot.scanners)
 
     def send(self, request: Request) -> None:
-        """Send a request to the autopilot."""
+        """Send a request to the autopilot. Raises `SwarmError` if a value cannot be saved before it is changed."""
+        if isinstance(request, Write) and self.backup is not None:
+            add_to_backup(self.backup, request.replaces)
         self._link.send(request)
         if isinstance(request, Write):
             self.get_logger().info(f"sets the autopilot's {request.name} to {request.value:g}")
@@ -81,6 +97,10 @@ class MavlinkNode(DriverNode):
                 motion = self._flight.heard.motion
                 self._obstacles.forward(message, now, None if motion is None else heading(motion.attitude))
         self._flight.others = tuple(sorted(self._link.others))
+        if self.restored is not None and not self._flight.heard.armed and self._flight.report(now).why == RESTORED:
+            with suppress(OSError):
+                self.restored.replace(f"{self.restored}.restored")
+            self.restored = None
         if "LOCAL_POSITION_NED" in heard:
             seen = self._flight.see()
             if seen is not None:
@@ -125,16 +145,27 @@ def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask
     corners = fence_corners(scenario.bounds_m)
     starts = corners if scenario.control.starts == "anywhere" else [own.position[:2]]
     farthest = max(math.dist(corner, start) for corner in corners for start in starts)
+    closed = [each for each in scenario.obstacles if each.known and top_of(each) >= scenario.altitude_m[1]]
+    area = shapely.Polygon(corners) - shapely.union_all([shapely.Polygon(each.polygon_m) for each in closed])
+    restores = given.get("restore", False)
+    if restores and given.get("configure"):
+        raise SwarmError("parameters configure and restore are both true, must be at most one of them")
     task = FlightTask(
         model=own.model,
         speed=own.speed,
         altitude=takeoff_altitude(own.model, scenario.altitude_m[0], float(own.position[2])),
         origin=None if origin is None else GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m),
         level=given.get("level", True),
-        configure=given.get("configure", False),
+        configure=given.get("configure", False) or restores,
         extent=(farthest, scenario.altitude_m[1]),
+        area=area.buffer(-own.model.radius),
+        restore=read_backup(_backup(given, own.name)) if restores else None,
     )
     return own.name, task
+
+
+def _backup(given: Mapping[str, Any], robot: str) -> Path:
+    return Path(os.path.expanduser(given.get("backup") or f"~/.swarm/parameters/{robot}.param"))
 
 
 def run(arguments: list[str]) -> None:
@@ -147,7 +178,10 @@ def run(arguments: list[str]) -> None:
         with single_instance(f"the driver of {robot}"):
             link = Link(connect(given["connection"]), given.get("system", 0))
             node = MavlinkNode(Pilot(task), link, robot, namespace=robot)
-            used = {"robot": robot, "system": lambda: link.system, "configure": task.configure, "level": task.level}
+            backup, restores = _backup(given, robot), task.restore is not None
+            node.backup, node.restored = (None, backup) if restores else (backup, None)
+            used = {"robot": robot, "system": lambda: link.system, "level": task.level, "backup": str(backup)}
+            used |= {"configure": task.configure and not restores, "restore": restores}
             offer_parameters(node, PARAMETERS, given | used)
             loop = EventLoop()
             loop.add(node)

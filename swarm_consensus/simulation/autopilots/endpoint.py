@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 
 from swarm_consensus.simulation.autopilots.firmware import (
     ACCEPTED,
@@ -17,13 +18,16 @@ from swarm_consensus.simulation.autopilots.firmware import (
 )
 from swarm_consensus.vehicles.mavlink.jumps import HORIZONTAL_95
 from swarm_consensus.vehicles.mavlink.link import COMPANION
+from swarm_consensus.vehicles.mavlink.px4 import LOWERS
 from swarm_consensus.vehicles.mavlink.requests import (
     ARM,
+    FENCE,
     REQUEST_MESSAGE,
     RUN_CHECKS,
     SET_INTERVAL,
     SET_MODE,
     TAKE_OFF,
+    FenceRead,
     FlightOrder,
     ParameterRead,
     Request,
@@ -38,6 +42,10 @@ _PREARM, _MOTORS = 1 << 28, 1 << 15  # MAV_SYS_STATUS_PREARM_CHECK and _SENSOR_M
 _HALF = math.sqrt(0.5)
 _STATUS_S = 0.5  # PX4 sends CURRENT_MODE only when its status is updated: this often, and on each change
 _EARLY = 1e-6  # s, so that rounding never delays a message by a tick
+_BYTES = 50  # of an average message
+# Streams that the driver does not read: Hz in PX4 1.15's onboard mode, and those of ArduCopter 4.5's stream groups.
+_ONBOARD = {30: 100, 33: 50, 105: 50, 331: 30, 65: 20} | dict.fromkeys((36, 62, 74, 83, 85, 87, 141, 231), 10)
+_GROUPS = (2, 27, 29, 30, 33, 36, 62, 65, 74, 116, 125, 129, 137, 147, 152, 163, 178, 241)
 LEAST_ACCURACY = 0.3  # m, what the receiver of ArduCopter's simulator reports
 
 
@@ -70,6 +78,7 @@ class MavlinkEndpoint:
         if self._is_px4:
             self._makers[_CURRENT_MODE] = self._current_mode
         self._mode = ("", "")
+        self._byte_rate, self._slowed_until = math.inf, 0.0
         self.reset()
 
     def reset(self) -> None:
@@ -77,6 +86,21 @@ class MavlinkEndpoint:
         rates = {**self._firmware.traits.rates, _TIMESYNC: 1.0}  # replaces the TIMESYNC requests of the driver's link
         self._intervals = {number: 1.0 / rate for number, rate in rates.items()}
         self._due = dict.fromkeys(sorted(self._intervals), -math.inf)
+
+    def limit(self, byte_rate: float) -> None:
+        """Become a serial port of some bytes per second, on which all streams slow down alike until they fit."""
+        self._byte_rate = byte_rate
+        self._add(_ONBOARD if self._is_px4 else {})
+
+    def serve_station(self, rate: float, download: float = 0.0) -> None:
+        """Act as ArduPilot does if a ground station requests all streams at a rate, Hz, and parameters for some s."""
+        self._add(dict.fromkeys((*_GROUPS, 1, 24, 32, 193), rate))
+        self._slowed_until = max(self._slowed_until, self._firmware.now + download)
+
+    def _add(self, rates: Mapping[int, float]) -> None:
+        for number, rate in rates.items():
+            self._makers.setdefault(number, partial(MavlinkMessage, mavpackettype=f"STREAM_{number}"))
+            self._stream(number, 1.0 / rate)
 
     def send(self, state: Sequence[float]) -> list[MavlinkMessage]:
         """Return the messages that are due, given the body's 13 numbers in the order of `Truth`."""
@@ -86,11 +110,15 @@ class MavlinkEndpoint:
             self._mode = (firmware.mode, firmware.intended_mode)
             due[_CURRENT_MODE if self._is_px4 else _HEARTBEAT] = -math.inf
         now = firmware.now
+        slowing = 4.0 if now < self._slowed_until else 1.0
+        if self._byte_rate < math.inf:
+            slowing = max(slowing, sum(_BYTES / each for each in self._intervals.values()) / self._byte_rate)
         for number, time in due.items():
             if time <= now:
-                due[number] = now + self._intervals[number] - _EARLY
+                due[number] = now + self._intervals[number] * (1.0 if number == _HEARTBEAT else slowing) - _EARLY
                 message = self._makers[number]()
                 if message is not None:
+                    message.stream = number
                     messages.append(message)
                     if number == _ORIGIN and self._is_px4:  # PX4 sends its origin only once
                         due[number] = math.inf
@@ -105,8 +133,15 @@ class MavlinkEndpoint:
             firmware.outbox.append(MavlinkMessage(mavpackettype="COMMAND_ACK", **answer))
         elif isinstance(request, ParameterRead | Write):
             self._parameter(request)
-        else:
+        elif not isinstance(request, FenceRead):
             firmware.take_setpoint(request)
+        elif request.item is not None and request.item < len(firmware.fence):
+            fields = dict(zip(("command", "param1", "x", "y"), firmware.fence[request.item], strict=True))
+            reply = MavlinkMessage(mavpackettype="MISSION_ITEM_INT", mission_type=FENCE, seq=request.item, **fields)
+            firmware.outbox.append(reply)
+        elif request == FenceRead():
+            reply = MavlinkMessage(mavpackettype="MISSION_COUNT", mission_type=FENCE, count=len(firmware.fence))
+            firmware.outbox.append(reply)
 
     def _command(self, number: int, values: Sequence[float]) -> int:
         firmware = self._firmware
@@ -153,6 +188,8 @@ class MavlinkEndpoint:
             return
         if isinstance(request, Write):
             firmware.parameters[name] = request.value
+            for each in LOWERS.get(name, ()):
+                firmware.parameters[each] = min(firmware.parameters[each], request.value)
         kind = _INT32 if isinstance(firmware.traits.parameters[name], int) else _REAL32
         value = firmware.parameters[name]
         value = encode(value, kind) if firmware.traits.protocol.bytewise else float(value)

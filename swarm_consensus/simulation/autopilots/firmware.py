@@ -32,6 +32,11 @@ class MavlinkMessage(SimpleNamespace):
     """Mimics a pymavlink message: the name is in ``mavpackettype``, and the fields are attributes."""
 
     mavpackettype: str
+    stream = 0
+
+    def get_msgId(self) -> int:  # noqa: N802 - pymavlink's name
+        """Return the number of a streamed message."""
+        return self.stream
 
     def get_type(self) -> str:
         """Return the message's name."""
@@ -95,6 +100,7 @@ class Firmware(ABC):
         self.switch_engaged = False  # ArduPilot's safety switch or PX4's kill switch, which prevents arming
         self.awaits_button = False  # PX4's safety button has not been pressed
         self.has_battery = True  # false: only USB powers the autopilot
+        self.fence: list[tuple[int, float, int, int]] = []  # command, first parameter, latitude, longitude in 1e-7 deg
         self.heading = 0.0  # rad, counter-clockwise from east
         self.sticks: Vector = ZERO  # m/s, world frame: the pilot's command in `pilot_mode`
         self.pilot_lands = False

@@ -6,6 +6,8 @@ changed them to SI units. Only 4.7.0 calls the jerk limits PSC_JERK_NE and PSC_J
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import ardupilot_projection
 from swarm_consensus.vehicles.mavlink.parameters import (
@@ -56,7 +58,7 @@ RULES = (
     Rule({"EK3_SRC1_POSZ": 1.0}, WANDERS, among=(1, 4, 6), optional=True, barometric=True),  # or beacons, or vision
     Rule({"EK3_OGN_HGT_MASK": 1.0}, WANDERS, clear=1, optional=True, barometric=True),  # GNSS corrects the barometer
     Rule({"FENCE_ACTION": 1.0}, CROSSES, among=(2, 0, 4), optional=True),
-    fence("FENCE_RADIUS", 0, when=_FENCE_ON),
+    replace(fence("FENCE_RADIUS", 0, when=_FENCE_ON), also=("FENCE_TYPE",)),
     fence("FENCE_ALT_MAX", 1, when=_FENCE_ON),
     _off("AVOID_ENABLE", "avoidance would change velocity commands without notice", (*_FENCE_ON, "PRX1_TYPE")),
     _off("AVD_ENABLE", "ADS-B avoidance would cross the paths of other robots"),
@@ -94,4 +96,6 @@ ARDUPILOT = Autopilot(
     projection=ardupilot_projection,
     estimator=193,
     rules=RULES,
+    is_fenced=lambda values: any(map(values.get, _FENCE_ON)) and bool(int(values.get("FENCE_TYPE", 4)) & 4),  # polygons
+    link_rate="its SERIALn_BAUD",
 )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from swarm_consensus.vehicles.mavlink.frames import Projection
@@ -27,6 +27,8 @@ class Autopilot:
     projection: Projection
     estimator: int  # ID of the estimator status message
     rules: tuple[Rule, ...]
+    is_fenced: Callable[[Mapping[str, float]], bool]  # given its parameters, whether it enforces a stored fence
+    link_rate: str  # the parameters that limit the rate of a link
 
     @property
     def automatic(self) -> tuple[str, ...]:

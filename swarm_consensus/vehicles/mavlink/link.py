@@ -11,6 +11,8 @@ from typing import Any
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.vehicles.mavlink.requests import (
+    FENCE,
+    TRANSFERS,
     FlightOrder,
     Fly,
     ParameterRead,
@@ -58,6 +60,7 @@ class Link:
         self._transport = transport
         self._beat = self._clock = -math.inf  # when each was last sent
         self._asked: deque[int] = deque(maxlen=20)  # ns, times of the recent TIMESYNC requests
+        self._unanswered: dict[int, tuple[FlightOrder, int]] = {}  # by command: the last, and its repetitions
         self._mav: Any = dialect().MAVLink(None, srcSystem=system or 1, srcComponent=COMPANION)
         self._mav.robust_parsing = True
 
@@ -79,6 +82,9 @@ class Link:
             if any(message.get_srcComponent() == AUTOPILOT for message in selected):
                 self._transport.keep()
             messages += selected
+        for message in messages:
+            if message.get_type() == "COMMAND_ACK":
+                self._unanswered.pop(message.command, None)
         return messages
 
     def send(self, request: Request) -> None:
@@ -86,7 +92,10 @@ class Link:
         mav, to = self._mav, (self.system, AUTOPILOT)
         if isinstance(request, FlightOrder):
             values = (*request.values, *(0.0,) * (7 - len(request.values)))
-            self._send(mav.command_long_encode(*to, request.number, 0, *values))
+            last, repeats = self._unanswered.get(request.number, (None, 0))
+            confirmation = min(repeats + 1, 255) if request == last else 0
+            self._unanswered[request.number] = request, confirmation
+            self._send(mav.command_long_encode(*to, request.number, confirmation, *values))
         elif isinstance(request, Fly):
             velocity = (request.north, request.east, request.down)
             place, push, yaw = (0.0, 0.0, 0.0), (0.0, 0.0, 0.0), 0.0
@@ -101,6 +110,12 @@ class Link:
         elif isinstance(request, Write):
             value = encode(request.value, request.kind) if request.bytewise else request.value
             self._send(mav.param_set_encode(*to, request.name.encode(), value, request.kind))
+        elif request.is_last:
+            self._send(mav.mission_ack_encode(*to, 0, FENCE))
+        elif request.item is None:
+            self._send(mav.mission_request_list_encode(*to, FENCE))
+        else:
+            self._send(mav.mission_request_int_encode(*to, request.item, FENCE))
 
     def close(self) -> None:
         """Close the transport."""
@@ -123,6 +138,8 @@ class Link:
         if message.get_srcComponent() != AUTOPILOT and message.get_type() != OBSTACLES:
             return False
         if message.get_type() == "TIMESYNC" and message.ts1 not in self._asked:  # a reply to another client
+            return False
+        if message.get_type() in TRANSFERS and message.target_component != COMPANION:
             return False
         system = message.get_srcSystem()
         if not self._chosen and message.get_type() == "HEARTBEAT" and message.autopilot != INVALID:
@@ -161,6 +178,7 @@ def decoded(message: Any) -> Any:
     values = layout.payload.unpack_from(frame[_HEADER:end].ljust(layout.payload.size, b"\0"))
     return SimpleNamespace(
         get_type=lambda: layout.name,
+        get_msgId=lambda: int.from_bytes(frame[7:10], "little"),
         get_srcSystem=lambda: frame[5],
         get_srcComponent=lambda: frame[6],
         get_msgbuf=lambda: frame,

@@ -71,6 +71,7 @@ class Rule:
     when: tuple[str, ...] = ()  # the rule applies only if one of these parameters is positive
     barometric: bool = False  # the rule applies only with `Stated.barometric`
     manual: bool = False  # a safety setting that is the user's choice, so the driver never changes it
+    also: tuple[str, ...] = ()  # read with it, and saved with it since the autopilot changes them with it
 
 
 @dataclass(frozen=True, slots=True)
@@ -147,7 +148,7 @@ def top_speed(stated: Stated) -> float:
 
 def names_of(rules: Sequence[Rule]) -> tuple[str, ...]:
     """Return the name of every parameter that has to be read."""
-    return tuple(dict.fromkeys(name for rule in rules for name in (*rule.names, *rule.when)))
+    return tuple(dict.fromkeys(name for rule in rules for name in (*rule.names, *rule.when, *rule.also)))
 
 
 def untold(rules: Sequence[Rule], found: Mapping[str, ParameterValue]) -> list[str]:

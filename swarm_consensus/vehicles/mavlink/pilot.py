@@ -5,7 +5,7 @@ again. Each state has one action.
 
 ==============  ======================================================================================================
 BOOTING         requests telemetry
-PREFLIGHT       reads the parameters, and corrects them if that is allowed
+PREFLIGHT       reads the parameters and the fence, and corrects the parameters if that is allowed
 READY           on the order ``armed``, selects GUIDED or OFFBOARD and arms; a refusal cancels the order
 ARMED           starts the take-off
 TAKING_OFF      climbs vertically to `FlightTask.altitude`
@@ -21,22 +21,34 @@ After a flight or a cancelled order, the motors start only once the order has ch
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
 from typing import Any
+
+import shapely
 
 from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.messages import Fix, LifeState, VehicleState, VelocityCommand
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
+from swarm_consensus.vehicles.mavlink.fence import AutopilotFence
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
 from swarm_consensus.vehicles.mavlink.interlocks import Interlocks
-from swarm_consensus.vehicles.mavlink.parameters import Stated
+from swarm_consensus.vehicles.mavlink.parameters import Rule, Stated
 from swarm_consensus.vehicles.mavlink.place import Accuracy, Seen, WorldTransform
-from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE, TAKE_OFF, FlightOrder, Fly, Request, Stay
+from swarm_consensus.vehicles.mavlink.requests import (
+    ARM,
+    SET_MODE,
+    TAKE_OFF,
+    TRANSFERS,
+    FlightOrder,
+    Fly,
+    Request,
+    Stay,
+)
 from swarm_consensus.vehicles.mavlink.telemetry import IN_AIR, MULTIROTORS, ON_GROUND, TAKING_OFF, Telemetry
 from swarm_consensus.vehicles.mavlink.trajectory import Trajectory
-from swarm_consensus.vehicles.mavlink.tuning import Throttle, Tuning, telemetry_requests
+from swarm_consensus.vehicles.mavlink.tuning import Throttle, Traffic, Tuning, telemetry_requests
 from swarm_consensus.vehicles.motor_orders import FRESH_S, MotorOrders
 
 ANSWER_S = 3.0  # a motor start within this time is the response to the driver's arming request
@@ -49,6 +61,7 @@ CLIMB_LEAD = 1.0  # m, by which PX4's take-off setpoint is above the vehicle; it
 LOWEST = 0.3  # m, minimum take-off height
 LANDED = {1: "on the ground", 2: "in the air", 3: "takes off", 4: "lands"}
 _STILL: Vector = (0.0, 0.0, 0.0)
+RESTORED = "the saved parameters are restored: to fly, start the driver without restore:=true"
 _FIXES = {Fix.GLITCH: "GNSS glitch", Fix.LOST: "position lost"}
 
 
@@ -63,6 +76,8 @@ class FlightTask:
     level: bool = True  # see `WorldTransform`
     configure: bool = False  # correct wrong parameters
     extent: tuple[float, float] = (0.0, 0.0)  # m, distance and altitude that the autopilot's own fence must allow
+    area: shapely.Geometry | None = None  # m, where the vehicle's centre may be; None: stored fences are not checked
+    restore: Mapping[str, float] | None = None  # parameters to write back, instead of flying
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,6 +93,10 @@ class FlightReport:
     vehicle: VehicleState
 
 
+def _restoring(saved: Mapping[str, float]) -> tuple[Rule, ...]:
+    return tuple(Rule({name: 1.0}, "it is the saved value", among=(value,)) for name, value in saved.items())
+
+
 class Pilot:
     """Flies one vehicle for its robot's node."""
 
@@ -87,7 +106,8 @@ class Pilot:
         self._task = task
         self.scanners = task.model.scanners
         self._orders = MotorOrders()
-        self._throttle, self._interlocks = Throttle(), Interlocks()
+        self._throttle, self._interlocks, self._traffic = Throttle(), Interlocks(), Traffic()
+        self._fence: AutopilotFence | None = None  # None while the autopilot enforces none
         self._accuracy = Accuracy(task.origin is not None, task.level)
         self._transform = WorldTransform(task.origin, task.model.height, task.level)
         self._tuning: Tuning | None = None
@@ -106,7 +126,7 @@ class Pilot:
         armed, restarts = telemetry.armed, telemetry.restarts
         telemetry.update(message, now)
         if telemetry.restarts != restarts:
-            self._tuning, self._had_mode = None, False
+            self._tuning, self._fence, self._had_mode = None, None, False
             self._interlocks = Interlocks("the autopilot has rebooted", now)
             self._transform = WorldTransform(self._task.origin, self._task.model.height, self._task.level)
         if telemetry.armed != armed:
@@ -116,6 +136,9 @@ class Pilot:
             self._orders.spent = not telemetry.armed and self._orders.order == "armed"
         self._flown = self._flown or telemetry.airborne
         self._interlocks.take(message, telemetry, now)
+        self._traffic.take(message, now)
+        if self._fence is not None and message.get_type() in TRANSFERS:
+            self._fence.take(message, now)
         if self._tuning is not None and message.get_type() == "PARAM_VALUE":
             self._tuning.take_parameter(message.param_id, message.param_value, message.param_type)
 
@@ -162,18 +185,26 @@ class Pilot:
     def tick(self, now: float) -> list[Request]:
         """Return the requests that are due; call it about twenty times a second."""
         telemetry, autopilot, task = self.heard, self.heard.autopilot, self._task
-        requests = telemetry_requests(telemetry, self._throttle, now, self._interlocks.bars_arming is not False)
+        doubts = self._interlocks.bars_arming is not False
+        requests = telemetry_requests(telemetry, self._throttle, self._traffic, now, doubts)
         if autopilot is None or telemetry.kind not in MULTIROTORS or telemetry.silent(now):
             self._trajectory = None
             self._watch(now)
             return requests
         if self._tuning is None:
+            rules = autopilot.rules if task.restore is None else _restoring(task.restore)
             stated = Stated(task.speed, task.model, task.extent, task.level and task.origin is not None)
-            self._tuning = Tuning(autopilot, stated, task.configure)
+            self._tuning = Tuning(replace(autopilot, rules=rules), stated, task.configure)
         self._transform.update(
             telemetry, now, grounded=not telemetry.armed or (telemetry.landed == ON_GROUND and not self._flown)
         )
         self._accuracy.update(telemetry, self._transform, now)
+        if not self._tuning.is_fenced or task.area is None or task.origin is None or task.restore is not None:
+            self._fence = None
+        elif self._fence is None:
+            self._fence = AutopilotFence(task.area, task.origin)
+        if self._fence is not None and not (telemetry.airborne and self._fence.conflict is not None):
+            requests += self._fence.tick(now, self._orders.changed)
         writable = not (telemetry.armed or self.others or autopilot.unsupported(telemetry.version))
         return requests + self._tuning.tick(now, writable) + self._act(self._watch(now), now, autopilot)
 
@@ -234,7 +265,8 @@ class Pilot:
         """Return the state of a vehicle that has taken off and is in GUIDED or OFFBOARD."""
         telemetry, tuning = self.heard, self._tuning
         if telemetry.terminated or fix is not Fix.GOOD:
-            return LifeState.FAILSAFE, f"stopped: {'the motors are killed' if telemetry.terminated else _FIXES[fix]}"
+            cause = "the motors are killed" if telemetry.terminated else self._traffic.slow(autopilot) or _FIXES[fix]
+            return LifeState.FAILSAFE, f"stopped: {cause}"
         if self._rising or telemetry.landed == TAKING_OFF:
             return LifeState.TAKING_OFF, "taking off"
         if telemetry.landed == ON_GROUND:
@@ -242,7 +274,14 @@ class Pilot:
         problem = self._transform.missing or (autopilot.unsupported(telemetry.version) if telemetry.version else "")
         if not problem and tuning is not None and tuning.read and tuning.faults:
             problem = f"parameter {tuning.faults[0]}"
+        problem = problem or self._setting(unknown="")
         return (LifeState.FAILSAFE, f"stopped: {problem}") if problem else (LifeState.IN_SWARM, "")
+
+    def _setting(self, unknown: str) -> str:
+        """Return why a restore or the autopilot's fence forbids a flight, '', or `unknown` before the download."""
+        if self._fence is None:
+            return "" if self._task.restore is None else RESTORED
+        return unknown if self._fence.conflict is None else self._fence.conflict
 
     def _problems(self, autopilot: Autopilot) -> Iterator[str]:
         """Yield the preflight checks that fail."""
@@ -251,7 +290,9 @@ class Pilot:
             systems = ", ".join(map(str, self.others))
             yield f"several vehicles are on this link (systems {systems}): choose one with the parameter system"
         parameters = "waiting for the autopilot" if self._tuning is None else self._tuning.wrong()
-        yield from filter(None, (autopilot.unsupported(telemetry.version), parameters))
+        setting = self._setting(unknown=f"reading {autopilot.name}'s fence")
+        slow = self._traffic.slow(autopilot)
+        yield from filter(None, (autopilot.unsupported(telemetry.version), parameters, setting, slow))
         if telemetry.unsure():
             yield f"waiting for the estimator: {telemetry.unsure()}"
         fix = self._accuracy.fix(telemetry)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
@@ -73,6 +74,11 @@ _WORDED = {  # checks whose names do not explain them
     "failure_detector_pitch": "the vehicle is tilted",
     "hardfault_present": "a crash dump is on the SD card",
 }
+LOWERS = {  # PX4 overwrites each of these speeds that is above its limit
+    "MPC_XY_VEL_MAX": ("MPC_XY_CRUISE", "MPC_VEL_MANUAL", "MPC_VEL_MAN_BACK", "MPC_VEL_MAN_SIDE"),
+    "MPC_Z_VEL_MAX_UP": ("MPC_Z_V_AUTO_UP",),
+    "MPC_Z_VEL_MAX_DN": ("MPC_Z_V_AUTO_DN",),
+}
 _CAUSE_AT = {"commander_failsafe_enter": 5, "commander_failsafe_enter_hold": 7}  # byte of the arguments
 _CAUSES = {
     1: "RC link lost",
@@ -131,9 +137,7 @@ RULES = (
     Rule({"COM_DISARM_PRFLT": 1.0}, _IDLE, least=lambda *_: 5.0, limit=20.0, optional=True),
     Rule({"MPC_XY_VEL_ALL": 1.0}, _OVERWRITES, most=lambda _: -1.0, limit=-1.0, optional=True),
     Rule({"MPC_Z_VEL_ALL": 1.0}, _OVERWRITES, most=lambda _: -1.0, limit=-1.0, optional=True),
-    limited({"MPC_XY_VEL_MAX": 1.0}, FASTER, _with_reserve, 0.1),
-    limited({"MPC_Z_VEL_MAX_UP": 1.0}, FASTER, _with_reserve, 0.1),
-    limited({"MPC_Z_VEL_MAX_DN": 1.0}, FASTER, _with_reserve, 0.1),
+    *(replace(limited({name: 1.0}, FASTER, _with_reserve, 0.1), also=lowered) for name, lowered in LOWERS.items()),
     limited({"MPC_LAND_SPEED": 1.0}, FASTER, top_speed, 0.1),
     Rule({"MPC_ACC_HOR": 1.0}, LONGER, least=lambda stated, _: stated.model.braking, limit=15.0, instead=MEASURE),
     jerking({"MPC_JERK_AUTO": 1.0}, "MPC_ACC_HOR", 80.0),
@@ -170,6 +174,8 @@ PX4 = Autopilot(
     projection=px4_projection,
     estimator=230,
     rules=RULES,
+    is_fenced=lambda values: values.get("GF_ACTION") != 0,
+    link_rate="its MAV_n_RATE and SER_TELn_BAUD",
 )
 
 

@@ -9,6 +9,8 @@ from typing import TypeAlias
 from swarm_consensus.arrays import Vector
 
 TAKE_OFF, SET_MODE, ARM, RUN_CHECKS, SET_INTERVAL, REQUEST_MESSAGE = 22, 176, 400, 401, 511, 512  # MAV_CMD
+FENCE = 1  # MAV_MISSION_TYPE
+TRANSFERS = ("MISSION_COUNT", "MISSION_ITEM_INT")  # the messages of a fence download
 _REAL = 9  # MAV_PARAM_TYPE_REAL32
 
 
@@ -65,9 +67,18 @@ class Write:
     value: float
     kind: int  # MAV_PARAM_TYPE, as the autopilot reported it
     bytewise: bool = False  # an integer is sent as its 32 bits
+    replaces: tuple[tuple[str, float], ...] = ()  # the present values of all parameters that this may change
 
 
-Request: TypeAlias = FlightOrder | Fly | Stay | Track | ParameterRead | Write
+@dataclass(frozen=True, slots=True)
+class FenceRead:
+    """A step of the fence's download: a request for an item or, with None, for their number."""
+
+    item: int | None = None
+    is_last: bool = False  # instead, acknowledge the download
+
+
+Request: TypeAlias = FlightOrder | Fly | Stay | Track | ParameterRead | Write | FenceRead
 
 
 def decode(value: float, kind: int) -> float:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import math
+from collections import Counter, deque
+from typing import Any
 
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.parameters import ParameterFault, ParameterValue, Stated, check, names_of, untold
@@ -20,20 +22,25 @@ from swarm_consensus.vehicles.mavlink.telemetry import Telemetry
 
 ROUND_S = 0.25  # interval between two batches of requests
 HANDFUL = 8  # requests per batch; every supported autopilot can queue this many
-PATIENCE = 6  # attempts to read an optional parameter, or to set a value
+PATIENCE = 6  # attempts to read an optional parameter over a working link, or to set a value
 AGAIN_S = 1.0  # retry interval of a request
 REFRESH_S = 10.0  # rates are set again, because a ground station on the same link may change them
 POLL_S = 0.2  # between two requests for a heartbeat of PX4, whose own rate is fixed at 1 Hz
 HEARTBEAT, ORIGIN, VERSION, CURRENT_MODE = 0, 49, 148, 436
 RATES = {HEARTBEAT: 5, 1: 2, 24: 5, 31: 30, 32: 30, ORIGIN: 1, 242: 1, 245: 5}  # Hz, by message number
 STREAMS = {"HEARTBEAT", "SYS_STATUS", "ATTITUDE_QUATERNION", "LOCAL_POSITION_NED", "EXTENDED_SYS_STATE"}
+LATE_S, GONE_S = 0.21, 5.0  # a position that is missing for a time between these has had its rate lowered
+CROWDED = 15  # attitudes per second, below which other streams give way
+_LONGEST_S = {"ATTITUDE_QUATERNION": 0.3, "EXTENDED_SYS_STATE": 0.9}  # intervals; the second has the rate of GNSS
+_NO_STREAMS = ("AUTOPILOT_V", "COMMAND", "EVENT", "FILE", "LOG", "MISSION", "PARAM", "STATUSTEXT", "TIMESYNC")
 
 
 class Tuning:
     """Checks the parameters of one autopilot against the world file, and corrects them if `configure` is true.
 
     Required parameters are requested until they arrive, because a booting autopilot does not answer. Only after that
-    does a missing reply mean that the firmware lacks an optional parameter.
+    does a missing reply mean that the firmware lacks an optional parameter. A known parameter is requested with those,
+    and its replies must outnumber its losses. On the ground, the missing ones are still requested now and then.
     """
 
     def __init__(self, autopilot: Autopilot, stated: Stated, configure: bool) -> None:
@@ -41,9 +48,11 @@ class Tuning:
         self._found: dict[str, ParameterValue] = {}
         self._asked = dict.fromkeys(names_of(autopilot.rules), 0)
         self._set: dict[str, int] = {}
-        self._due = 0.0
+        self._probe, self._answers = "", 0  # the known parameter, and its replies minus its losses
+        self._due = self._rechecked = 0.0
         self._open = self._unread()
         self.faults: tuple[ParameterFault, ...] = ()
+        self.is_fenced = False
 
     @property
     def read(self) -> bool:
@@ -58,7 +67,10 @@ class Tuning:
     def take_parameter(self, name: str, value: float, kind: int) -> None:
         """Process the fields of a PARAM_VALUE."""
         if name in self._asked:
+            if self._open:
+                self._answers = self._answers + 2 * (name == self._probe) if name in self._found else 0
             self._found[name] = ParameterValue(decode(value, kind) if self._autopilot.bytewise else value, kind)
+            self.is_fenced = self._autopilot.is_fenced({name: each.value for name, each in self._found.items()})
             self.faults = tuple(check(self._autopilot.rules, self._found, self._stated))
             self._open = self._unread()
 
@@ -66,7 +78,7 @@ class Tuning:
         """Return why the parameters do not allow a flight, or ''."""
         name = self._autopilot.name
         if self._open:
-            overdue = self._open[0] if self._asked[self._open[0]] > PATIENCE else ""
+            overdue = self._open[0] if self._asked[self._open[0]] > 2 * PATIENCE else ""
             return f"{name} does not report its parameter {overdue}" if overdue else f"reading {name}'s parameters"
         if not self.faults:
             return ""
@@ -81,11 +93,14 @@ class Tuning:
         if now < self._due:
             return []
         self._due = now + ROUND_S
-        if self._open:
-            names = sorted(self._open, key=self._asked.__getitem__)[:HANDFUL]
+        if self._open or (write and self.settled and now - self._rechecked > 2.0 * AGAIN_S):
+            self._rechecked = now
+            names = sorted(self._open or self._missing(), key=self._asked.__getitem__)[:HANDFUL]
+            if self._open and not untold(self._autopilot.rules, self._found):
+                self._probe, self._answers = next(iter(self._found)), max(self._answers - 1, -1)
+                names = [*names[: HANDFUL - 1], self._probe]
             for name in names:
                 self._asked[name] += 1
-            self._open = self._unread()
             return [ParameterRead(name) for name in names]
         if not (self._configure and write):
             return []
@@ -93,8 +108,10 @@ class Tuning:
         requests: list[Request] = []
         for fault in [fault for fault in self.faults if self._settable(fault)][:HANDFUL]:
             self._set[fault.name] = self._set.get(fault.name, 0) + 1
+            also = [name for rule in self._autopilot.rules if fault.name in rule.names for name in rule.also]
+            before = tuple((name, self._found[name].value) for name in (fault.name, *also) if name in self._found)
             requests += [
-                Write(fault.name, fault.repair or 0.0, self._found[fault.name].kind, self._autopilot.bytewise),
+                Write(fault.name, fault.repair or 0.0, self._found[fault.name].kind, self._autopilot.bytewise, before),
                 ParameterRead(fault.name),  # only the value that is read back counts
             ]
         return requests
@@ -104,8 +121,12 @@ class Tuning:
         missing = untold(rules, self._found)
         if missing:
             return [name for rule in rules if rule.names.keys() & missing for name in rule.names]
-        known = {name for rule in rules if self._found.keys() & rule.names.keys() for name in rule.names}
-        return [name for name, n in self._asked.items() if n < PATIENCE and name not in known | self._found.keys()]
+        missing = self._missing()
+        return missing if self._answers < PATIENCE * math.ceil(len(missing) / (HANDFUL - 1)) else []
+
+    def _missing(self) -> list[str]:
+        known = {name for rule in self._autopilot.rules if self._found.keys() & rule.names for name in rule.names}
+        return [name for name in self._asked if name not in known and name not in self._found]
 
     def _settable(self, fault: ParameterFault) -> bool:
         return fault.repair is not None and self._set.get(fault.name, 0) < PATIENCE
@@ -125,16 +146,55 @@ class Throttle:
         return True
 
 
-def telemetry_requests(telemetry: Telemetry, throttle: Throttle, now: float, doubts: bool) -> list[Request]:
+class Traffic:
+    """Measures the streams of a link, which may be slow or shared with a ground station."""
+
+    def __init__(self) -> None:
+        self.heard: dict[str, tuple[float, Any]] = {}  # the last message of each name, and its time
+        self._counts: Counter[str] = Counter()  # since the last call of `crowding`
+        self._gaps = {name: deque([0.0, 0.0], maxlen=4) for name in _LONGEST_S}
+
+    def take(self, message: Any, now: float) -> None:
+        """Count a message that arrived at a time, s."""
+        name = message.get_type()
+        if name in self._gaps and name in self.heard:
+            self._gaps[name].append(now - self.heard[name][0])
+        self.heard[name] = now, message
+        self._counts[name] += 1
+
+    def crowding(self) -> list[int]:
+        """Return the numbers of the frequent streams if the attitude is rare, else none; call it once a second."""
+        counts, self._counts = self._counts, Counter()
+        names = [name for name, n in counts.items() if n > 1 and not name.startswith(_NO_STREAMS)]
+        return [self.heard[name][1].get_msgId() for name in names if counts["ATTITUDE_QUATERNION"] < CROWDED]
+
+    def slow(self, autopilot: Autopilot) -> str:
+        """Return why the link is too slow, or ''. One long interval is an outage; two of the last four are not."""
+        for name, longest in _LONGEST_S.items():
+            if (gap := sorted(self._gaps[name])[-2]) > longest:
+                return (
+                    f"the link to the autopilot is too slow: {name} comes every {gap:.1f} s, must be {longest:g} s or "
+                    f"less; raise {autopilot.link_rate} for this port, and the baud rate in connection"
+                )
+        return ""
+
+
+def telemetry_requests(
+    telemetry: Telemetry, throttle: Throttle, traffic: Traffic, now: float, doubts: bool
+) -> list[Request]:
     """Return the requests for messages that are due at a time, s. `doubts` is true if PX4's checks may fail."""
     autopilot = telemetry.autopilot
     if autopilot is None:
         return []
     requests: list[Request] = []
     complete = telemetry.names >= STREAMS and not telemetry.silent(now)
-    if throttle.due("rates", now, REFRESH_S if complete else AGAIN_S):
-        rates = RATES | {autopilot.estimator: 5} | ({CURRENT_MODE: 20} if autopilot.streamed else {})
+    rates = RATES | {autopilot.estimator: 5} | ({CURRENT_MODE: 20} if autopilot.streamed else {})
+    is_late = LATE_S < now - traffic.heard.get("LOCAL_POSITION_NED", (now,))[0] < GONE_S
+    if throttle.due("rates", now, REFRESH_S if complete and not is_late else AGAIN_S):
         requests += [FlightOrder(SET_INTERVAL, (float(number), 1e6 / rate)) for number, rate in rates.items()]
+    if throttle.due("others", now):  # a ground station still gets them once a second
+        others = [number for number in traffic.crowding() if number not in rates]
+        requests += [FlightOrder(SET_INTERVAL, (float(number), 1e6)) for number in others]
     if throttle.due("messages", now):  # PX4 sends its origin only once by itself
         wanted = [
             number for number, known in ((VERSION, telemetry.version), (ORIGIN, telemetry.origin)) if known is None
