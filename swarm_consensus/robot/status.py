@@ -39,7 +39,9 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         status.faulty = cause.reason is Reason.FAULT
     if cause is not None and decision.is_moving:
         status.errand = cause.text if geofence.within else f"outside the fence: {cause.text}"
-    elif geofence.outside and (geofence.index or life.state is LifeState.TAKING_OFF or cause is None):
+    elif geofence.outside and (
+        cause is None or life.state is LifeState.TAKING_OFF or (geofence.index and not geofence.within)
+    ):
         status.errand = geofence.errand
     if cause is None and life.state is LifeState.IN_SWARM:
         reason, detail = robot.guidance.progress.report()

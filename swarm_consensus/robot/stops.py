@@ -78,7 +78,7 @@ def _no_scan(robot: Parts) -> Hold | None:
 def _alone(robot: Parts) -> Hold | None:
     seeks_link = robot.neighbours.aside is not None
     is_alone = robot.shield.is_unlinked and not (seeks_link or robot.guidance.is_urgent or robot.sortie.has_goal)
-    return ALONE if is_alone else None
+    return ALONE if is_alone and robot.geofence.within else None
 
 
 def _system(robot: Parts) -> Hold | None:

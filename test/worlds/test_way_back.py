@@ -107,6 +107,13 @@ def test_a_drone_that_is_handed_back_outside_the_fence_says_so_and_returns(speed
     assert "returns into the fence" in flight.errands
 
 
+@slow
+def test_a_drone_returns_although_it_has_lost_its_last_link_outside():
+    flight = Flight([[0, 14], [0, 4]], [[0, 14], [0, 4]], pilot(0, 3.2), radio={"range_m": 28}).run(19.5)
+    assert flight.at[0, 1] > 28.0
+    flight.reach(0, [0, 14])
+
+
 def test_home_leads_in_from_outside_the_fence_and_around_a_wall():
     flight = Flight([[4, 4]], [[9, 4]], pilot(0, 5), **WALL).run(18).order("home", 0).run(1.5)
     assert flight.at[0, 1] > 22.0
