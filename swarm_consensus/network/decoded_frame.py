@@ -22,7 +22,8 @@ from swarm_consensus.network.frame import (
     unpack_ids,
 )
 
-RESERVED: Final = frozenset({"bounds", "come", "echo", "here", "members", "replies", "sight", "world"})  # note topics
+# the topics of notes that only the robot itself may send
+RESERVED: Final = frozenset({"bounds", "come", "echo", "here", "members", "replies", "sight", "view", "world"})
 WORDS: Final = 720  # bytes, limit of a behaviour's message; the beacon, relayed states and values need the rest
 
 

@@ -42,7 +42,8 @@ class Parts:
         guidance = self.guidance = MotionGuidance(
             config, self.shield, self.neighbours, self.tracking, self.sortie, systems, orders, geofence, planner
         )
-        self.radio = Transceiver(config, secrets, self.neighbours, systems, guidance.deadlock.requests, self.admission)
+        requests, people = guidance.deadlock.requests, self.shield.filter.perception.people
+        self.radio = Transceiver(config, secrets, self.neighbours, systems, requests, self.admission, people)
         situation, progress = guidance.arbiter.situation, guidance.progress
         shared = RobotContext(
             config, orders, geofence, planner, situation, clearance, disk, storage, secrets, systems, progress, fleet

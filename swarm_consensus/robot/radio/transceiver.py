@@ -23,6 +23,8 @@ from swarm_consensus.robot.tick_decision import TickDecision
 from swarm_consensus.robot.tracking.body import Body
 from swarm_consensus.safety.error_bounds import TOPIC as BOUNDS
 from swarm_consensus.safety.reasons import Hold
+from swarm_consensus.safety.sensing.people import PeopleLimit
+from swarm_consensus.safety.sensing.shared_views import TOPIC as VIEW
 from swarm_consensus.safety.shield import Shield
 
 
@@ -37,6 +39,7 @@ class Transceiver:
         components: Components,
         requests: YieldRequests,
         admission: Admission,
+        people: PeopleLimit | None,
     ) -> None:
         self._own: int = config.index
         self._rate: int = config.rate
@@ -56,6 +59,7 @@ class Transceiver:
         )
         self.world = WorldCheck(config)
         self._relay = StateRelay()
+        self._views = None if people is None else people.shared
         self.sequence = 0  # of the last frame
         self._refused = 0
         self._refusals: tuple[tuple[str, int], ...] = ()  # that total by cause
@@ -101,6 +105,8 @@ class Transceiver:
                 self._requests.note_request(sender, words, tick)
             elif received.topic == BOUNDS:
                 bounds = (*bounds, words)
+            elif received.topic == VIEW and self._views is not None:
+                self._views.hear(sender, words)
             elif received.topic not in RESERVED:
                 parts.hear(sender, frame.tick, received.message())
         if bounds or neighbours.bounds.reports:
@@ -128,6 +134,8 @@ class Transceiver:
         if neighbours.bounds.reports:
             own = (*own, *neighbours.bounds.note((self._own,)))
         behaviour, spare = note(topic, decision.note), self.world.spare(tick)
+        if self._views is not None and not spare and shield.admitted and body.off is None and not body.away:
+            spare = self._views.note(min(neighbours.places.distance))
         return self._security.seal(
             build(beacon, own, behaviour, neighbours, self._relay, self._components, self._room, spare)
         )

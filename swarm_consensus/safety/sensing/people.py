@@ -1,8 +1,8 @@
 """Passive safety: a speed limit under which the vehicle has slowed to the contact speed before a person reaches it.
 
-A person may be beyond any edge of the newest scans, seen or hidden, except behind a wall of the map. With D the
-distance from the robot's segment to the nearest such edge, V the walking speed and T + q the time for which the vehicle
-may keep a command, the limit is the greatest u with
+A person may be beyond any edge of the newest scans, seen or hidden, except behind a wall of the map or where a
+teammate sees nobody (`shared_views`). With D the distance from the robot's segment to the nearest such edge, V the
+walking speed and T + q the time for which the vehicle may keep a command, the limit is the greatest u with
 
     V (age + T + q + t(u)) + u (T + q) <= D - clearance,
 
@@ -23,7 +23,8 @@ from swarm_consensus.arrays import Vector, dot
 from swarm_consensus.safety.config import PeopleModel, SafetyConfig
 from swarm_consensus.safety.sensing.outline import offset_from_edge
 from swarm_consensus.safety.sensing.scan import Scan
-from swarm_consensus.safety.sensing.view import FAR, SEEN, ScanView
+from swarm_consensus.safety.sensing.shared_views import SharedViews, first_entry
+from swarm_consensus.safety.sensing.view import SEEN, ScanView
 from swarm_consensus.safety.span import RobotPlace
 
 _CREEP: Final = 0.95  # share of the contact speed that is always allowed; the rest covers the drive's speed error
@@ -62,6 +63,7 @@ class PeopleLimit:
         # s; younger scans count as this old, so that the limit does not pulse with each scan
         self._least_age: float = 1.0 / min([model.rate for model in vehicle.scanners]) + config.period
         self._tail: Vector = (0.0, 0.0, 0.0)  # m/s
+        self.shared = SharedViews(config, people.walking_speed)
         self.speed = self.pace = 0.0
         self.slows = True  # `speed` is below the robot's own limit
 
@@ -84,9 +86,10 @@ class PeopleLimit:
         """Set the limits from each scanner's newest view. `now` is in s, and the `clearance` of the body in m."""
         spare = math.inf if views else 0.0
         for view in views:
-            spare = min(
-                spare, _nearest_entry(view, own) - clearance - self._walk * max(now - view.time, self._least_age)
-            )
+            lost, nearest = clearance + self._walk * max(now - view.time, self._least_age), _nearest_entry(view, own)
+            if nearest - lost < self._needs[-1]:
+                nearest = max(nearest, float(self.shared.nearest_entry(view, own)))
+            spare = min(spare, nearest - lost)
         step = 0
         while step + 1 < _STEPS and self._needs[step + 1] <= spare:
             step += 1
@@ -107,8 +110,9 @@ class PeopleLimit:
 def _nearest_entry(view: ScanView, own: RobotPlace) -> float:
     """Return the distance from a robot's segment to the nearest edge across which a person may come, m."""
     xs, ys, kinds, nearest2 = view.xs, view.ys, view.kinds, math.inf
+    first: i64 = first_entry(view)
     for edge in range(i64(len(xs))):
-        if FAR <= kinds[edge] <= SEEN:
+        if first <= kinds[edge] <= SEEN:
             x, y, _, _ = offset_from_edge(own, xs[edge - 1], ys[edge - 1], xs[edge], ys[edge])
             nearest2 = min(nearest2, x * x + y * y)
     return math.sqrt(nearest2)

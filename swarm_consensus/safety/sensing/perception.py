@@ -116,6 +116,8 @@ class Perception:
         """Discard all scans, because the odometry that placed them has jumped or the vehicle was out of control."""
         self._views, self._is_traced = {}, False
         self._memory.clear()
+        if self.people is not None:
+            self.people.shared.own = None
         for zone in self._zones:
             zone.is_reset = True
 
@@ -141,6 +143,8 @@ class Perception:
             view = ScanView(scan, self._models[scan.scanner], radius + self._travel, explained, doubtful)
             self._views[view.scanner] = view
             self._memory.add(view, horizon)
+            if people is not None:
+                people.shared.add(scan, view, clearance)
         if scans or not self._is_traced:
             self._trace(own, clearance, horizon)
         if people is not None:
