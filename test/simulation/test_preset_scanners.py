@@ -10,6 +10,7 @@ import pytest
 import shapely
 from open_site import EXACT, box, parsed, site
 
+from swarm_consensus import Simulation
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.messages import TickOutput, VelocityCommand
 from swarm_consensus.robot.scanner_presets import SCANNERS
@@ -81,3 +82,13 @@ def test_sweep_of_a_moving_turning_robot_is_read_back_onto_the_walls(like: str) 
     points, walls = scan.points()[scan.ranges < 2.5], shapely.multilinestrings([each["polygon_m"] for each in CORRIDOR])
     assert len(points) > 50
     assert shapely.distance(walls, shapely.points(points)).max() < 0.02  # half a piece of a sweep is 0.01 m
+
+
+def test_camera_turns_away_from_a_wall_that_fills_its_near_zone() -> None:
+    scanner, wall = {"like": "realsense_d435", "position_m": [0.3, 0], "rate_hz": 10}, box(1.2, -2, 2, 2, known=False)
+    external = {"behaviour": "external"}
+    sim = Simulation(site(scanner, {"heading_rad": 0}, obstacles=[wall, *CORRIDOR], mission=external, duration_s=12))
+    for speed, yaw_rate, ticks in ((0, 2, 66), (0, 0, 12), (1, 0, 60)):  # a full turn first, to look round
+        state = [sim.step(commands=[[speed, 0, 0, yaw_rate]]) for _ in range(ticks)][-1]
+    assert 1.2 - 0.3 - 0.45 * math.cos(0.76) < state.positions[0, 0] < 1.2 - 0.333  # every beam is too short
+    assert [sim.step(commands=[[0, 0, 0, 2]]) for _ in range(20)][-1].headings[0] > 1.0

@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.robot.scanner_presets import HOKUYO_NO_ECHO, SCANNERS
+from swarm_consensus.robot.scanner_presets import HOKUYO_NO_ECHO
 from swarm_consensus.safety.sensing.scan import MOST_BEAMS, Scan, ScanError
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.vehicles.scanners.poses import RigidPose
@@ -50,7 +50,7 @@ def sweep_time(message: Any) -> float:
     return duration
 
 
-def laser_beams(message: Any, model: ScannerModel, pose: RigidPose, slack: float, trimmed: bool = False) -> Scan:
+def laser_beams(message: Any, model: ScannerModel, pose: RigidPose, slack: float, trimmed: bool, close: bool) -> Scan:
     """Project a valid message onto the horizontal plane. Raises `ScanError`.
 
     Parameters
@@ -61,6 +61,8 @@ def laser_beams(message: Any, model: ScannerModel, pose: RigidPose, slack: float
         Height by which a tilted beam may leave the scanner's own, m. What lies beyond that point is ignored.
     trimmed
         The driver cuts the beams without a return off both ends of the turn from 0 to 2 pi.
+    close
+        All returns of the last scan were about to vanish in the near zone, which explains a message without any.
 
     Returns
     -------
@@ -73,7 +75,7 @@ def laser_beams(message: Any, model: ScannerModel, pose: RigidPose, slack: float
             f"its plane is tilted by {tilt:.2f} rad, must be at most {MOST_TILT:g}:"
             " mount the scanner level, and check tf and the orientation in odom"
         )
-    ranges, first, step = _ranges(message, model), message.angle_min, message.angle_increment
+    ranges, first, step = _ranges(message, model, close), message.angle_min, message.angle_increment
     least, most = message.range_min, message.range_max
     pace = -abs(message.time_increment) if model.last_beam_first else message.time_increment
     if step < 0.0:
@@ -99,7 +101,7 @@ def laser_beams(message: Any, model: ScannerModel, pose: RigidPose, slack: float
     )
 
 
-def _ranges(message: Any, model: ScannerModel) -> Array:
+def _ranges(message: Any, model: ScannerModel, close: bool) -> Array:
     """Return the ranges as REP 117 defines them, with NaN for every invalid one."""
     with np.errstate(invalid="ignore"):  # a signalling NaN
         given = np.array(message.ranges, dtype=float)
@@ -107,11 +109,13 @@ def _ranges(message: Any, model: ScannerModel) -> Array:
     if model.no_return == "never":
         valid &= given != math.inf
     empty = {"zero": given == 0.0, "nan": np.isnan(given), "above_max": given > message.range_max}
+    # Whatever `no_return` says, a value that a dead or covered scanner also publishes is no sign of life.
+    alive = np.count_nonzero(valid & (given != math.inf) if model.like else valid)
     coded = (np.abs(given - HOKUYO_NO_ECHO) < 5e-4) & empty["above_max"]
     if model.no_return in ("nan", "above_max") and (coded.any() or model.like == "hokuyo_ust"):
-        given[coded], valid, empty = math.inf, valid | coded, {}  # its NaN and its other codes are errors
-    # Whatever `no_return` says, a value that a dead or covered scanner also publishes is no sign of life.
-    alive = np.count_nonzero(valid & (given != SCANNERS[model.like].near) if model.like else valid)
+        alive, empty = alive + np.count_nonzero(coded), {model.no_return: coded}  # its NaN and other codes are errors
+    if alive < 2 and close:
+        return np.full(len(given), -math.inf)
     if alive < 2:
         raise ScanError(
             f"{alive} of its {len(given)} ranges are valid, must be at least 2:"

@@ -34,12 +34,14 @@ def check_declaration(message: Any, model: ScannerModel, found: str) -> None:
     """Raise `ScanError` if a message, which was `recognised` as `found`, contradicts the preset of its scanner."""
     preset, step = SCANNERS[model.like], abs(message.angle_increment)
     view = math.tau if found and preset.trims else step * len(message.ranges)
-    beams = (preset.angles[1] - preset.angles[0]) / step
+    beams, most = (preset.angles[1] - preset.angles[0]) / step, message.range_max
+    if not preset.sweep:  # a camera's resolution and range are settings of the node that converts its images
+        beams = most = math.inf
     for is_wrong, words, field, value in (
         (found not in ("", model.like), f"it looks like that of a {found}", "like", model.like),
         (view < SHORTFALL * model.field_of_view, f"it covers {view:.2f} rad", "field_of_view_rad", model.field_of_view),
         (beams * _SLOWEST < model.beams, f"it has {beams:.0f} beams per sweep", "beams", model.beams),
-        (message.range_max < SHORTFALL * model.range, f"range_max is {message.range_max:g}", "range_m", model.range),
+        (most < SHORTFALL * model.range, f"range_max is {most:g}", "range_m", model.range),
         (message.range_min > model.min_range + _NEARLY, f"range_min is {message.range_min:g}", "min_range_m",
          model.min_range),
     ):  # fmt: skip

@@ -19,6 +19,7 @@ from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
 
 AHEAD_S = 0.1  # s by which a stamp may be in the future: /clock can arrive after a simulated scan
 _BACKLOG = 16  # messages that wait for odometry
+_CLOSE = 0.15  # m beyond the minimum range
 _SHIFT = 0.01  # m, and about rad: a mounting pose that changes more between two scans is in motion
 
 
@@ -44,6 +45,7 @@ class ScanReader:
         self._poses, self._locate = poses, locate
         self._waiting: deque[tuple[Any, float]] = deque(maxlen=_BACKLOG)  # with their times of arrival
         self._latest = 0.0  # stamp of the last message
+        self._is_close = False  # it had returns, but only at the minimum range
         self.mount: RigidPose | None = None  # of the last message's frame, in the body frame
         self.like = ""  # the preset whose driver publishes messages like the last one
 
@@ -83,7 +85,9 @@ class ScanReader:
         last = self._body(start + duration) if duration else body
         if model.cloud_heights is None:
             trimmed = self.like in SCANNERS and SCANNERS[self.like].trims
-            scan = laser_beams(message, model, body.of(mount), self._radius, trimmed)
+            scan = laser_beams(message, model, body.of(mount), self._radius, trimmed, self._is_close)
+            returns = scan.ranges[scan.ranges < math.inf]
+            self._is_close = bool(model.like and len(returns) and returns.max() < model.min_range + _CLOSE)
         else:
             scan = self._cloud(message, body, mount, model.cloud_heights)
         begin, end = body.of(mount), last.of(mount)
