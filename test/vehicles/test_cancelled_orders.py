@@ -184,6 +184,13 @@ def test_armed_true_is_cancelled_by_a_repair_during_the_first_boot(kind: Kind, f
     drone.assert_needs_a_new_order(cause)
 
 
+def test_armed_true_is_cancelled_by_a_switch_that_is_engaged_from_power_on(kind: Kind) -> None:
+    drone = Drone(kind, armed=True)
+    drone.cause("switch")
+    drone.run(2.5)  # the estimator is ready after 3 s
+    drone.assert_needs_a_new_order("switch is engaged")
+
+
 def test_safety_switch_counts_although_the_autopilot_would_arm(kind: Kind) -> None:
     """ArduPilot's check of the switch can be turned off. In POSCTL, PX4's heartbeat says nothing about OFFBOARD."""
     drone = Drone(kind)

@@ -78,7 +78,7 @@ class SimulatedPx4(Firmware):
     )
 
     _setpoint: Fly | Stay | Track | None = None
-    _setpoint_at = -math.inf
+    _setpoint_at = _released_at = -math.inf
     _armable_mode = "HOLD"  # the last intended mode that allows arming; restored on disarming
     _battery_since = math.inf  # s, start of the battery failsafe
     _battery_overridden = False
@@ -96,7 +96,8 @@ class SimulatedPx4(Firmware):
         """MAV_STATE."""
         if self.armed and not self.switch_engaged:
             return CRITICAL if self.failsafe else ACTIVE
-        return TERMINATED if self.switch_engaged else UNINITIALISED if self.refusal() else STANDBY
+        is_killed = self.switch_engaged and self._released_at > self.booted  # 1.15.4 acts only when the switch moves
+        return TERMINATED if is_killed else UNINITIALISED if self.refusal() else STANDBY
 
     @property
     def sends_position(self) -> bool:
@@ -170,6 +171,7 @@ class SimulatedPx4(Firmware):
         return REJECTED
 
     def _monitor(self) -> None:
+        self._released_at = self._released_at if self.switch_engaged else self.now
         if self.now < self.booted + self.sortie.boot_s:  # the reference is chosen when the sensors start
             self._reference = self.parameters["EKF2_HGT_REF"]
         self.estimator.gnss_height = self._reference == 1 and bool(int(self.parameters["EKF2_GPS_CTRL"]) & 2)

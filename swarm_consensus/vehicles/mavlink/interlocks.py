@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from typing import Any
 
-from swarm_consensus.vehicles.mavlink.px4 import PX4, REPORT, SAFETY_BUTTON
+from swarm_consensus.vehicles.mavlink.px4 import PX4, REPORT, SWITCHES
 from swarm_consensus.vehicles.mavlink.telemetry import STANDBY, TERMINATED, Telemetry
 
 BOOT = 1  # MAV_STATE; ArduPilot holds its safety switch on until it has booted
@@ -15,12 +15,15 @@ SHOWN_S = 1.0  # for which a momentary event is reported
 
 
 class Interlocks:
-    """Reads the switches directly, since an autopilot whose own check is off arms with its safety switch on."""
+    """Reads the switches directly, since an autopilot whose own check is off arms with its safety switch on.
+
+    PX4's heartbeat shows a kill switch only if it was moved after the boot; its checks always show it.
+    """
 
     def __init__(self, event: str = "", now: float = -math.inf) -> None:
-        self.bars_arming: bool | None = None  # PX4's last report of its checks allows arming in no mode
+        self.bars_arming: bool | None = None  # PX4's checks allow arming in no mode; None: not reported yet
         self._status, self._booted = BOOT, math.inf
-        self._safety = self._powered = False
+        self._switch, self._powered = "", False
         self._event = event, now
 
     def take(self, message: Any, telemetry: Telemetry, now: float) -> None:
@@ -30,20 +33,21 @@ class Interlocks:
             self._status = message.system_status
             self._booted = math.inf if self._status == BOOT else min(self._booted, now)
             if telemetry.autopilot is PX4 and self._status == STANDBY:  # the last report may have been lost
-                self._safety = self.bars_arming = False
+                self._switch, self.bars_arming = "", False
         elif name == "SYS_STATUS":
+            sensors = message.onboard_control_sensors_enabled
             if telemetry.autopilot is not PX4 and self._status != BOOT:
-                self._safety = not message.onboard_control_sensors_enabled & MOTORS
+                self._switch = "" if sensors & MOTORS else "the safety switch is engaged"
             if self._powered != (telemetry.voltage > 1.0) and now - self._booted > POWER_S:  # it runs on USB power
                 self._event = "the battery was changed", now
             self._powered = telemetry.voltage > 1.0
         elif name == "EVENT" and message.id == REPORT:
-            self._safety, self.bars_arming = False, not any(message.arguments[9:13])
-        elif name == "EVENT" and message.id == SAFETY_BUTTON:
-            self._safety = True
+            self._switch, self.bars_arming = "", not any(message.arguments[9:13])
+        elif name == "EVENT" and message.id in SWITCHES:
+            self._switch = SWITCHES[message.id]
 
     def why(self, now: float) -> str:
         """Return what cancels every order to arm at a time, s, or ''."""
-        if self._safety or self._status == TERMINATED:
-            return f"the {'safety' if self._safety else 'kill'} switch is engaged"
+        if self._switch or self._status == TERMINATED:
+            return self._switch or "the kill switch is engaged"
         return self._event[0] if now - self._event[1] < SHOWN_S else ""

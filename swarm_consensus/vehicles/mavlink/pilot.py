@@ -185,8 +185,7 @@ class Pilot:
     def tick(self, now: float) -> list[Request]:
         """Return the requests that are due; call it about twenty times a second."""
         telemetry, autopilot, task = self.heard, self.heard.autopilot, self._task
-        doubts = self._interlocks.bars_arming is not False
-        requests = telemetry_requests(telemetry, self._throttle, self._traffic, now, doubts)
+        requests = telemetry_requests(telemetry, self._throttle, self._traffic, now, self._interlocks.bars_arming)
         if autopilot is None or telemetry.kind not in MULTIROTORS or telemetry.silent(now):
             self._trajectory = None
             self._watch(now)

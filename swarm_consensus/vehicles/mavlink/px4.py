@@ -191,7 +191,7 @@ def event_id(name: str) -> int:
 
 
 REPORT = event_id("commander_arming_check_summary")  # begins each complete list of failed checks
-SAFETY_BUTTON = event_id("check_system_safety_button")
+SWITCHES = {event_id(f"check_{name}"): text for name, text in _WORDED.items() if "switch" in text}
 _NAMES = [prefix + name for prefix, names in _CHECKS.items() for name in names.split()]
 _CHECK_IDS = {event_id(f"check_{name}"): _WORDED.get(name, name.replace("_", " ")) for name in (*_NAMES, *_WORDED)}
 _CAUSE_IDS = {event_id(name): index for name, index in _CAUSE_AT.items()}
@@ -199,7 +199,7 @@ _CAUSE_IDS = {event_id(name): index for name, index in _CAUSE_AT.items()}
 
 def failed_check(number: int, log_levels: int) -> str:
     """Return the check whose failure an event reports, or '' for any other event."""
-    return _CHECK_IDS.get(number, "") if log_levels & 0xF <= _WARNING or number == SAFETY_BUTTON else ""
+    return _CHECK_IDS.get(number, "") if log_levels & 0xF <= _WARNING or number in SWITCHES else ""
 
 
 def failsafe_cause(number: int, arguments: Sequence[int]) -> str:

@@ -180,9 +180,9 @@ class Traffic:
 
 
 def telemetry_requests(
-    telemetry: Telemetry, throttle: Throttle, traffic: Traffic, now: float, doubts: bool
+    telemetry: Telemetry, throttle: Throttle, traffic: Traffic, now: float, barred: bool | None
 ) -> list[Request]:
-    """Return the requests for messages that are due at a time, s. `doubts` is true if PX4's checks may fail."""
+    """Return the requests for messages that are due at a time, s. `barred` is `Interlocks.bars_arming`."""
     autopilot = telemetry.autopilot
     if autopilot is None:
         return []
@@ -204,7 +204,9 @@ def telemetry_requests(
     late = not telemetry.airborne or "CURRENT_MODE" not in telemetry.names
     if autopilot.streamed and late and throttle.due("heartbeat", now, POLL_S):
         requests.append(FlightOrder(REQUEST_MESSAGE, (float(HEARTBEAT),)))
-    refuses = now - telemetry.refused < AGAIN_S or ((doubts or telemetry.fails_checks) and not telemetry.armed)
-    if autopilot.streamed and refuses and throttle.due("checks", now, REFRESH_S):
+    refuses = now - telemetry.refused < AGAIN_S or (
+        (barred is not False or telemetry.fails_checks) and not telemetry.armed
+    )
+    if autopilot.streamed and refuses and throttle.due("checks", now, AGAIN_S if barred is None else REFRESH_S):
         requests.append(FlightOrder(RUN_CHECKS))  # PX4 lists failed checks only when they change, or on request
     return requests
