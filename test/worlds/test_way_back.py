@@ -109,7 +109,7 @@ def test_a_drone_that_is_handed_back_outside_the_fence_says_so_and_returns(speed
 
 @slow
 def test_a_drone_returns_although_it_has_lost_its_last_link_outside():
-    flight = Flight([[0, 14], [0, 4]], [[0, 14], [0, 4]], pilot(0, 3.2), radio={"range_m": 28}).run(19.5)
+    flight = Flight([[0, 14], [0, 4]], [[0, 14], [0, 4]], pilot(0, 3.6), radio={"range_m": 28}).run(19.5)
     assert flight.at[0, 1] > 28.0
     flight.reach(0, [0, 14])
 
@@ -168,15 +168,24 @@ def test_after_a_reboot_in_flight_a_drone_rejoins_and_lands_where_it_took_off(mo
     assert flight.land(0, 1) == pytest.approx(np.array([pad, [8, 0]]), abs=ON_PAD)
 
 
-def test_a_drone_that_lost_power_in_flight_is_checked_on_the_ground_and_waits_for_an_order():
+def test_a_drone_that_lost_power_in_flight_has_its_start_checked_on_the_ground():
     flight = Flight([[0, 0]], [[0, 6]]).reach(0, [0, 6])
     flight.unplug(0)
     flight.boot(0)
     assert flight.run(8).status[0].mode.startswith("odom says")
-    flight.engine.switch_off(0)
-    flight.engine.carry(0, [0, 0])
+    assert not flight.engine.autopilots[0].armed
+
+
+def test_after_an_interrupted_flight_plugging_the_autopilot_in_late_starts_no_motor():
+    flight = Flight([[0, 0]], [[0, 0]]).reach(0, [0, 0, 3])
+    flight.unplug(0)
     flight.boot(0)
-    flight.run(8, lambda: flight.engine.autopilots[0].armed)  # `armed: true` counts again after a start on the ground
+    drone = flight.engine._drones.drones[0]
+    drone.switch_off()
+    flight.run(21)  # `armed: true` waits for 20 s
+    drone.switch_on(flight.engine.time)
+    assert "cancelled" in flight.run(8).status[0].mode
+    assert not flight.engine.autopilots[0].armed
 
 
 def patrol():

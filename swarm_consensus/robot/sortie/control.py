@@ -62,7 +62,8 @@ class SortieControl:
         self._flies: bool = model.dims == 3
         self._rate: int = config.rate
         self.orders = LocalOrders(config, active_orders, disk)
-        self.life = LifeCycle(active_orders, config.rate, self._flies, self.orders.rejoins, self.orders.flown)
+        flown = config.restarted and self.orders.flown
+        self.life = LifeCycle(active_orders, config.rate, self._flies, config.restarted, flown)
         self.vehicle = VehicleMonitor(config, self.life)
         self._facts, self._arming = Facts(), Arming(config)
         self._site = LandingSite(config, geofence, planner)
@@ -73,6 +74,7 @@ class SortieControl:
         self._pad = None if me.home is None or config.start is not None else (me.home[0], me.home[1])  # m
         if (pad := self.orders.pad) is not None:
             self._pad, self.ground = (pad[0], pad[1]), pad[2]
+            self.life.note_interrupted()
         self._is_up = False  # it has flown since it was last on the ground
         self._was_up = pad is not None  # the same before this start
         self._landing: Landing | None = None

@@ -79,6 +79,10 @@ class LifeCycle:
         self.descent: Descent = Descent.NONE  # the descent being executed
         self.hold: Hold | None = None  # why the robot stays on the ground
 
+    def note_interrupted(self) -> None:
+        """Allow for a drone that is still in the air at a first start. On the ground, that start is an ordinary one."""
+        self._rejoins = True
+
     def note_driver(self, why: str, cancels: bool) -> None:
         """Take the explanation of the driver's state, and whether it cancels any order to arm."""
         self._why, self._cancels = why, cancels
@@ -95,6 +99,8 @@ class LifeCycle:
         elif vehicle is LifeState.BOOTING and (self.active or self._rejoins):
             self.state = LifeState.FAILSAFE if self.active else vehicle
             self.motors = "disarmed" if self.released else "disarming"
+            if self._at_boot and not self.active:
+                self._cancel_on_fault(tick, facts, vehicle)
         elif vehicle in ON_GROUND:
             self._on_ground(tick, facts, vehicle)
         else:

@@ -47,8 +47,8 @@ class LocalOrders:
     def __init__(self, config: AgentConfig, active_orders: ActiveOrders, disk: Disk) -> None:
         self._active_orders, self._disk = active_orders, disk
         stored = self._load()
-        self.rejoins: bool = config.restarted or stored.pad is not None  # a reboot in flight comes without ``rejoin``
-        self._record = stored if self.rejoins else LocalRecord(stored.halted_at, landed_at=stored.landed_at)
+        rejoins = config.restarted or stored.pad is not None  # a reboot in flight comes without ``rejoin``
+        self._record = stored if rejoins else LocalRecord(stored.halted_at, landed_at=stored.landed_at)
         if self._record != stored:
             self._save()
         armed = self._record.armed
