@@ -27,6 +27,7 @@ Kind = type[Firmware]
 RTK, PLAIN = 0.02, 1.5  # m, accuracy of a receiver
 GNSS_HEIGHT = {SimulatedArduPilot: {"EK3_SRC1_POSZ": 3}, SimulatedPx4: {}}  # it is PX4's default
 PX4_1_15 = 0x010F04FF
+SEEDS = (*range(4, 24), 59, 154, 155)  # in the last three, a fault begins before the previous one has settled
 
 
 def errors(crew: Crew) -> tuple[float, float]:
@@ -104,6 +105,7 @@ def test_rtk_reveals_the_drift_of_the_barometer(level: bool) -> None:
         (SimulatedArduPilot, {"EK3_OGN_HGT_MASK": 5}, "EK3_OGN_HGT_MASK is 5, must be 4"),
         (SimulatedPx4, {"EKF2_GPS_CTRL": 15}, "EKF2_GPS_CTRL is 15, must be 13: unless EKF2_HGT_REF"),
         (SimulatedPx4, {"EKF2_HGT_REF": 2}, "EKF2_HGT_REF is 2, must be 0"),
+        (SimulatedPx4, {"EKF2_RNG_CTRL": 1}, "EKF2_RNG_CTRL is 1, must be 0"),
     ],
 )
 def test_height_that_cannot_be_bounded_stays_on_the_ground(kind: Kind, parameters: dict[str, int], why: str) -> None:
@@ -127,6 +129,13 @@ def test_configured_height_does_not_follow_gnss(kind: Kind, repaired: bool) -> N
     crew.firmware.estimator.height_offset = 2.5
     crew.wait(8.0)
     assert errors(crew)[1] == pytest.approx(0.0 if repaired else 2.5, abs=0.05)
+
+
+def test_range_finder_does_not_shrink_the_vertical_bound() -> None:
+    crew = Crew(SimulatedPx4)
+    crew.until(LifeState.IN_SWARM)
+    crew.wait(11.0)
+    assert crew.report.vehicle.vertical == 0.9  # 1.96 sqrt(2) 0.29 m, rounded up
 
 
 def test_px4_1_15_rejects_a_fix_without_its_flag() -> None:
@@ -207,7 +216,7 @@ def random_flight(seed: int) -> None:
         fly(crew, rng.uniform(8.0, 20.0))
 
 
-@pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 24))])
+@pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in SEEDS)])
 def test_true_error_stays_within_the_bound_in_random_flights(seed: int) -> None:
     random_flight(seed)
 

@@ -267,7 +267,10 @@ def test_glitch_stops_the_vehicle_and_its_reset_moves_neither_body_nor_odometry(
     crew.until(READY)
     crew.wait(11.0)
     assert crew.seen[:2] == pytest.approx(crew.vehicle.position[:2] + np.array([6.0, 8.0]), abs=0.1)
-    assert crew.report.vehicle.horizontal == calm
+    assert crew.report.vehicle.horizontal == pytest.approx(calm + 10.0, abs=0.15)  # a second flight has that error
+    crew.firmware.estimator.offset = 0j
+    crew.wait(35.0)
+    assert crew.report.vehicle.horizontal == pytest.approx(calm, abs=0.15)
 
 
 @BOTH

@@ -41,6 +41,7 @@ DEFAULTS = {
     "MPC_Z_VEL_ALL": -3.0, "MPC_LAND_SPEED": 0.7, "MPC_ACC_HOR": 3.0, "MPC_JERK_AUTO": 4.0, "MPC_XY_P": 0.95,
     "MPC_XY_VEL_P_ACC": 1.8, "MPC_TILTMAX_AIR": 45.0, "COM_DISARM_LAND": 2.0, "COM_DISARM_PRFLT": 10.0,
     "COM_SPOOLUP_TIME": 1.0, "MAV_FWDEXTSP": 1, "COM_THROW_EN": 0, "EKF2_HGT_REF": 1, "EKF2_GPS_CTRL": 7,
+    "EKF2_RNG_CTRL": 1,
     "MPC_XY_CRUISE": 5.0, "MPC_VEL_MANUAL": 10.0, "MPC_VEL_MAN_BACK": -1.0, "MPC_VEL_MAN_SIDE": -1.0,
     "MPC_Z_V_AUTO_UP": 3.0, "MPC_Z_V_AUTO_DN": 1.5,
 }  # fmt: skip
@@ -49,6 +50,7 @@ _FLAG_AT_REST, _FLAG_GLITCH = 0x80, 0x400
 _FLAGS_GLITCHES = 0x01100000  # version; 1.15 rejects a fix without setting the flag
 _COASTS_S = 7.3  # from the loss of GNSS until the flags of a predicted position clear
 _DEVIATION, _DEVIATION_GROWTH = 0.29, 0.055  # m, and m/s^2 without GNSS: 0.55 m after 2 s, 1.1 m after 4 s
+_RANGE_M, _RANGE_DEVIATION = 5.0, 0.04  # m: below that height 1.15.4 claimed that accuracy, and was 1.8 m off
 _LAND = 4  # of COM_OBL_RC_ACT
 _CHECK_SUMMARY, _FAILSAFE_HOLD, _FAILSAFE = 27825120, 30481910, 26528394  # event numbers
 _CHECKS = {"battery": 19404811, "position": 30612409, "kill": 25855193, "button": 17054001}
@@ -141,6 +143,7 @@ class SimulatedPx4(Firmware):
         flags = (
             _FLAGS_GOOD if estimator.valid else _FLAGS_COASTING if estimator.outage < _COASTS_S else _FLAGS_NO_POSITION
         )
+        uses_range = self.parameters["EKF2_RNG_CTRL"] and self.airborne and estimator.position[2] < _RANGE_M
         has_flag = self.traits.version >= _FLAGS_GLITCHES
         outage = estimator.outage if self.airborne else 0.0
         return MavlinkMessage(
@@ -148,7 +151,7 @@ class SimulatedPx4(Firmware):
             flags=flags | _FLAG_AT_REST * (not self.armed) | _FLAG_GLITCH * (estimator.glitch and has_flag),
             pos_horiz_ratio=estimator.test_ratio if flags != _FLAGS_NO_POSITION else math.nan,
             pos_horiz_accuracy=_DEVIATION + _DEVIATION_GROWTH * outage * outage,
-            pos_vert_accuracy=_DEVIATION,
+            pos_vert_accuracy=_RANGE_DEVIATION if uses_range else _DEVIATION,
         )
 
     def refusal(self) -> str:

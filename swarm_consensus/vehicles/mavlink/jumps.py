@@ -1,4 +1,4 @@
-"""Jumps of an autopilot's position estimate and of its GNSS receiver within one flight.
+"""Jumps of an autopilot's position estimate and of its GNSS receiver.
 
 A reset of the estimate after a GNSS gap corrects the drift of dead reckoning, so the odometry follows it. Any other
 reset may go to a false fix, so the odometry continues without it. The bound allows for the opposite in both cases.
@@ -17,7 +17,7 @@ MAX_ACCELERATION = 10.0  # m/s^2, assumed maximum between two samples
 MAX_SAMPLE_GAP_S = 1.0  # maximum gap between samples; across a longer one, a jump is indistinguishable from motion
 LATENCY_S = 0.3  # maximum age of a fix, relative to the estimate
 HORIZONTAL_95 = 1.62  # radius that holds 95 % of the positions, over the RMS horizontal error of a receiver
-RECOVERY_S = 6.0  # after a gap, until the estimator has used the receiver again; PX4 waits for 5 s of good fixes
+RECOVERY_S = 6.0  # after a gap or a step, until the estimator has settled; PX4 waits for 5 s of good fixes
 DRIFT, MAX_DRIFT = 0.2, 1.0  # m/s^2, usual and largest acceleration error of dead reckoning
 PROBATION_S = 20.0  # for which the fix after a gap is doubted
 
@@ -28,18 +28,20 @@ class Jumps:
     """Sums the steps that the velocity does not explain. ArduPilot reports no resets, and PX4 only their number."""
 
     def __init__(self) -> None:
+        self._glitches = 0j  # m, the sum of the receiver's steps; a glitch may outlast a flight
+        self._accuracy = 0.0  # m, of the last fix
+        self.fix: Sample | None = None  # the last one, once the motors have run
         self.clear()
 
     def clear(self) -> None:
         """Begin a new flight, in which the autopilot's estimate is used unchanged."""
         self.offset: Vector = (0.0, 0.0, 0.0)  # m, north, east, down: the sum of all resets
         self.corrected = 0j  # m, the part of it that corrected dead reckoning
-        self.corrected_at = -math.inf
-        self._glitches = 0j  # m, the sum of the receiver's steps
-        self._accuracy = self._doubt = 0.0  # m, of the last fix, and about the last correction
+        self.corrected_at = self.stepped_at = -math.inf  # the second: the receiver's last step
+        self._mended = 0j  # m, the sum of those steps when a doubted fix first stepped, perhaps to the truth
+        self._doubt = 0.0  # m, about the last correction
         self._gap = (-math.inf, -math.inf)  # start and end of the last dead reckoning
         self._estimate: Sample | None = None
-        self._fix: Sample | None = None
 
     def blind(self, now: float) -> None:
         """Note that the estimator has no GNSS at a time, s."""
@@ -49,30 +51,33 @@ class Jumps:
         """Return whether the estimate may still contain the drift of a GNSS gap at a time, s."""
         return now - self._gap[1] < RECOVERY_S
 
-    def take_estimate(self, time: float, position: Vector, velocity: Vector, now: float) -> None:
-        """Process the numbers of a `Sample` of the estimate that arrived at the time `now`, s."""
-        last, self._estimate = self._estimate, (time, position, velocity)
-        step, down = _step(last, self._estimate, MIN_RESET)
+    def take_estimate(self, sample: Sample, now: float) -> None:
+        """Process an estimate that arrived at a time, s."""
+        last, self._estimate = self._estimate, sample
+        step, down = _step(last, sample, MIN_RESET)
         self.offset = (self.offset[0] + step.real, self.offset[1] + step.imag, self.offset[2] + down)
         drift = 0.5 * (self._gap[1] - self._gap[0]) ** 2 if self.recovers(now) else 0.0  # m per m/s^2
         if 0.0 < abs(step) <= MAX_DRIFT * drift:
             self._doubt = max(self._doubt_at(now), DRIFT * drift) + abs(step)
             self.corrected, self.corrected_at = self.corrected + step, now
 
-    def take_fix(self, time: float, north: float, east: float, velocity: Vector, accuracy: float) -> None:
+    def take_fix(self, sample: Sample, accuracy: float, now: float) -> None:
         """Process a fix with its RMS error, m. A step within that error, as when RTK converges, is no glitch."""
-        last, self._fix = self._fix, (time, (north, east, 0.0), velocity)
-        least = max(MIN_GLITCH, HORIZONTAL_95 * max(accuracy, self._accuracy)) + LATENCY_S * math.hypot(*velocity)
-        self._glitches += _step(last, self._fix, least)[0]
-        self._accuracy = accuracy
+        last, self.fix = self.fix, sample
+        least = max(MIN_GLITCH, HORIZONTAL_95 * max(accuracy, self._accuracy)) + LATENCY_S * math.hypot(*sample[2])
+        step, self._accuracy = _step(last, sample, least)[0], accuracy
+        if step:
+            self._glitches, self.stepped_at = self._glitches + step, now
+            self._mended = self._mended or (self._glitches if self._doubt_at(now) else 0j)
 
     def error(self, now: float) -> float:
         """Return the horizontal error that the jumps may have left in the odometry at a time, m.
 
-        The receiver was right either after its steps or before them. An estimator may also follow a step gradually.
+        The receiver was right after its steps, before them, or once a doubted fix had stepped.
         """
         ignored = complex(*self.offset[:2]) - self.corrected
-        return max(abs(ignored), abs(self._glitches - ignored)) + self._doubt_at(now)
+        followed = self._glitches - ignored  # an estimator may take a step gradually
+        return max(abs(ignored), abs(followed), abs(followed - self._mended)) + self._doubt_at(now)
 
     def _doubt_at(self, now: float) -> float:
         return self._doubt if now - self.corrected_at < PROBATION_S else 0.0

@@ -9,7 +9,7 @@ from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.messages import Fix
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin, into_body, to_world
-from swarm_consensus.vehicles.mavlink.jumps import HORIZONTAL_95, LATENCY_S
+from swarm_consensus.vehicles.mavlink.jumps import HORIZONTAL_95, LATENCY_S, RECOVERY_S
 from swarm_consensus.vehicles.mavlink.telemetry import Telemetry
 
 WITHOUT_S = 5.0  # s, after which a vehicle that reports no global origin is taken to have none
@@ -51,6 +51,7 @@ class WorldTransform:
         self.missing = "waiting for the estimator"  # why the transform is not known, or ''
         self._origin, self._height, self._level = origin, height, level
         self._ground: float | None = None  # m, down coordinate of the body's centre when it was last on the ground
+        self.ground_deviation = 0.0  # m, the estimator's standard deviation of that
         self._datum: float | None = None  # m above sea level, of the estimator's zero by the receiver at that time
         self.datum_accuracy = 0.0  # m, its standard deviation
         self.drift = 0.0  # m, by which the receiver's altitude has risen above the odometry since then
@@ -60,7 +61,7 @@ class WorldTransform:
     def update(self, telemetry: Telemetry, now: float, grounded: bool) -> None:
         """Update the transform at a time, s. `grounded` is true while the vehicle is on the ground before a flight."""
         if telemetry.motion is not None and grounded:
-            self._ground = telemetry.motion.position[2]
+            self._ground, self.ground_deviation = telemetry.motion.position[2], telemetry.deviation[1]
         elif self._ground is None and telemetry.home is not None:  # the driver has started in the air
             self._ground = telemetry.home
         gnss, motion, position = telemetry.gnss, telemetry.motion, telemetry.position
@@ -182,10 +183,10 @@ class Accuracy:
         gnss, resets = telemetry.gnss, telemetry.resets
         shift, rise = resets.error(now), abs(resets.offset[2])
         if self._level:
-            vertical *= math.sqrt(2.0)  # the altitude is the difference of two estimates
+            vertical = math.hypot(vertical, max(vertical, transform.ground_deviation))  # a difference of two estimates
         if self._outdoors and gnss is not None:
             horizontal = max(horizontal, gnss.horizontal)
-            if telemetry.has_fix and (telemetry.glitch or resets.recovers(now)):
+            if telemetry.has_fix and (telemetry.glitch or resets.recovers(now) or now - resets.stepped_at < RECOVERY_S):
                 shift = max(shift, _disagreement(telemetry))
             receiver = math.hypot(gnss.vertical, transform.datum_accuracy if self._level else 0.0)
             if not self._level or 0.0 < receiver <= PRECISE:

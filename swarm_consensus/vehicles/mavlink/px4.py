@@ -29,6 +29,7 @@ HOLD_LAG_S = 0.6  # HOLD then aims at a point HOLD_LAG_S v + v^2 / (2 MPC_ACC_HO
 QUICKEST_S = SHORTEST + NOTICE_S + HOLD_LAG_S  # least sum of silence_s and lag_s that PX4 can keep
 _IDLE = "idle motors must stop by themselves"
 _REFERENCE = f"unless EKF2_HGT_REF has been 0 since the boot, the height follows GNSS; {WANDERS}"
+_RANGE = "the height would follow whatever is below the range finder, and PX4 would understate its error"
 _OVERWRITES = "it would overwrite the speed limits"
 _WARNING = 4  # MAV_SEVERITY; less severe checks do not prevent arming, except that of the safety switch
 # The arming checks of 1.15 and 1.16 by prefix, without those of other modes and the one for missing setpoints.
@@ -132,6 +133,7 @@ RULES = (
     Rule({"EKF2_HGT_REF": 1.0}, WANDERS, among=(0, 1, 3), optional=True, barometric=True, manual=True),  # 2: terrain
     # Without GNSS height, PX4 falls back to the barometer at once. A new EKF2_HGT_REF would need a reboot.
     Rule({"EKF2_GPS_CTRL": 1.0}, _REFERENCE, clear=2, optional=True, when=("EKF2_HGT_REF",), barometric=True),
+    Rule({"EKF2_RNG_CTRL": 1.0}, _RANGE, among=(0,), optional=True, barometric=True),
     Rule({"COM_THROW_EN": 1.0}, "the vehicle would wait to be thrown", among=(0,), optional=True),
     Rule({"COM_DISARM_LAND": 1.0}, _IDLE, least=lambda *_: 0.5, limit=20.0, optional=True),
     Rule({"COM_DISARM_PRFLT": 1.0}, _IDLE, least=lambda *_: 5.0, limit=20.0, optional=True),

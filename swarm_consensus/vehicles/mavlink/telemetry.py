@@ -261,7 +261,7 @@ class Telemetry:
         if _finite(*position, *velocity) and self._attitude is not None and now - self._attitude[2] < OLD_S:
             self.motion = MotionReport(position, velocity, *self._attitude[:2], time)
             if self.airborne:
-                self.resets.take_estimate(boot, position, velocity, now)
+                self.resets.take_estimate((boot, position, velocity), now)
 
     def _on_time(self, message: Any, now: float) -> None:
         if message.tc1 > 0:  # otherwise the message is a request, not a reply
@@ -280,9 +280,10 @@ class Telemetry:
             self._fixed = now
             place = (message.lat * 1e-7, message.lon * 1e-7, message.alt * 1e-3)
             self.gnss = gnss = GnssReport(*place, message.h_acc * 1e-3, message.v_acc * 1e-3)
-            if self.armed and self.origin is not None and self.motion is not None:
+            if (self.armed or self.resets.fix) and self.origin is not None and self.motion is not None:
                 east, north = from_origin(self.origin, gnss.latitude, gnss.longitude)
-                self.resets.take_fix(message.time_usec * 1e-6, north, east, self.motion.velocity, gnss.horizontal)
+                sample = (message.time_usec * 1e-6, (north, east, 0.0), self.motion.velocity)
+                self.resets.take_fix(sample, gnss.horizontal, now)
 
     def _on_origin(self, message: Any, _: float) -> None:
         self._latest_origin = GeoPlace(message.latitude * 1e-7, message.longitude * 1e-7, message.altitude * 1e-3)
