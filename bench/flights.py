@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
-from sitl import faults
+from sitl import faults, px4_cases
 from sitl.arducopter import ArduCopter
 from sitl.lockstep import Field
 from sitl.programs import CONTACT, LOW, crossing, isolate, site
@@ -247,6 +247,7 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "px4_battery": partial(battery_above, px4=True, lower_moves=True),
     **{name: partial(case, kind=ArduCopter) for name, case in faults.CASES.items()},
     **{f"px4_{name}": partial(case, kind=Px4) for name, case in faults.CASES.items()},
+    **{f"px4_{name}": case for name, case in px4_cases.CASES.items()},
 }
 REAL_TIME = {f"ros_{kind.name}_{count}": (kind, count) for kind in (ArduCopter, Px4) for count in (2, 4)}
 

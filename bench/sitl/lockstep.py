@@ -39,9 +39,11 @@ from swarm_consensus.simulation.physics.world import Contact, Truth
 from swarm_consensus.systems.operators.orders import packet_of
 from swarm_consensus.systems.operators.roles import sign
 from swarm_consensus.systems.operators.scripted import body_of
+from swarm_consensus.vehicles.mavlink.backup import add_to_backup
 from swarm_consensus.vehicles.mavlink.link import Link
 from swarm_consensus.vehicles.mavlink.pilot import Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
+from swarm_consensus.vehicles.mavlink.requests import Write
 
 REPORT_TICKS = 10  # interval of a node's status messages and of an order's repetitions
 REPEATS = 6  # transmissions of each order
@@ -57,6 +59,7 @@ class Driver:
     def __init__(self, world: Path, robot: str, wire: Wire, parameters: Mapping[str, Any]) -> None:
         _, self.task = load_task({"scenario": str(world), "configure": True, **parameters}, robot)
         self.pilot, self.link, self.wire = Pilot(self.task), Link(wire), wire
+        self._backup = parameters.get("backup") if self.task.restore is None else None
         self._moved = False
 
     def listen(self, now: float) -> None:
@@ -76,6 +79,8 @@ class Driver:
         if output is not None and output.status is not None and reports:
             self.pilot.told(output.status.armed, now)
         for request in [*(self.pilot.steer(output.command, now) if output else ()), *self.pilot.tick(now)]:
+            if self._backup and isinstance(request, Write):
+                add_to_backup(Path(self._backup), request.replaces)
             self.link.send(request)
 
 
@@ -153,10 +158,10 @@ class Field:
             self.start_driver(i)
             stack.callback(self.stop_driver, i)
 
-    def start_driver(self, drone: int) -> None:
-        """Start a new driver, without any state from an earlier one."""
+    def start_driver(self, drone: int, **given: Any) -> None:
+        """Start a new driver, without any state from an earlier one. `given` are its ROS parameters."""
         program = self.programs[drone]
-        parameters = {"connection": program.connection, "level": self._level}
+        parameters = {"connection": program.connection, "level": self._level, **given}
         self.drivers[drone] = Driver(self._file, self.names[drone], Wire(program.transport(), drone), parameters)
 
     def stop_driver(self, drone: int) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import struct
 from collections.abc import Mapping
@@ -39,7 +40,8 @@ class Px4(Sitl):
     with_gnss_height: ClassVar = {"EKF2_HGT_REF": 1}
 
     def __init__(self, *arguments: Any) -> None:
-        self.values: dict[str, float] = {}  # the answers to `ask`
+        self.values: dict[str, bytes] = {}  # the parameters that PX4 has reported, as it encodes them
+        self.listed = math.inf  # their number
         self._boots = 0
         self._rest: float | None = None  # m, the altitude at which SIH holds the drone on the ground
         self._killed = False
@@ -118,18 +120,18 @@ class Px4(Sitl):
     def hand_back(self) -> None:
         self.command(SET_MODE, 1, OFFBOARD)
 
-    def ask(self, *names: str) -> None:
-        """Request the present values of parameters of type float."""
-        for name in names:
-            self._send(self._mav.param_request_read_encode(self._system, 1, name.encode(), -1))
+    def list_parameters(self) -> None:
+        """Request all parameters. `values` is complete when it has `listed` entries."""
+        self.values, self.listed = {}, math.inf
+        self._send(self._mav.param_request_list_encode(self._system, 1))
 
     def _take(self, message: Any, kind: str) -> None:
         armed = self.armed
         super()._take(message, kind)
         if self.armed != armed and self._is_1_15:  # as the simulator of 1.16 does by itself
             self.set(SIH_NOISE=1.0 if self.armed else QUIET)
-        if kind == "PARAM_VALUE":
-            self.values[message.param_id] = message.param_value
+        if kind == "PARAM_VALUE" and message.param_id != "_HASH_CHECK":
+            self.values[message.param_id], self.listed = struct.pack("f", message.param_value), message.param_count
         elif kind == "HIL_STATE_QUATERNION":
             if self._rest is None or not self.alive:  # SIH lets it sink by up to 0.15 m at the start
                 self._rest = message.alt * 1e-3
