@@ -35,8 +35,9 @@ def one(kind: Kind, goal: Sequence[float], altitude: float = 5) -> dict[str, Any
 
 
 def stacked(kind: Kind) -> dict[str, Any]:
-    """Return a site on which two drones with RTK hover one 3 m above the other."""
-    return world(kind, [(-14, 0, 6), (14, 0, 9)], [(0, 0, 6), (0, 0, 9)], **RTK) | {"altitude_m": [4.5, 15]}
+    """Return a site on which two drones with RTK hover one above the other, 3 m apart plus their wander."""
+    top = 9 + 4 * kind.wander
+    return world(kind, [(-14, 0, 6), (14, 0, top)], [(0, 0, 6), (0, 0, top)], **RTK) | {"altitude_m": [4.5, 15]}
 
 
 def state(field: Field, drone: int = 0) -> LifeState | None:
@@ -46,7 +47,7 @@ def state(field: Field, drone: int = 0) -> LifeState | None:
 
 def text(field: Field, drone: int = 0) -> str:
     """Return the text of a robot's status, and put it in the result."""
-    words = status.text if (status := field.status[drone]) else ""
+    words = ": ".join(filter(None, (status.text, status.errand))) if (status := field.status[drone]) else ""
     field.judge.figures.setdefault("status", []).append(words)
     return words
 
@@ -248,7 +249,9 @@ def partition(start: Start, kind: Kind) -> Field:
     moves = np.array(field.track[stopped:]) - field.track[stopped - 1]
     field.judge.note("moved_m", moved := np.hypot(moves[..., 0], moves[..., 1]).max())
     field.judge.note("climbed_m", climbed := moves[..., 2].max())
-    field.judge.expect(moved < 1.5 and climbed < 1.0, "a drone left the place where the others assume it")
+    field.judge.expect(
+        moved < 1.5 + kind.wander and climbed < 1.0 + kind.wander, "a drone left the place where the others assume it"
+    )
     return field
 
 
@@ -321,7 +324,7 @@ def gathered(start: Start, kind: Kind) -> Field:
     )
     field.run(45)
     field.judge.note("last_15_s_m", flown := max(field.flown(i, 15) for i in range(3)))
-    field.judge.expect(flown < 3.0, "they do not come to rest")
+    field.judge.expect(flown < 3.0 + 3.0 * kind.wander, "they do not come to rest")
     return home(field)
 
 

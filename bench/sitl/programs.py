@@ -64,6 +64,7 @@ class Sitl:
     name = preset = ""  # of the autopilot, and of the vehicle that matches its airframe
     step = 0.0  # s, between two exchanges of messages in lockstep
     antenna = 0.0  # m, height of the simulated GNSS antenna above `position`
+    wander = 0.0  # m, by which the simulator's sensor noise moves a hovering drone
     with_switch: ClassVar[Mapping[str, float]] = {}  # parameters that `hold_switch` needs
     with_fence: ClassVar[Mapping[str, float]] = {}  # parameters that enable a polygon fence
     with_rtk: ClassVar[Mapping[str, float]] = {}  # parameters for a receiver that reports an accuracy of centimetres

@@ -28,6 +28,7 @@ class Px4(Sitl):
     """PX4 1.15 or 1.16 with its built-in simulator SIH, as a quadrotor."""
 
     name, preset, step = "px4", "px4_quad", 0.025
+    wander = 1.0
     profile = "onboard"  # MAV_x_MODE of a serial link; this is the default of TELEM 2
     with_switch: ClassVar = {
         "COM_RC_IN_MODE": 0,
