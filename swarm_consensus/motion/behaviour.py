@@ -321,6 +321,8 @@ class PreferredVelocity(msgspec.Struct, frozen=True):
         If True, the robot does not sidestep when other robots block it. Use this where there is no space to.
     waits_for : int or None
         Index of the robot that this one waits for or makes way for; the status names it.
+    unreachable : str
+        With `arrived`: the part of its job that the robot has found no way to. The status reports this instead.
     """
 
     velocity: Array
@@ -331,6 +333,7 @@ class PreferredVelocity(msgspec.Struct, frozen=True):
     note: bytes | None = None
     keeps_course: bool = False
     waits_for: int | None = None
+    unreachable: str = ""
 
 
 Wish = PreferredVelocity  # the name in version 0.1

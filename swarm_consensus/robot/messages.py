@@ -202,6 +202,8 @@ class Status:
             return f"waiting for {self.detail}"
         if self.reason is Reason.BLOCKED:
             return f"blocked by {self.detail}" if self.detail else "blocked"
+        if self.reason is Reason.UNREACHABLE:
+            return f"{self.detail} is unreachable"
         if self.reason is Reason.NO_INPUT:
             return self.errand
         return "arrived" if self.reason is Reason.ARRIVED else self.mode
@@ -209,7 +211,7 @@ class Status:
     @property
     def is_stopped(self) -> bool:
         """Whether the robot cannot follow its mission. Arriving and waiting for right of way are part of it."""
-        return self.mode != MOVING or self.reason is Reason.BLOCKED
+        return self.mode != MOVING or self.reason in (Reason.BLOCKED, Reason.UNREACHABLE)
 
     @property
     def held_up_by(self) -> str:

@@ -20,7 +20,7 @@ _REFRESH_S = 0.2  # s of wall time between updates, so that the display does not
 _BAR = 8  # characters
 _QUIET_S = 10.0  # s of simulated time between lines when the output is not a terminal
 _MANY = 100  # without a terminal, a sweep of at least this many runs prints a line every 10 %
-_COUNTED = (Reason.BLOCKED, Reason.WAITING, Reason.ARRIVED)  # the most urgent first
+_COUNTED = (Reason.BLOCKED, Reason.UNREACHABLE, Reason.WAITING, Reason.ARRIVED)  # the most urgent first
 _Run = TypeVar("_Run")
 
 

@@ -21,7 +21,7 @@ from swarm_consensus.arrays import Array, inner
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.home import home
-from swarm_consensus.motion.behaviours.common.survey import SIGHT, TRACKING_MARGIN, AreaSurvey
+from swarm_consensus.motion.behaviours.common.survey import SIGHT, TRACKING_MARGIN, AreaSurvey, unexplored_at
 from swarm_consensus.motion.potential import attraction
 from swarm_consensus.safety.obstacles import Prism, blocking_walls
 
@@ -67,6 +67,7 @@ class Explore:
         self._place: Array | None = None  # (2,) m, current destination
         self._left = 0.0  # m, to the target when it was chosen
         self._progress = 0  # tick of the last progress
+        self._unreachable = ""
         self._lost: tuple[Prism, ...] = ()  # lost robots already passed to the survey
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
@@ -79,7 +80,7 @@ class Explore:
         if phase % self._plan == 0 or (self._target is not None and self._survey.seen.all()):
             self._choose(situation)
         if self._place is None:
-            return PreferredVelocity(velocity=still, arrived=True, note=note)
+            return PreferredVelocity(velocity=still, arrived=True, note=note, unreachable=self._unreachable)
         goal = self._task.above(self._place, situation.position)
         ahead = self._next_waypoint(situation.position, goal)
         velocity = attraction(situation.position, ahead, goal, GAIN, situation.speed)
@@ -130,6 +131,7 @@ class Explore:
             self._left = math.inf if self._target is None else float(lengths[0, self._target])
         if self._target is None:
             self._target, self._left = self._behind_a_gap(here, frontier)
+            self._unreachable = unexplored_at(*self._survey.centres[frontier[0]]) if len(frontier) else ""
         self._place = home(situation, self._base) if self._target is None else self._survey.centres[self._target]
 
     def _behind_a_gap(self, here: Array, frontier: NDArray[np.intp]) -> tuple[int | None, float]:

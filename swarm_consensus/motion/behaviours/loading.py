@@ -90,6 +90,7 @@ def checked(preferred: Any, situation: Situation, source: str) -> PreferredVeloc
         note=_note(preferred.note, source),
         keeps_course=_flag(preferred.keeps_course, "keeps_course", source),
         waits_for=_robot(preferred.waits_for, source),
+        unreachable=preferred.unreachable[:80] if type(preferred.unreachable) is str else "",
     )
 
 

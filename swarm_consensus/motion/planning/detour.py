@@ -41,7 +41,7 @@ class Detour:
         self._nodes: list[int] = []
         self._room: Array = NOTHING.trusted  # m, clearance of the first nodes when the path was found
         # s. What is seen during a trip is not doubted while there is a path, or two closed doors would take turns.
-        self._since = lattice.site.now
+        self.since = lattice.site.now
         self._search: LatticeSearch | None = None
         self._began, self._due, self._version = 0.0, -math.inf, -1  # s, s, and the lattice's at the last search
         self._target = complex(math.inf)  # of the last search
@@ -61,12 +61,12 @@ class Detour:
         has_moved = abs(target - self._target) > (_STRAYED if len(onward) == 1 else 10.0 * _STRAYED)
         if is_due or has_moved or self._is_spoilt():
             if self.failed:
-                self._since = now
+                self.since = now
             starts, ends = lattice.attach(self.start), lattice.attach(target)
             costs = dict(zip(starts, (2.0 * np.abs(lattice.positions(starts) - self.start)).tolist(), strict=True))
             end = ends[int(np.abs(lattice.positions(ends) - target).argmin())] if ends else 0
             self._search = LatticeSearch(
-                lattice.weights, lattice.weight, costs if ends else {}, end, set(self._nodes), self._since
+                lattice.weights, lattice.weight, costs if ends else {}, end, set(self._nodes), self.since
             )
             self._began, self._version, self._target, self.rest = now, lattice.version, target, onward[:-1]
 

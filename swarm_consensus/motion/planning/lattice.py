@@ -2,7 +2,7 @@
 
 Obstacles are points. Each node is moved up to half a step away from the nearest one, and at most to the middle between
 that and the nearest one on the opposite side. A node is closed if these two are less than twice the clearance apart.
-The lattice therefore finds a gap to within the accuracy of the returns, however it falls.
+The lattice therefore finds a gap to within the accuracy of the returns, however it falls. In doubt the robot tries it.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ NOTHING: Final = Obstacles(np.zeros(0, complex), np.zeros(0))
 _SLOWER: Final = 3.0  # extra cost at the clearance, where a rover has a quarter of its speed
 _NODES: Final = round(SIDE / STEP)  # along the side of a tile
 _LEAST: Final = 0.75 * STEP  # m from a node to an obstacle, so that no diagonal move crosses a wall
+_SCATTER: Final = 0.04  # m by which noise narrows a sensed gap, since the nearest of many returns counts
 _CACHED: Final = 400  # tiles
 _OFFSETS: Final = STEP * (np.arange(_NODES, dtype=np.float32) + 0.5)
 _NUMBERS: Final = (ROW * np.arange(_NODES)[:, None] + np.arange(_NODES)).ravel()
@@ -142,7 +143,8 @@ class Lattice:
         shift = np.minimum(0.5 * (np.abs(other) - near), 0.5 * STEP) * (near < self.reach)
         weights = 1.0 + _SLOWER * np.clip((self.reach - near - shift) / BERTH, 0.0, 1.0) ** 2
         gap = np.maximum(np.abs(other - one), 1e-9)
-        until = np.where(gap < 2.0 * clearance, np.minimum(trusted[first], trusted[second]), 0.0)
+        until = np.minimum(trusted[first], trusted[second])  # infinite between known walls
+        until = np.where(gap < 2.0 * clearance - _SCATTER * np.isfinite(until), until, 0.0)
         least = max(clearance - 0.5 * STEP, _LEAST)
         until = np.maximum(until, np.where(near < least, trusted[(distance < least).argmax(axis=2)], 0.0))
         return shift * (other - one) / gap, np.where(until > 0.0, -until, weights)

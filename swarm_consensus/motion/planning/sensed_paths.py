@@ -101,7 +101,8 @@ class SensedPaths:
             ahead = here + self._site.clearance * (aim - here) / abs(aim - here)
             self._stuck = Obstacles(np.append(self._stuck.points, ahead), np.append(self._stuck.trusted, now + DOUBT))
             return True
-        if len(self._stuck.points) and self._stuck.trusted[0] < now:
+        trips = [detour.since for detour in self._detours if detour.is_own]  # or it would turn back on a long detour
+        if len(self._stuck.points) and self._stuck.trusted[0] < min([now, *trips]):
             self._stuck = Obstacles(self._stuck.points[1:], self._stuck.trusted[1:])
             return True
         return False

@@ -11,6 +11,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.observations import RANGE
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
+from swarm_consensus.motion.planning.passage import scan_margin
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.motion.planning.sensed_paths import SensedPaths
 from swarm_consensus.robot.config import AgentConfig
@@ -25,8 +26,7 @@ class Mapper:
 
     def __init__(self, config: AgentConfig, clearance: float) -> None:
         self._config, self._clearance = config, clearance
-        error = max([scanner.error for scanner in config.vehicle.scanners], default=0.0)
-        self.site = SiteMap((), config.fence, clearance + error)
+        self.site = SiteMap((), config.fence, clearance + scan_margin(config))
         self._back: list[SensedPaths] = []
 
     def reconfigure(self, known: ShortestPaths, altitude: float, fence: Array, closed: Sequence[Prism]) -> SensedPaths:

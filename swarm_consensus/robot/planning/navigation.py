@@ -1,9 +1,9 @@
 """One robot's path planning: around or over walls, and around sensed obstacles, closed areas and lost robots.
 
-The position of a lost robot is uncertain, so the safety filter keeps a wide distance from it. In the open, other robots
-slide past. Between walls it can block a passage, so the planner treats it as a wall wherever a path around it exists.
-Where none exists, the planner ignores it: a robot that is already within that distance may still pass, and the others
-wait in front of it, where an operator can see what blocks them.
+The position of a lost robot is uncertain, so the safety filter keeps a wide distance from it. A robot within that
+distance can only back away. A lost robot can block a passage, so the planner treats it as a wall wherever a path around
+it exists. Where none exists, the planner ignores it, and robots wait in front of it, where an operator can see what
+blocks them.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from swarm_consensus.motion.behaviour import Aside, Rise, Task, Way, level, stra
 from swarm_consensus.motion.deadlock.homotopy import HomotopyAlignment
 from swarm_consensus.motion.planning.guidance import PathGuide, forwarding
 from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
+from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for, planner_with_walls
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours, View
@@ -109,7 +110,7 @@ class PathPlanner:
 
     def __init__(self, config: AgentConfig, clearance: float) -> None:
         self._config, self.clearance = config, clearance
-        self._dims = config.vehicle.dims
+        self._dims, self._walls = config.vehicle.dims, planning_walls(config)
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
         self._back: PathGuide | None = None
         self.asked: Array | None = None  # (d,) m, the last goal given to `ahead`: where a behaviour may be heading
@@ -136,9 +137,7 @@ class PathPlanner:
         self.guidance: PathGuide = known if sensed is None else sensed
         highest = ceiling - config.vehicle.headroom if self._dims == 3 else 0.0
         walled = config.obstacles or not known.open  # concave corners of a fence are walls too
-        self._among_dead = partial(
-            PathsAroundFailed, altitude, highest, config.obstacles, fence, self.clearance, closed
-        )
+        self._among_dead = partial(PathsAroundFailed, altitude, highest, self._walls, fence, self.clearance, closed)
         self._paths = self._among_dead() if walled else None
         blocks = bool(config.blocking) or (sensed is not None and config.walls_block)
         self._company = HomotopyAlignment(config.index, known, config.obstacles, not blocks, sensed)
@@ -171,7 +170,7 @@ class PathPlanner:
     def floor_at(self, x: float, y: float) -> float:
         """Return the lowest altitude at which a setpoint above a point, m, clears the mapped walls, m."""
         point, floor = shapely.Point(x, y), 0.0
-        for wall in self._config.obstacles:
+        for wall in self._walls:
             if shapely.Polygon(wall.polygon).distance(point) < self.clearance:
                 floor = max(floor, float(wall.height) + self.clearance + GRAIN)
         return floor
@@ -187,7 +186,7 @@ class PathPlanner:
 
     def _guidance(self, task: Task, fence: Array, closed: Sequence[Prism] = ()) -> ShortestPaths:
         """Prepare shortest paths around the obstacles; for a drone, those that reach its altitude."""
-        blocking = blocking_walls(self._config.obstacles, _altitude(self._config, task), self.clearance)
+        blocking = blocking_walls(self._walls, _altitude(self._config, task), self.clearance)
         guidance = planner_for([wall.polygon for wall in blocking], fence, self.clearance)
         guidance = planner_with_walls(guidance, [wall.polygon for wall in closed])
         if task.goal is not None:
@@ -197,7 +196,7 @@ class PathPlanner:
     def update(self, context: TickContext) -> None:
         """Map the scans. Update the lost robots once per second, since a new map is expensive.
 
-        In the open a robot slides past one lost robot, but it can get stuck between several.
+        In the open a robot backs away from one lost robot and goes around it, but it can get stuck between several.
         """
         if self._areas:
             self._mind_parking(context.neighbours.parking_closed)

@@ -29,14 +29,14 @@ class ProgressMonitor:
         self._wanted: Vector = (0.0, 0.0, 0.0)  # m, integral of the preferred velocity since then
         self._time = 0.0  # s for which it has wanted to move since then
         self._limit: Limit | None = None  # the constraint that was last active since then
-        self._arrived = False
+        self._arrived, self._unreachable = False, ""
         self._waits_for: int | None = None
         self.at_goal: bool | None = None  # whether it stands at an ordered goal; None: the behaviour tells
 
     def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...]) -> None:
         """Update with this tick's preferred velocity, setpoint and active constraints."""
         self._arrived = bool(preferred.arrived) if self.at_goal is None else self.at_goal
-        self._waits_for = preferred.waits_for
+        self._waits_for, self._unreachable = preferred.waits_for, preferred.unreachable
         (u, v, w), (x, y, z) = spatial(preferred.velocity), self._place
         is_idle = self._arrived or (self._waits_for is None and norm(u, v, w) < self._idle)
         if is_idle or norm(here[0] - x, here[1] - y, here[2] - z) > self._step:
@@ -57,7 +57,7 @@ class ProgressMonitor:
         if self._waits_for is not None and 0 <= self._waits_for < len(self._config.roster):
             return Reason.WAITING, self._config.roster[self._waits_for].name
         if self._arrived:
-            return Reason.ARRIVED, ""
+            return Reason.UNREACHABLE if self._unreachable else Reason.ARRIVED, self._unreachable
         x, y, z = self._wanted
         if self._time >= self._patience and norm(x, y, z) > 2.0 * self._step:
             return Reason.BLOCKED, "" if self._limit is None else blocker((self._limit,), self._config.names)

@@ -4,25 +4,48 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.free_space import free_parts
+from swarm_consensus.motion.planning.passage import passage_width, planning_walls
+from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.scenario import Obstacle, Robot, Scenario
+from swarm_consensus.scenario import Obstacle, Robot, Scenario, Sensors
+from swarm_consensus.scenario.configuration import peer_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
-from swarm_consensus.scenario.placement import prisms, room
-from swarm_consensus.scenario.roster import is_located
+from swarm_consensus.scenario.placement import PlacedRobot, prisms, room, solids
+from swarm_consensus.scenario.roster import is_located, names_of
 
 POCKET = 1e-3  # share of a spawn area; a smaller enclosed part is a corner between obstacles, not a room
 
 
+class SiteConfig(SafetyConfig):
+    """What `motion.planning.passage` reads of a configuration. Unlike the whole, it needs no start positions."""
+
+    def __init__(self, scenario: Scenario, model: VehicleModel) -> None:
+        models = [model_of(scenario, entry.vehicle) for entry in scenario.robots for _ in names_of(entry)]
+        self.roster = tuple(peer_of(PlacedRobot("", "", each, np.zeros(3), 0.0, 0.0, Sensors())) for each in models)
+        self.index, self.vehicle, self.redundancy = models.index(model), model, scenario.control.redundancy
+        self.obstacles, self.walls = tuple(prisms(scenario)), tuple(solids(scenario, known_only=True))
+        self.walls_block = scenario.radio.walls == "block"
+        self.blocking = self.walls if self.walls_block else ()
+
+
+def half_width(scenario: Scenario, model: VehicleModel) -> float:
+    """Return the distance that a vehicle keeps from solid walls, m. It may start nearer, at `room`."""
+    return 0.5 * passage_width(SiteConfig(scenario, model))
+
+
 def free_regions(scenario: Scenario, model: VehicleModel) -> list[shapely.Polygon]:
     """Return the connected components of a vehicle's free space. Obstacles that it can fly over are ignored."""
-    needed = room(model)
+    config = SiteConfig(scenario, model)
+    needed = wall_clearance(config)
     ceiling = scenario.altitude_m[1] - model.headroom if model.dims == 3 else 0.0
-    walls = [wall.polygon for wall in prisms(scenario) if wall.height + needed > ceiling]
+    walls = [wall.polygon for wall in planning_walls(config) if wall.height + needed > ceiling]
     return free_parts(walls, fence_corners(scenario.bounds_m), needed)
 
 
@@ -42,14 +65,14 @@ def start_regions(scenario: Scenario) -> list[tuple[bool, list[shapely.Polygon]]
     """Return for each entry whether walls divide its start area, and the components in which its robots start."""
     models = [model_of(scenario, entry.vehicle) for entry in scenario.robots]
     free = {model: free_regions(scenario, model) for model in set(models)}
-    found = []
+    slack, found = {model: model.reach + half_width(scenario, model) - room(model) for model in free}, []
     for entry, model in zip(scenario.robots, models, strict=True):
         start = start_of(entry)
         if start.is_empty:
             found.append((False, free[model]))
             continue
         overlapping = [part for part in free[model] if part.intersection(start).area > POCKET * start.area]
-        near = [part for part in free[model] if part.distance(start) <= model.reach]
+        near = [part for part in free[model] if part.distance(start) <= slack[model]]
         found.append((len(overlapping) > 1, overlapping or near))
     return found
 

@@ -22,10 +22,17 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.quorum import is_majority
 from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.arrivals import link_warnings
-from swarm_consensus.scenario.checks.paths import ObstacleIndex, free_regions, is_reachable, start_of, start_regions
+from swarm_consensus.scenario.checks.paths import (
+    ObstacleIndex,
+    free_regions,
+    half_width,
+    is_reachable,
+    start_of,
+    start_regions,
+)
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.models import model_of
-from swarm_consensus.scenario.placement import blocking, cruise_altitude, distances, place, room
+from swarm_consensus.scenario.placement import blocking, cruise_altitude, distances, place
 from swarm_consensus.scenario.roster import goal_named, group_of, is_located, members, names_of, robot_names
 from swarm_consensus.scenario.world import stop_of, top_of
 
@@ -143,9 +150,10 @@ def target_warnings(scenario: Scenario) -> Iterator[str]:
     obstacles, fence = ObstacleIndex(scenario), shapely.Polygon(fence_corners(scenario.bounds_m)).exterior
     vehicles = {entry.vehicle for entry in scenario.robots}
     regions = {name: shapely.STRtree(free_regions(scenario, model_of(scenario, name))) for name in vehicles}
+    halves = {name: half_width(scenario, model_of(scenario, name)) for name in vehicles}
     warned: set[tuple[str, str]] = set()
     for entry, mine, (divided, parts) in zip(scenario.robots, targets, start_regions(scenario), strict=True):
-        needed, free = room(model_of(scenario, entry.vehicle)), regions[entry.vehicle]
+        needed, free = halves[entry.vehicle], regions[entry.vehicle]
         for path, target in mine.items():
             if (path, entry.vehicle) in warned:
                 continue

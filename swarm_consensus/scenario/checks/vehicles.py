@@ -10,11 +10,14 @@ import shapely
 
 from swarm_consensus.arrays import length
 from swarm_consensus.errors import nearest
+from swarm_consensus.motion.planning.passage import passage_width, scan_margin
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import pace
+from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.wall_margin import SPENT
 from swarm_consensus.scenario import Robot, Scenario, Vehicle
+from swarm_consensus.scenario.checks.paths import SiteConfig
 from swarm_consensus.scenario.models import ahead_at, fastest, model_of, speed_of_rest
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import link_length, room, separation
@@ -112,13 +115,19 @@ def rounded_down(value: float) -> float:
 
 
 def consequences(scenario: Scenario) -> Iterator[str]:
-    """Yield the distances that follow from the models of vehicles with inertia, for ``swarm check``."""
+    """Yield the distances that follow from the models of vehicles with inertia or a scanner, for ``swarm check``."""
     control = scenario.control
     for name, speed in fastest(scenario).items():
         model = model_of(scenario, name)
+        config = SiteConfig(scenario, model)
+        width, margin = passage_width(config), scan_margin(config)
+        more = f"and {margin:.2f} m more from what its scanner sees, " if margin else ""
+        passage = f"{name}: clearance from walls and the geofence is {wall_clearance(config):.2f} m, {more}"
+        passage += f"so a passage must be {width:.2f} m wide"
         if not model.trails:
+            yield from [passage] * bool(model.scanners)
             continue
-        apart, clear, braking = separation(model, model), room(model), model.stopping(speed)
+        apart, braking = separation(model, model), model.stopping(speed)
         head_on = apart + 2.0 * ahead_at(model, speed, control)
         # it trails by its stopping distance on a power failure, and keeps its last command if only the node fails
         overrun = model.reach + max(braking, (1.0 / control.rate_hz + model.silence) * speed)
@@ -129,12 +138,9 @@ def consequences(scenario: Scenario) -> Iterator[str]:
         )
         if model.on_axle and model.lookahead:
             yield f"{name}: lookahead_m: 0 saves {2.0 * model.lookahead:.2f} m of that, once all robots are updated"
-        yield (
-            f"{name}: clearance from walls and the geofence is {clear:.2f} m, so a passage must be "
-            f"{2.0 * clear:.2f} m wide"
-        )
+        yield passage
         if model.on_axle and model.creep_reach < model.tracking:
-            wide = 2.0 * (clear + (model.tracking - model.creep_reach) / SPENT)
+            wide = width + 2.0 * (model.tracking - model.creep_reach) / SPENT
             yield f"{name}: it slows to {model.creep_speed:.2f} m/s there; {model.speed:g} m/s need {wide:.2f} m"
         yield f"{name}: longest link between two of them is {link_length(scenario, model, model):.2f} m"
         yield f"{name}: after a failure it may come to rest up to {overrun:.2f} m from its last setpoint"

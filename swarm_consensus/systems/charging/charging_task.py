@@ -21,6 +21,7 @@ import shapely
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, Way
+from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.potential import attraction, repulsion, saturate
 from swarm_consensus.robot.config import AgentConfig
@@ -120,7 +121,7 @@ class ChargingPlanner:
         self._battery = config.battery
         self._way, self._cut_off, self._near = way, cut_off, near
         ceiling = config.altitude[1] - config.vehicle.reach if config.vehicle.dims == 3 else 0.0
-        self._walls = [wall.polygon for wall in blocking_walls(config.obstacles, ceiling, clearance)]
+        self._walls = [wall.polygon for wall in blocking_walls(planning_walls(config), ceiling, clearance)]
         self._clearance = clearance
         self._speed = me.speed
         self._pace = pace(config.vehicle, me.speed, config.rate)

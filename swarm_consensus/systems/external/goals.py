@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, straight
 from swarm_consensus.motion.behaviours.go_to import go_to
+from swarm_consensus.motion.planning.passage import passage_width
 from swarm_consensus.robot.messages import Goal, VelocityCommand
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.planning.progress_monitor import blocker
@@ -63,7 +64,7 @@ def unreachable(goal: Goal, position: Array, robot: RobotContext) -> str:
         walled = f"inside an obstacle, or less than {least:.2f} m from one or from the geofence"
         return f"{where} is {f'in {area}, which is closed while a robot is missing' if area else walled}"
     if not robot.planner.leads(position[:dims], place[:dims]):
-        return f"no path to {where} keeps {robot.clearance:.2f} m from all obstacles"
+        return f"no path to {where} keeps {0.5 * passage_width(robot.config):.2f} m from all obstacles"
     return ""
 
 

@@ -18,7 +18,8 @@ from swarm_consensus.motion.planning.free_space import free_parts
 from swarm_consensus.network.frame import packed
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.placement import PlacedRobot, prisms, room, solids
+from swarm_consensus.scenario.checks.paths import half_width
+from swarm_consensus.scenario.placement import PlacedRobot, prisms, solids
 from swarm_consensus.scenario.world import is_present
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.shared_map.messages import MapNote
@@ -40,7 +41,7 @@ class SharedMapJudge(Judge):
         lowest = min(float(robot.position[2]) for robot in seeing)
         walls = [wall.polygon for wall in solids(scenario) if wall.height > lowest]
         closed = walls + [wall.polygon for wall in prisms(scenario) if wall.height > lowest]
-        needed = max(EDGE, min(room(robot.model) for robot in seeing))
+        needed = max(EDGE, min(half_width(scenario, model) for model in {robot.model for robot in seeing}))
         starts = shapely.multipoints([robot.position[:2] for robot in seeing])
         reached = [part for part in free_parts(closed, fence, needed) if part.distance(starts) <= needed]
         self._floor = shapely.union_all(reached).buffer(needed - EDGE)

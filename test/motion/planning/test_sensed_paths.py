@@ -150,6 +150,11 @@ def test_a_gap_in_which_the_robot_is_stuck_counts_as_closed() -> None:
     for _ in range(30):
         walker.tick(wall, goal, is_held=True)
     assert walker.think(wall, goal).bounds[3] > 1.5 + CLEARANCE
+    # It stays closed however long the detour takes, and is tried again on a later trip.
+    assert walker.think(None, goal, round(1.2 * DOUBT / PERIOD)).bounds[3] > 1.5 + CLEARANCE
+    for _ in range(30):
+        walker.tick(None)
+    assert walker.think(wall, goal).length < 3.2
 
 
 def test_distances_to_a_segment_without_length() -> None:

@@ -27,6 +27,7 @@ from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situat
 from swarm_consensus.motion.behaviours.common.escort import Escort, Teammate
 from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.making_way import making_way
+from swarm_consensus.motion.behaviours.common.survey import unexplored_at
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, UNKNOWN, Cells, Points
 from swarm_consensus.motion.potential import attraction, saturate
@@ -58,6 +59,7 @@ BESIDE = 1.0  # m beyond the separation, up to which a robot approaches the one 
 _Decimetres = Annotated[int, msgspec.Meta(ge=-(10**9), le=10**9)]
 SPECK = 3  # cells; unknown space that is narrower is ignored
 SPACING = 5  # cells; one target stands for the frontier in a square of this side
+_NOOK = 25  # cells; less unknown space that the robot would fit into is not reported as unreachable
 _RIM = 4  # cells around the mapped tiles, so that the frontier at their edge is found
 
 
@@ -120,6 +122,7 @@ class SiteExplorer:
         self._is_searching = bool(self._sight)  # it has not mapped anything yet
         self._escort = Escort(briefing)
         self._goal: Array | None = None  # (2,) m
+        self._unreachable = ""
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
         briefing, position = self._briefing, situation.position
@@ -133,7 +136,8 @@ class SiteExplorer:
             self._goal = self._destination(situation)
         if self._goal is None:
             aside = saturate(making_way(situation), situation.speed)
-            return PreferredVelocity(aside, arrived=not (self._is_searching or self._leaders()))
+            is_done = not (self._is_searching or self._leaders())
+            return PreferredVelocity(aside, arrived=is_done, unreachable=self._unreachable)
         escort, goal = self._escort, briefing.task.above(self._goal, position)
         rank = self._rank if escort.followed is None else escort.rank
         ahead = goal if escort.is_straight else briefing.way(position, goal)
@@ -197,22 +201,30 @@ class SiteExplorer:
         return None if is_there else np.asarray((situation.position - situation.offset[row])[:2])
 
     def _plan(self, situation: Situation) -> None:
-        """Select the target, searching ever farther until there is one."""
+        """Select the target, searching ever farther until there is one.
+
+        The cells are too coarse to tell whether a door is just wide enough. The last search therefore allows for a
+        cell on either side, and leaves the decision to the path planner.
+        """
         tick, (here, others) = situation.tick, _places(situation)
         self._is_searching = not self._site.own.changes
         if self._is_searching:
             return
         self._count_failure(situation)
-        radius, cells = LOCAL, 0
+        radius, cells, slack, self._unreachable = LOCAL, 0, 0.0, ""
         while True:
-            found = Frontiers(self._site, here, radius)
+            found = Frontiers(self._site, here, radius, slack)
             radius, cells = 2.0 * radius, cells + found.cells
             failures = (np.abs(found.places[:, None] - self._failures) <= AROUND).sum(axis=1)
             # nobody sees the floor under a robot
             covered = (np.abs(found.places[:, None] - others) < situation.separation).any(axis=1)
             wanted = (failures < TRIES) & ~covered & self._within_chain(situation, found.places)
-            if wanted.any() or found.is_whole:
+            if wanted.any() or slack:
                 break
+            if found.is_whole:
+                self._unreachable, slack = found.unexplored(others, situation.separation), CELL
+                if not self._unreachable:
+                    break
         self._next_plan = tick + round(max(PLAN_S, cells / CELLS_PER_S) / self._period)
         if not wanted.any():
             self._target = None
@@ -285,7 +297,7 @@ class Frontiers:
     """The targets for a robot at `here` in the part of the map that is within `radius`, m, along both axes.
 
     Slivers along walls, the space beyond the fence and everything behind too narrow a gap are therefore no frontier.
-    Points are complex numbers, x + iy, m.
+    Paths may come `slack`, m, nearer to walls than the clearance. Points are complex numbers, x + iy, m.
 
     Attributes
     ----------
@@ -297,7 +309,7 @@ class Frontiers:
         Number of cells searched.
     """
 
-    def __init__(self, site: SiteMap, here: complex, radius: float) -> None:
+    def __init__(self, site: SiteMap, here: complex, radius: float, slack: float = 0.0) -> None:
         i, j, nx, ny = site.bounds()
         first, last = np.array((i, j)) - _RIM, np.array((i + nx, j + ny)) + _RIM
         centre, half = np.floor(np.array((here.real, here.imag)) / CELL).astype(int), math.ceil(radius / CELL)
@@ -308,9 +320,11 @@ class Frontiers:
         self._walls = maximum_filter(cells == OCCUPIED, 3)  # thick enough that no sample of a line skips them
         start = here - self._corner
         # The nearest unknown cell is reached through known space anyway, and the robot's own cells may be unknown.
-        costs = travel_costs(cells, start.real, start.imag, site.clearance, True)
-        unknown = maximum_filter(minimum_filter(cells == UNKNOWN, SPECK), SPECK) & np.isfinite(costs)
-        x, y = np.nonzero(unknown & maximum_filter(cells == FREE, 3))
+        costs = travel_costs(cells, start.real, start.imag, site.clearance - slack, True)
+        self._unknown = maximum_filter(minimum_filter(cells == UNKNOWN, SPECK), SPECK)
+        self._states, self._clearance, self._beside_free = cells, site.clearance, maximum_filter(cells == FREE, 3)
+        unknown = self._unknown & np.isfinite(costs)
+        x, y = np.nonzero(unknown & self._beside_free)
         order = np.argsort(costs[x, y], kind="stable")
         squares = (x[order] + low[0]) // SPACING + 1j * ((y[order] + low[1]) // SPACING)
         nearest = order[np.unique(squares, return_index=True)[1]]
@@ -319,6 +333,19 @@ class Frontiers:
         self.costs: Array = costs[x, y]
         regions = label(unknown)[0]
         self.areas: Array = np.asarray(CELL**2 * np.bincount(regions.ravel())[regions[x, y]])
+
+    def unexplored(self, robots: Points, radii: Array) -> str:
+        """Name the largest unknown region beside free space that the robot fits into, reachable or not; '' if none.
+
+        The floor within `radii`, m, of `robots` does not count.
+        """
+        regions = label(self._unknown & (CELL * distance_transform_edt(self._states != OCCUPIED) >= self._clearance))[0]
+        x, y = np.nonzero((regions > 0) & self._beside_free)
+        places = self._corner + CELL * (x + 0.5 + 1j * (y + 0.5))
+        sizes = np.bincount(regions.ravel())[regions[x, y]] * (np.abs(places[:, None] - robots) >= radii).all(axis=1)
+        if sizes.max(initial=0) < _NOOK:
+            return ""
+        return unexplored_at(places[sizes.argmax()].real, places[sizes.argmax()].imag)
 
     def visible_from(self, place: complex, reach: float) -> NDArray[np.bool_]:
         """Return which targets are within `reach`, m, of a place, with no mapped wall in between."""

@@ -31,6 +31,11 @@ def cell_size(fence: Array) -> float:
     return max(FINEST, math.sqrt(float(np.prod(np.ptp(fence, axis=0))) / CELLS))
 
 
+def unexplored_at(x: float, y: float) -> str:
+    """Name unexplored space at a point, m, for `PreferredVelocity.unreachable`."""
+    return f"unexplored space at [{x:.1f}, {y:.1f}]"
+
+
 def min_sensing_range(fence: Array, clearance: float) -> float:
     """Return the minimum sensing range, m, to see into the corners of the area while keeping `clearance`, m."""
     return TRACKING_MARGIN + math.sqrt(2.0) * clearance + cell_size(fence)
