@@ -159,9 +159,11 @@ SHORT = (("duration_s: 90", "duration_s: 45"), *((f"at_s: {each}", "at_s: 44") f
 
 
 def unwalled(config: AgentConfig, **parts: object) -> Agent:
-    """Make a mutant that enters the geofence but has no constraint to keep it inside."""
+    """Make a mutant that enters the geofence but has no constraint to keep it inside, and does not turn back."""
     agent = Agent(config, **parts)  # type: ignore[arg-type]
     agent.parts.shield.filter.keep = lambda *_: None  # type: ignore[method-assign]
+    geofence, look = agent.parts.geofence, agent.parts.geofence.look
+    geofence.look = lambda *ends: look(*ends) if geofence.outside else None  # type: ignore[method-assign]
     return agent
 
 
