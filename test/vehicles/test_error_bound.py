@@ -27,7 +27,7 @@ Kind = type[Firmware]
 RTK, PLAIN = 0.02, 1.5  # m, accuracy of a receiver
 GNSS_HEIGHT = {SimulatedArduPilot: {"EK3_SRC1_POSZ": 3}, SimulatedPx4: {}}  # it is PX4's default
 PX4_1_15 = 0x010F04FF
-SEEDS = (*range(4, 24), 59, 154, 155)  # in the last three, a fault begins before the previous one has settled
+SEEDS = (*range(4, 24), 59, 154, 155, 261)  # in the last four, a fault begins before the previous one has settled
 
 
 def errors(crew: Crew) -> tuple[float, float]:
@@ -129,6 +129,15 @@ def test_configured_height_does_not_follow_gnss(kind: Kind, repaired: bool) -> N
     crew.firmware.estimator.height_offset = 2.5
     crew.wait(8.0)
     assert errors(crew)[1] == pytest.approx(0.0 if repaired else 2.5, abs=0.05)
+
+
+def test_rtk_reveals_an_estimate_that_strays_from_it() -> None:
+    crew = hovering(SimulatedPx4)
+    crew.firmware.estimator.accuracy = RTK
+    for _ in range(10):
+        crew.firmware.estimator.stray += 0.1
+        fly(crew, 0.5)
+    assert errors(crew)[0] == pytest.approx(1.0, abs=0.02)
 
 
 def test_range_finder_does_not_shrink_the_vertical_bound() -> None:

@@ -426,5 +426,7 @@ def test_motors_start_only_on_order_and_stop_after_disarm(kind: Kind, events: li
         assert armed or not firmware.armed or crew.order == "armed"
     crew.order, crew.vehicle.passes = "disarmed", lambda _: True
     firmware.hand_back(lands=True)
+    crew.wait(2.0)
+    firmware.hand_back(lands=True)  # PX4 returns to the pilot's mode when its failsafe ends
     crew.wait(25.0)
     assert not firmware.armed

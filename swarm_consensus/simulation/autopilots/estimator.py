@@ -63,6 +63,7 @@ class Estimator:
         self.jammed = False  # the receiver has no signal; set by faults
         self.height_offset = 0.0  # m, error of the receiver's altitude
         self.accuracy: float | None = None  # m, RMS error that the receiver claims; None: as the world file says
+        self.stray = 0j  # m, error that the receiver does not share; PX4 1.15.4 strayed 0.7 m from an RTK fix
         self.gnss_height = False  # the height follows the receiver, not the barometer; set by the parameters
         self.position = ZERO  # m
         self.error = ZERO  # m, estimation error, excluding resets
@@ -83,7 +84,7 @@ class Estimator:
     def measured(self) -> Vector:
         """The position that the GNSS receiver reports, m."""
         x, y, _ = self.position
-        innovation = self.offset - self._absorbed - self._jumped
+        innovation = self.offset - self._absorbed - self._jumped - self.stray
         return x + innovation.real, y + innovation.imag, self._body[2] + self.height_offset
 
     @property
@@ -114,7 +115,8 @@ class Estimator:
         elif self.gnss_height and self.has_fix:
             most = ABSORBS * self._period
             self._barometer += min(max(self.height_offset - self._barometer - up, -most), most)
-        east, north, up = east + self._absorbed.real, north + self._absorbed.imag, up + self._barometer
+        error = self._absorbed + self.stray
+        east, north, up = east + error.real, north + error.imag, up + self._barometer
         self.error = (east, north, up)
         self.position = (x + east + self._jumped.real, y + north + self._jumped.imag, z + up)
 

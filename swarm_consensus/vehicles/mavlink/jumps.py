@@ -38,8 +38,7 @@ class Jumps:
         self.offset: Vector = (0.0, 0.0, 0.0)  # m, north, east, down: the sum of all resets
         self.corrected = 0j  # m, the part of it that corrected dead reckoning
         self.corrected_at = self.stepped_at = -math.inf  # the second: the receiver's last step
-        self._mended = 0j  # m, the sum of those steps when a doubted fix first stepped, perhaps to the truth
-        self._doubt = 0.0  # m, about the last correction
+        self._doubt, self._doubt_ends = 0.0, -math.inf  # m, about the last correction, and s
         self._gap = (-math.inf, -math.inf)  # start and end of the last dead reckoning
         self._estimate: Sample | None = None
 
@@ -59,6 +58,7 @@ class Jumps:
         drift = 0.5 * (self._gap[1] - self._gap[0]) ** 2 if self.recovers(now) else 0.0  # m per m/s^2
         if 0.0 < abs(step) <= MAX_DRIFT * drift:
             self._doubt = max(self._doubt_at(now), DRIFT * drift) + abs(step)
+            self._doubt_ends = max(self._doubt_ends, now + PROBATION_S)
             self.corrected, self.corrected_at = self.corrected + step, now
 
     def take_fix(self, sample: Sample, accuracy: float, now: float) -> None:
@@ -68,19 +68,19 @@ class Jumps:
         step, self._accuracy = _step(last, sample, least)[0], accuracy
         if step:
             self._glitches, self.stepped_at = self._glitches + step, now
-            self._mended = self._mended or (self._glitches if self._doubt_at(now) else 0j)
+            if now < self._doubt_ends:  # the doubted fix may have been false
+                self._doubt_ends = math.inf
 
     def error(self, now: float) -> float:
         """Return the horizontal error that the jumps may have left in the odometry at a time, m.
 
-        The receiver was right after its steps, before them, or once a doubted fix had stepped.
+        The receiver was right either after its steps or before them. An estimator may also follow a step gradually.
         """
         ignored = complex(*self.offset[:2]) - self.corrected
-        followed = self._glitches - ignored  # an estimator may take a step gradually
-        return max(abs(ignored), abs(followed), abs(followed - self._mended)) + self._doubt_at(now)
+        return max(abs(ignored), abs(self._glitches - ignored)) + self._doubt_at(now)
 
     def _doubt_at(self, now: float) -> float:
-        return self._doubt if now - self.corrected_at < PROBATION_S else 0.0
+        return self._doubt if now < self._doubt_ends else 0.0
 
 
 def _step(last: Sample | None, new: Sample, least: float) -> tuple[complex, float]:

@@ -15,7 +15,7 @@ from swarm_consensus.vehicles.mavlink.telemetry import Telemetry
 WITHOUT_S = 5.0  # s, after which a vehicle that reports no global origin is taken to have none
 VERTICAL_95 = 1.96  # half of the interval that holds 95 % of the altitudes, over their standard deviation
 ROUGHEST = 0.5  # m, largest vertical standard deviation of a receiver on which an altitude may rest
-PRECISE = 0.25  # m, the same for the change of a receiver's altitude, against which the barometer is checked
+PRECISE = 0.25  # m, accuracy of a receiver against which the estimate is checked at all times
 CORRECTION_S = 1.0  # for which the position counts as lost after a correction, so that the robot expects the jump
 SETTLE_S = 5.0  # time for which a bound must be too wide before it shrinks
 WIDEST = 1000.0  # m
@@ -69,7 +69,7 @@ class WorldTransform:
             datum, slack = gnss.altitude + position[2], LATENCY_S * abs(motion.velocity[2])
             if grounded or self._datum is None:
                 self._datum, self.datum_accuracy = datum, gnss.vertical
-            self.drift = min(max(self.drift, datum - self._datum - slack), datum - self._datum + slack)
+            self.drift = _followed(self.drift, datum - self._datum, slack)
         self.missing = self._missing(telemetry, now)
         if not (self.missing or self._local) and self._level and self._ground is None:  # indoors PX4 has no home
             self.missing = "waiting for the autopilot's home position"
@@ -155,6 +155,7 @@ class Accuracy:
     def __init__(self, outdoors: bool, level: bool) -> None:
         self.horizontal, self.vertical = Bound(), Bound()
         self._outdoors, self._level = outdoors, level
+        self._apart = 0.0  # m, horizontally, between the receiver's position and the odometry
 
     def fix(self, telemetry: Telemetry) -> Fix:
         """Return the state of the position estimate. A receiver that never had a fix does not count."""
@@ -186,13 +187,21 @@ class Accuracy:
             vertical = math.hypot(vertical, max(vertical, transform.ground_deviation))  # a difference of two estimates
         if self._outdoors and gnss is not None:
             horizontal = max(horizontal, gnss.horizontal)
-            if telemetry.has_fix and (telemetry.glitch or resets.recovers(now) or now - resets.stepped_at < RECOVERY_S):
-                shift = max(shift, _disagreement(telemetry))
+            unsettled = telemetry.glitch or resets.recovers(now) or now - resets.stepped_at < RECOVERY_S
+            if telemetry.has_fix and telemetry.motion is not None and (unsettled or 0.0 < gnss.horizontal <= PRECISE):
+                slack = 0.0 if unsettled else LATENCY_S * math.hypot(*telemetry.motion.velocity[:2])
+                self._apart = _followed(self._apart, _disagreement(telemetry), slack)
+                shift = max(shift, self._apart)
             receiver = math.hypot(gnss.vertical, transform.datum_accuracy if self._level else 0.0)
             if not self._level or 0.0 < receiver <= PRECISE:
                 vertical, rise = max(vertical, receiver), max(rise, abs(transform.drift))
         self.horizontal.update(HORIZONTAL_95 * horizontal + shift, now)
         self.vertical.update(VERTICAL_95 * vertical + rise, now)
+
+
+def _followed(value: float, measured: float, slack: float) -> float:
+    """Return the nearest value to `value` that a measurement allows, whose latency makes it uncertain by `slack`."""
+    return min(max(value, measured - slack), measured + slack)
 
 
 def _corrected(position: Vector, telemetry: Telemetry) -> Vector:
