@@ -24,8 +24,15 @@ def boot(field: Field) -> None:
 
 
 def take_off(field: Field) -> None:
-    """Arm, and wait until all drones are in the swarm."""
+    """Arm, and wait until all drones are in the swarm.
+
+    Sensor noise can fail a check of the autopilot for a moment, which cancels the order. It is then given once more.
+    """
     field.order("arm")
+    field.run(4)
+    if any(status and "cancelled: arming refused" in status.mode for status in field.status):
+        field.judge.note("ordered_again_s", field.now)
+        field.order("arm")
     field.judge.expect(field.run(45, lambda: field.all_in(LifeState.IN_SWARM)), "not all took off")
 
 
