@@ -28,6 +28,7 @@ from swarm_consensus.robot.messages import (
 )
 from swarm_consensus.ros.drivers.mavlink_node import load_task
 from swarm_consensus.run.disks import Disks
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import CommandSpec
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
@@ -161,7 +162,8 @@ class Field:
     def start_driver(self, drone: int, **given: Any) -> None:
         """Start a new driver, without any state from an earlier one. `given` are its ROS parameters."""
         program = self.programs[drone]
-        parameters = {"connection": program.connection, "level": self._level, **given}
+        backup = self._file.with_name(f"{self.names[drone]}.param")
+        parameters = {"connection": program.connection, "level": self._level, "backup": str(backup), **given}
         self.drivers[drone] = Driver(self._file, self.names[drone], Wire(program.transport(), drone), parameters)
 
     def stop_driver(self, drone: int) -> None:
@@ -259,23 +261,24 @@ class Field:
                 measured = told.tick - round(age * self.scenario.control.rate_hz)
                 self._held[drone], self.seen[drone] = (self.now, Odometry(measured, *map(np.array, parts))), seen
                 if report.vehicle.state in UNDER_WAY:
-                    self._compare(drone, seen, report.vehicle, driver.task.model.height)
+                    self._compare(drone, seen, report.vehicle, driver.task.model)
         arrived, odometry = self._held.get(drone, (0.0, None))
         told.odometry = odometry if self.now - arrived < HELD_S else None
         told.external = self.external[drone]() if drone in self.external else None
         told.away, told.vehicle, told.charge = self._reports[drone]
         return told
 
-    def _compare(self, drone: int, seen: Seen, vehicle: VehicleState, height: float) -> None:
-        """Check an estimate against the true position of the body's centre when it was measured."""
+    def _compare(self, drone: int, seen: Seen, vehicle: VehicleState, model: VehicleModel) -> None:
+        """Check an estimate against the true position of the body's centre when it was measured.
+
+        A reported bound of 0 means that none is known, and the vehicle's declared one applies.
+        """
         then = [truth[drone] for at, truth in self._truths if abs(at - min(seen.time, self.now)) <= TRUTH_S]
-        off = (
-            np.array(then)
-            + np.array([0.0, 0.0, height if self._level else self.programs[drone].antenna])
-            - seen.position
-        )
+        centre = model.height if self._level else self.programs[drone].antenna
+        off = np.array(then) + np.array([0.0, 0.0, centre]) - seen.position
         errors, misses = (np.hypot(*off.T[:2]).min(), np.abs(off[:, 2]).min()), len(self.judge.misses)
-        self.judge.compare(errors, (vehicle.horizontal, vehicle.vertical))
+        bounds = vehicle.horizontal or model.localisation[0], vehicle.vertical or model.localisation[1]
+        self.judge.compare(errors, bounds)
         if len(self.judge.misses) > misses:
             self.say(f"{self.names[drone]} has an error of {np.round(errors, 2)} m and reports {vehicle}")
 
