@@ -271,13 +271,14 @@ class Field:
     def _compare(self, drone: int, seen: Seen, vehicle: VehicleState, model: VehicleModel) -> None:
         """Check an estimate against the true position of the body's centre when it was measured.
 
-        A reported bound of 0 means that none is known, and the vehicle's declared one applies.
+        A reported bound of 0 means that none is known, and the vehicle's declared one applies, if it has one.
         """
         then = [truth[drone] for at, truth in self._truths if abs(at - min(seen.time, self.now)) <= TRUTH_S]
         centre = model.height if self._level else self.programs[drone].antenna
         off = np.array(then) + np.array([0.0, 0.0, centre]) - seen.position
         errors, misses = (np.hypot(*off.T[:2]).min(), np.abs(off[:, 2]).min()), len(self.judge.misses)
-        bounds = vehicle.horizontal or model.localisation[0], vehicle.vertical or model.localisation[1]
+        reported = vehicle.horizontal, vehicle.vertical
+        bounds = [own or declared or math.inf for own, declared in zip(reported, model.localisation, strict=True)]
         self.judge.compare(errors, bounds)
         if len(self.judge.misses) > misses:
             self.say(f"{self.names[drone]} has an error of {np.round(errors, 2)} m and reports {vehicle}")

@@ -273,8 +273,8 @@ class Judge:
     def result(self) -> dict[str, Any]:
         self.expect(self.nearest >= CONTACT, "contact")
         nearest = {"nearest_m": round(self.nearest, 2)} if math.isfinite(self.nearest) else {}
-        beyond = {"beyond_bound_m": np.round(self.beyond, 2).tolist()} if math.isfinite(self.beyond[0]) else {}
-        return {**nearest, **beyond, **self.figures, "misses": self.misses}
+        beyond = [round(float(each), 2) if math.isfinite(each) else None for each in self.beyond]
+        return {**nearest, "beyond_bound_m": beyond, **self.figures, "misses": self.misses}
 
 
 def degrees(east: float, north: float) -> tuple[float, float]:
