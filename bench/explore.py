@@ -100,7 +100,9 @@ def explored(content: dict[str, Any], seed: int) -> tuple[float, str]:
     while not (engine.done or has_arrived):
         outputs = loop.step()
         sent += [len(each.frame or b"") for each in outputs]
-        has_arrived = all(each.status and each.status.reason == Reason.ARRIVED for each in outputs)
+        has_arrived = all(
+            each.status and each.status.reason in (Reason.ARRIVED, Reason.UNREACHABLE) for each in outputs
+        )
     verdict = record.verdict(0.0, [], complete=True)
     metrics, failed = verdict.metrics, [each.name for each in verdict.expectations if not each.held]
     columns = (
