@@ -76,7 +76,7 @@ class SharedViews:
             return  # a person could be below its scan plane, or within its minimum range
         (x, y, _), half = view.position, 0.5 * scan.time_increment * len(scan.ranges)
         if (ranges := _ranges(_corners(view) - complex(x, y))) is not None:
-            error = clearance - vehicle.radius + self._walk * abs(half)
+            error = float(clearance - vehicle.radius + self._walk * abs(half))
             self.own, self._entries = (view, ViewNote(view.time + half, x, y, error, ranges)), None
             self._heard = {robot: each for robot, each in self._heard.items() if abs(each.time - view.time) <= _OLDEST}
 
