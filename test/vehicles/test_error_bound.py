@@ -43,7 +43,7 @@ def fly(crew: Crew, seconds: float) -> None:
         if vehicle.state is LifeState.IN_SWARM:
             horizontal, vertical = errors(crew)
             assert horizontal <= vehicle.horizontal, crew.vehicle.time
-            assert vertical <= max(vehicle.vertical, 0.05), crew.vehicle.time  # without a bound, it is one sample off
+            assert vertical <= vehicle.vertical, crew.vehicle.time
 
 
 def hovering(kind: Kind) -> Crew:
@@ -140,11 +140,20 @@ def test_rtk_reveals_an_estimate_that_strays_from_it() -> None:
     assert errors(crew)[0] == pytest.approx(1.0, abs=0.02)
 
 
-def test_range_finder_does_not_shrink_the_vertical_bound() -> None:
-    crew = Crew(SimulatedPx4)
+def test_vertical_bound_grows_with_the_height_by_the_barometer() -> None:
+    crew = Crew(SimulatedArduPilot, altitude=12.0)
+    crew.firmware.estimator.scale = 0.055
+    fly(crew, 30.0)
+    assert (errors(crew)[1] > 0.5, crew.report.vehicle.vertical) == (True, 1.0)  # 0.15 m + 0.07 times 12 m
+
+
+@pytest.mark.parametrize("level", [True, False])
+def test_range_finder_does_not_shrink_the_vertical_bound(level: bool) -> None:
+    crew = Crew(SimulatedPx4, level=level)
+    crew.firmware.estimator.accuracy = RTK
     crew.until(LifeState.IN_SWARM)
     crew.wait(11.0)
-    assert crew.report.vehicle.vertical == 0.9  # 1.96 sqrt(2) 0.29 m, rounded up
+    assert crew.report.vehicle.vertical >= 0.6  # 1.96 times 0.29 m
 
 
 def test_px4_1_15_rejects_a_fix_without_its_flag() -> None:
@@ -206,6 +215,7 @@ def random_flight(seed: int) -> None:
         firmware.parameters |= GNSS_HEIGHT[kind]
     if kind is SimulatedPx4 and rng.random() < 0.5:
         firmware.traits = replace(firmware.traits, version=PX4_1_15)
+    estimator.scale = 0.055
     estimator.accuracy, estimator.height_offset = PLAIN, rng.uniform(-3.0, 3.0)
     crew.wait(8.0)
     estimator.accuracy, estimator.height_offset = 0.3, 0.0

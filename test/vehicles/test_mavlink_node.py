@@ -94,7 +94,7 @@ def test_the_vehicles_state_is_ok_exactly_while_it_follows_commands(node: Topics
         "parameters": "",
         "state": "in_swarm",
         "fix": "good",
-        "localisation_m": "0.5 0.0",  # 1.62 times the receiver's 0.3 m
+        "localisation_m": "0.5 0.3",  # 1.62 times the receiver's 0.3 m; 0.15 m and 7 % of the height
     }
     node.vehicle.firmware.select("LOITER")
     node.until("the pilot has control in LOITER")

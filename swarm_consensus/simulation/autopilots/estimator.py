@@ -64,6 +64,7 @@ class Estimator:
         self.height_offset = 0.0  # m, error of the receiver's altitude
         self.accuracy: float | None = None  # m, RMS error that the receiver claims; None: as the world file says
         self.stray = 0j  # m, error that the receiver does not share; PX4 1.15.4 strayed 0.7 m from an RTK fix
+        self.scale = 0.0  # relative error of the barometer's height; ArduCopter 4.5.7 showed 0.055
         self.gnss_height = False  # the height follows the receiver, not the barometer; set by the parameters
         self.position = ZERO  # m
         self.error = ZERO  # m, estimation error, excluding resets
@@ -110,6 +111,7 @@ class Estimator:
         self.has_fix = self.outage < traits.fix_delay
         self.glitch = now - self._flagged_at <= traits.flag_hold
         east, north, up = self.drift.at(now)
+        up += self.scale * z
         if now < self._ready_at + self._period:  # the origin takes the altitude of the first fix, and keeps it
             self._barometer = self.height_offset
         elif self.gnss_height and self.has_fix:

@@ -13,6 +13,7 @@ from swarm_consensus.vehicles.mavlink.frames import ardupilot_projection
 from swarm_consensus.vehicles.mavlink.parameters import (
     CROSSES,
     FASTER,
+    PAD,
     WANDERS,
     Rule,
     braking,
@@ -55,8 +56,8 @@ RULES = (
     Rule({"BATT_MONITOR": 1.0}, "set up a battery monitor", least=lambda *_: 1.0, optional=True, manual=True),
     Rule({"BATT_FS_LOW_ACT": 1.0}, _EMPTY, among=(1,), optional=True),  # 0 and 7 (brake) keep hovering
     Rule({"BATT_FS_CRT_ACT": 1.0}, _EMPTY, among=(1,), optional=True),
-    Rule({"EK3_SRC1_POSZ": 1.0}, WANDERS, among=(1, 4, 6), optional=True, barometric=True),  # or beacons, or vision
-    Rule({"EK3_OGN_HGT_MASK": 1.0}, WANDERS, clear=1, optional=True, barometric=True),  # GNSS corrects the barometer
+    Rule({"EK3_SRC1_POSZ": 1.0}, WANDERS, among=(1, 4, 6), optional=True, altitudes=PAD),  # or beacons, or vision
+    Rule({"EK3_OGN_HGT_MASK": 1.0}, WANDERS, clear=1, optional=True, altitudes=PAD),  # GNSS corrects the barometer
     Rule({"FENCE_ACTION": 1.0}, CROSSES, among=(2, 0, 4), optional=True),
     replace(fence("FENCE_RADIUS", 0, when=_FENCE_ON), also=("FENCE_TYPE",)),
     fence("FENCE_ALT_MAX", 1, when=_FENCE_ON),

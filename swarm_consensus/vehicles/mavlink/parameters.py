@@ -26,7 +26,7 @@ class Stated:
     speed: float  # m/s, the robot's limit
     model: VehicleModel
     extent: tuple[float, float] = (0.0, 0.0)  # m, greatest distance and altitude from its start; 0: not known
-    barometric: bool = False  # it flies outdoors, and its altitude is measured from the pad
+    altitude: str = ""  # outdoors, what the altitude is measured from: "pad" or "sea"
 
     def deceleration(self) -> float:
         """Return the least deceleration, m/s^2, that keeps the stated stopping distance from full speed."""
@@ -69,7 +69,7 @@ class Rule:
     instead: str = ""  # advice if no accepted value satisfies the rule
     optional: bool = False  # not every firmware has it
     when: tuple[str, ...] = ()  # the rule applies only if one of these parameters is positive
-    barometric: bool = False  # the rule applies only with `Stated.barometric`
+    altitudes: tuple[str, ...] = ("", "pad", "sea")  # the values of `Stated.altitude` with which the rule applies
     manual: bool = False  # a safety setting that is the user's choice, so the driver never changes it
     also: tuple[str, ...] = ()  # read with it, and saved with it since the autopilot changes them with it
 
@@ -100,6 +100,7 @@ class ParameterFault:
 LONGER = "the vehicle would take longer to stop than the world file states"
 CROSSES = "a return to launch would cross the paths of other robots"
 FASTER = "the autopilot would fly faster than other robots expect"
+PAD = ("pad",)
 WANDERS = "the altitude must rest on the barometer, since GNSS height wanders by metres; with RTK, use level:=false"
 MEASURE = "state the measured lag_s and braking_m_s2 in the world file"
 _SLOWER = "give the vehicle a higher speed in the world file"
@@ -158,7 +159,7 @@ def untold(rules: Sequence[Rule], found: Mapping[str, ParameterValue]) -> list[s
 
 def check(rules: Sequence[Rule], found: Mapping[str, ParameterValue], stated: Stated) -> list[ParameterFault]:
     """Return the parameters that break their rules, in the order of the rules."""
-    known = [(rule, _reported(rule, found)) for rule in rules if stated.barometric or not rule.barometric]
+    known = [(rule, _reported(rule, found)) for rule in rules if stated.altitude in rule.altitudes]
     faults = []
     for rule, reported in known:
         if reported is not None and (

@@ -192,7 +192,9 @@ class Pilot:
             return requests
         if self._tuning is None:
             rules = autopilot.rules if task.restore is None else _restoring(task.restore)
-            stated = Stated(task.speed, task.model, task.extent, task.level and task.origin is not None)
+            stated = Stated(
+                task.speed, task.model, task.extent, "" if task.origin is None else "pad" if task.level else "sea"
+            )
             self._tuning = Tuning(replace(autopilot, rules=rules), stated, task.configure)
         self._transform.update(
             telemetry, now, grounded=not telemetry.armed or (telemetry.landed == ON_GROUND and not self._flown)

@@ -16,6 +16,7 @@ WITHOUT_S = 5.0  # s, after which a vehicle that reports no global origin is tak
 VERTICAL_95 = 1.96  # half of the interval that holds 95 % of the altitudes, over their standard deviation
 ROUGHEST = 0.5  # m, largest vertical standard deviation of a receiver on which an altitude may rest
 PRECISE = 0.25  # m, accuracy of a receiver against which the estimate is checked at all times
+NOISE, SCALE = 0.15, 0.07  # a barometer's error, m, and per metre of climb: air 20 K off the standard temperature
 CORRECTION_S = 1.0  # for which the position counts as lost after a correction, so that the robot expects the jump
 SETTLE_S = 5.0  # time for which a bound must be too wide before it shrinks
 WIDEST = 1000.0  # m
@@ -189,12 +190,14 @@ class Accuracy:
             horizontal = max(horizontal, gnss.horizontal)
             unsettled = telemetry.glitch or resets.recovers(now) or now - resets.stepped_at < RECOVERY_S
             if telemetry.has_fix and telemetry.motion is not None and (unsettled or 0.0 < gnss.horizontal <= PRECISE):
-                slack = 0.0 if unsettled else LATENCY_S * math.hypot(*telemetry.motion.velocity[:2])
+                slack = 0.0 if unsettled else 0.5 * LATENCY_S * math.hypot(*telemetry.motion.velocity[:2])
                 self._apart = _followed(self._apart, _disagreement(telemetry), slack)
                 shift = max(shift, self._apart)
             receiver = math.hypot(gnss.vertical, transform.datum_accuracy if self._level else 0.0)
             if not self._level or 0.0 < receiver <= PRECISE:
                 vertical, rise = max(vertical, receiver), max(rise, abs(transform.drift))
+            elif math.isfinite(height := transform.rise(telemetry, 0.0)):
+                vertical = max(vertical, (NOISE + SCALE * abs(height)) / VERTICAL_95)
         self.horizontal.update(HORIZONTAL_95 * horizontal + shift, now)
         self.vertical.update(VERTICAL_95 * vertical + rise, now)
 

@@ -14,6 +14,7 @@ from swarm_consensus.vehicles.mavlink.parameters import (
     LATENCY,
     LONGER,
     MEASURE,
+    PAD,
     SHORTEST,
     WANDERS,
     Rule,
@@ -130,10 +131,10 @@ RULES = (
     fence("GF_MAX_VER_DIST", 1, when=("GF_MAX_VER_DIST",)),
     Rule({"NAV_MIN_LTR_ALT": 1.0}, "the vehicle would climb in HOLD", among=(-1, 0), optional=True),
     Rule({"MAV_FWDEXTSP": 1.0}, "PX4 would ignore setpoints", among=(1,), optional=True),
-    Rule({"EKF2_HGT_REF": 1.0}, WANDERS, among=(0, 1, 3), optional=True, barometric=True, manual=True),  # 2: terrain
+    Rule({"EKF2_HGT_REF": 1.0}, WANDERS, among=(0, 1, 3), optional=True, altitudes=PAD, manual=True),  # 2: terrain
     # Without GNSS height, PX4 falls back to the barometer at once. A new EKF2_HGT_REF would need a reboot.
-    Rule({"EKF2_GPS_CTRL": 1.0}, _REFERENCE, clear=2, optional=True, when=("EKF2_HGT_REF",), barometric=True),
-    Rule({"EKF2_RNG_CTRL": 1.0}, _RANGE, among=(0,), optional=True, barometric=True),
+    Rule({"EKF2_GPS_CTRL": 1.0}, _REFERENCE, clear=2, optional=True, when=("EKF2_HGT_REF",), altitudes=PAD),
+    Rule({"EKF2_RNG_CTRL": 1.0}, _RANGE, among=(0,), optional=True, altitudes=("pad", "sea")),
     Rule({"COM_THROW_EN": 1.0}, "the vehicle would wait to be thrown", among=(0,), optional=True),
     Rule({"COM_DISARM_LAND": 1.0}, _IDLE, least=lambda *_: 0.5, limit=20.0, optional=True),
     Rule({"COM_DISARM_PRFLT": 1.0}, _IDLE, least=lambda *_: 5.0, limit=20.0, optional=True),
