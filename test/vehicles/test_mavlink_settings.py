@@ -154,6 +154,32 @@ def test_ardupilot_flies_at_57600_baud_beside_a_ground_station() -> None:
     assert longest_gap(crew, 25.0, station) < 0.5  # the robot's node discards older odometry
 
 
+def test_queue_on_the_link_slows_other_streams_and_is_named_once_it_stops_the_drone() -> None:
+    """ArduCopter 4.5.7 sends every message and lets them queue, for 3.4 s in its simulator."""
+    crew = Crew(SimulatedArduPilot)
+    crew.until(LifeState.IN_SWARM)
+    crew.vehicle.endpoint.serve_station(4.0)
+    poll, queue = crew.vehicle.poll, list[list[Any]]()
+
+    def late(now: float) -> list[Any]:
+        queue.append(poll(now))
+        return queue.pop(0) if len(queue) > 30 or round(now / STEP) % 5 else []  # grows to 1.5 s
+
+    crew.vehicle.poll = late  # type: ignore[method-assign,assignment]
+    crew.wait(2.0)
+    assert FlightOrder(SET_INTERVAL, (30.0, 1e6)) in crew.vehicle.requests
+    crew.until(LifeState.FAILSAFE, 6.0)
+    assert crew.report.why.startswith("stopped: the link to the autopilot is too slow: positions are delayed")
+
+
+def test_flood_of_other_messages_is_not_blamed_on_gnss() -> None:
+    crew = Crew(SimulatedArduPilot)
+    crew.until(LifeState.IN_SWARM)
+    crew.vehicle.passes = lambda each: getattr(each, "mavpackettype", "HEARTBEAT") == "HEARTBEAT"
+    crew.wait(1.2)
+    assert crew.report.why.startswith("stopped: the link to the autopilot is too slow")
+
+
 def test_streams_of_a_ground_station_on_a_fast_link_are_left_alone() -> None:
     crew = Crew(SimulatedArduPilot)
     crew.until(LifeState.IN_SWARM)

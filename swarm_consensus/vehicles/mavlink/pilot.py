@@ -48,7 +48,7 @@ from swarm_consensus.vehicles.mavlink.requests import (
 )
 from swarm_consensus.vehicles.mavlink.telemetry import IN_AIR, MULTIROTORS, ON_GROUND, TAKING_OFF, Telemetry
 from swarm_consensus.vehicles.mavlink.trajectory import Trajectory
-from swarm_consensus.vehicles.mavlink.tuning import Throttle, Traffic, Tuning, telemetry_requests
+from swarm_consensus.vehicles.mavlink.tuning import MOST_DELAY_S, Throttle, Traffic, Tuning, telemetry_requests
 from swarm_consensus.vehicles.motor_orders import FRESH_S, MotorOrders
 
 ANSWER_S = 3.0  # a motor start within this time is the response to the driver's arming request
@@ -127,7 +127,7 @@ class Pilot:
         telemetry.update(message, now)
         if telemetry.restarts != restarts:
             self._tuning, self._fence, self._had_mode = None, None, False
-            self._interlocks = Interlocks("the autopilot has rebooted", now)
+            self._interlocks, self._traffic = Interlocks("the autopilot has rebooted", now), Traffic()
             self._transform = WorldTransform(self._task.origin, self._task.model.height, self._task.level)
         if telemetry.armed != armed:
             self._rising = telemetry.armed and now - self._asked < ANSWER_S
@@ -136,7 +136,7 @@ class Pilot:
             self._orders.spent = not telemetry.armed and self._orders.order == "armed"
         self._flown = self._flown or telemetry.airborne
         self._interlocks.take(message, telemetry, now)
-        self._traffic.take(message, now)
+        self._traffic.take(message, telemetry, now)
         if self._fence is not None and message.get_type() in TRANSFERS:
             self._fence.take(message, now)
         if self._tuning is not None and message.get_type() == "PARAM_VALUE":
@@ -233,7 +233,7 @@ class Pilot:
             return LifeState.PILOT if telemetry.armed else LifeState.PREFLIGHT, why
         if telemetry.armed:
             return self._armed_state(now, autopilot)
-        problem = self._interlocks.why(now) or next(self._problems(autopilot), "")
+        problem = self._interlocks.why(now) or next(self._problems(autopilot, now), "")
         if problem:
             return LifeState.PREFLIGHT, problem
         return LifeState.READY, next(self._orders.missing(now), "arming")
@@ -260,13 +260,15 @@ class Pilot:
         if not telemetry.follows_setpoints:
             cause = telemetry.cause or _FIXES.get(fix, "")
             return LifeState.FAILSAFE, f"autopilot failsafe in {telemetry.mode}{': ' if cause else ''}{cause}"
-        return self._guided_state(fix, autopilot)
+        return self._guided_state(fix, autopilot, now)
 
-    def _guided_state(self, fix: Fix, autopilot: Autopilot) -> tuple[LifeState, str]:
+    def _guided_state(self, fix: Fix, autopilot: Autopilot, now: float) -> tuple[LifeState, str]:
         """Return the state of a vehicle that has taken off and is in GUIDED or OFFBOARD."""
         telemetry, tuning = self.heard, self._tuning
-        if telemetry.terminated or fix is not Fix.GOOD:
-            cause = "the motors are killed" if telemetry.terminated else self._traffic.slow(autopilot) or _FIXES[fix]
+        if telemetry.terminated or fix is not Fix.GOOD or self._traffic.delay > MOST_DELAY_S:
+            cause = (
+                "the motors are killed" if telemetry.terminated else self._traffic.slow(autopilot, now) or _FIXES[fix]
+            )
             return LifeState.FAILSAFE, f"stopped: {cause}"
         if self._rising or telemetry.landed == TAKING_OFF:
             return LifeState.TAKING_OFF, "taking off"
@@ -284,7 +286,7 @@ class Pilot:
             return "" if self._task.restore is None else RESTORED
         return unknown if self._fence.conflict is None else self._fence.conflict
 
-    def _problems(self, autopilot: Autopilot) -> Iterator[str]:
+    def _problems(self, autopilot: Autopilot, now: float) -> Iterator[str]:
         """Yield the preflight checks that fail."""
         telemetry, task = self.heard, self._task
         if self.others:
@@ -292,7 +294,7 @@ class Pilot:
             yield f"several vehicles are on this link (systems {systems}): choose one with the parameter system"
         parameters = "waiting for the autopilot" if self._tuning is None else self._tuning.wrong()
         setting = self._setting(unknown=f"reading {autopilot.name}'s fence")
-        slow = self._traffic.slow(autopilot)
+        slow = self._traffic.slow(autopilot, now)
         yield from filter(None, (autopilot.unsupported(telemetry.version), parameters, setting, slow))
         if telemetry.unsure():
             yield f"waiting for the estimator: {telemetry.unsure()}"

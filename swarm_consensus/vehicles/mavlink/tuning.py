@@ -26,11 +26,12 @@ PATIENCE = 6  # attempts to read an optional parameter over a working link, or t
 AGAIN_S = 1.0  # retry interval of a request
 REFRESH_S = 10.0  # rates are set again, because a ground station on the same link may change them
 POLL_S = 0.2  # between two requests for a heartbeat of PX4, whose own rate is fixed at 1 Hz
-HEARTBEAT, ORIGIN, VERSION, CURRENT_MODE = 0, 49, 148, 436
-RATES = {HEARTBEAT: 5, 1: 2, 24: 5, 31: 30, 32: 30, ORIGIN: 1, 242: 1, 245: 5}  # Hz, by message number
+HEARTBEAT, GNSS, ORIGIN, VERSION, CURRENT_MODE = 0, 24, 49, 148, 436
+RATES = {HEARTBEAT: 5, 1: 2, GNSS: 5, 31: 30, 32: 30, ORIGIN: 1, 242: 1, 245: 5}  # Hz, by message number
 STREAMS = {"HEARTBEAT", "SYS_STATUS", "ATTITUDE_QUATERNION", "LOCAL_POSITION_NED", "EXTENDED_SYS_STATE"}
 LATE_S, GONE_S = 0.21, 5.0  # a position that is missing for a time between these has had its rate lowered
-CROWDED = 15  # attitudes per second, below which other streams give way
+CROWDED, QUEUED_S = 15, 0.15  # other streams give way with fewer attitudes per second, or a longer delay
+MOST_DELAY_S = 0.5  # the robot's node discards older odometry
 _LONGEST_S = {"ATTITUDE_QUATERNION": 0.3, "EXTENDED_SYS_STATE": 0.9}  # intervals; the second has the rate of GNSS
 _NO_STREAMS = ("AUTOPILOT_V", "COMMAND", "EVENT", "FILE", "LOG", "MISSION", "PARAM", "STATUSTEXT", "TIMESYNC")
 
@@ -151,30 +152,39 @@ class Traffic:
 
     def __init__(self) -> None:
         self.heard: dict[str, tuple[float, Any]] = {}  # the last message of each name, and its time
+        self.slowed: set[int] = set()  # streams that have crowded the link
+        self.delay = 0.0  # s, of the last position
         self._counts: Counter[str] = Counter()  # since the last call of `crowding`
         self._gaps = {name: deque([0.0, 0.0], maxlen=4) for name in _LONGEST_S}
 
-    def take(self, message: Any, now: float) -> None:
-        """Count a message that arrived at a time, s."""
+    def take(self, message: Any, telemetry: Telemetry, now: float) -> None:
+        """Count a message that `telemetry` has processed at a time, s."""
         name = message.get_type()
         if name in self._gaps and name in self.heard:
             self._gaps[name].append(now - self.heard[name][0])
+        if name == "LOCAL_POSITION_NED":
+            self.delay = 0.0 if telemetry.motion is None else now - telemetry.motion.time
         self.heard[name] = now, message
         self._counts[name] += 1
 
     def crowding(self) -> list[int]:
-        """Return the numbers of the frequent streams if the attitude is rare, else none; call it once a second."""
+        """Return the numbers of the frequent streams if the link is crowded, else none; call it once a second."""
         counts, self._counts = self._counts, Counter()
         names = [name for name, n in counts.items() if n > 1 and not name.startswith(_NO_STREAMS)]
-        return [self.heard[name][1].get_msgId() for name in names if counts["ATTITUDE_QUATERNION"] < CROWDED]
+        is_crowded = counts["ATTITUDE_QUATERNION"] < CROWDED or self.delay > QUEUED_S  # PX4 thins, ArduPilot queues
+        return [self.heard[name][1].get_msgId() for name in names if is_crowded]
 
-    def slow(self, autopilot: Autopilot) -> str:
+    def slow(self, autopilot: Autopilot, now: float) -> str:
         """Return why the link is too slow, or ''. One long interval is an outage; two of the last four are not."""
+        found = [("positions are delayed by", self.delay, MOST_DELAY_S)]
         for name, longest in _LONGEST_S.items():
-            if (gap := sorted(self._gaps[name])[-2]) > longest:
+            found.append((f"{name} comes every", sorted(self._gaps[name])[-2], longest))
+            found.append((f"{name} is missing for", now - self.heard.get(name, (now,))[0], max(longest, 0.9)))
+        for what, seconds, most in found:
+            if seconds > most:
                 return (
-                    f"the link to the autopilot is too slow: {name} comes every {gap:.1f} s, must be {longest:g} s or "
-                    f"less; raise {autopilot.link_rate} for this port, and the baud rate in connection"
+                    f"the link to the autopilot is too slow: {what} {seconds:.1f} s, must be {most:g} s or less; raise "
+                    f"{autopilot.link_rate} and the baud rate in connection, or give a ground station another port"
                 )
         return ""
 
@@ -188,12 +198,15 @@ def telemetry_requests(
         return []
     requests: list[Request] = []
     complete = telemetry.names >= STREAMS and not telemetry.silent(now)
-    rates = RATES | {autopilot.estimator: 5} | ({CURRENT_MODE: 20} if autopilot.streamed else {})
+    # ArduPilot sends everything four times more slowly while a ground station downloads its parameters
+    rates = RATES | {autopilot.estimator: 5} | ({CURRENT_MODE: 20} if autopilot.streamed else {GNSS: 10})
     is_late = LATE_S < now - traffic.heard.get("LOCAL_POSITION_NED", (now,))[0] < GONE_S
     if throttle.due("rates", now, REFRESH_S if complete and not is_late else AGAIN_S):
-        requests += [FlightOrder(SET_INTERVAL, (float(number), 1e6 / rate)) for number, rate in rates.items()]
+        again = dict.fromkeys(sorted(traffic.slowed), 1) if is_late and not autopilot.streamed else {}  # also reset
+        requests += [FlightOrder(SET_INTERVAL, (float(number), 1e6 / rate)) for number, rate in (rates | again).items()]
     if throttle.due("others", now):  # a ground station still gets them once a second
         others = [number for number in traffic.crowding() if number not in rates]
+        traffic.slowed.update(others)
         requests += [FlightOrder(SET_INTERVAL, (float(number), 1e6)) for number in others]
     if throttle.due("messages", now):  # PX4 sends its origin only once by itself
         wanted = [
