@@ -22,6 +22,7 @@ from swarm_consensus.simulation.autopilots.px4 import SimulatedPx4
 from swarm_consensus.vehicles.mavlink.link import decoded, dialect
 from swarm_consensus.vehicles.mavlink.parameters import names_of
 from swarm_consensus.vehicles.mavlink.pilot import Pilot
+from swarm_consensus.vehicles.mavlink.px4 import LOWERS
 from swarm_consensus.vehicles.mavlink.requests import decode
 from swarm_consensus.vehicles.motor_orders import CONFIRM_S
 
@@ -155,5 +156,7 @@ def test_the_parameters_that_the_driver_reads_have_the_recorded_defaults(name: s
         if m.get_type() == "PARAM_VALUE" and m.param_id in names_of(traits.protocol.rules):
             value = decode(m.param_value, m.param_type) if traits.protocol.bytewise else m.param_value
             real.setdefault(m.param_id, value)
+    for key in LOWERS["MPC_XY_VEL_MAX"]:  # recorded only when PX4 overwrote them with the new limit, 1.3 times 3 m/s
+        assert real.pop(key, 3.9) == pytest.approx(3.9)
     assert len(real) > 20
     assert {key: traits.parameters.get(key) for key in real} == pytest.approx(real)
