@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import re
 from dataclasses import replace
 from functools import lru_cache
 
@@ -11,12 +10,12 @@ import numpy as np
 from msgspec.structs import asdict
 
 from swarm_consensus.robot.presets import CAUTIOUS, presets
-from swarm_consensus.robot.scanner_presets import SCANNERS
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
 from swarm_consensus.scenario import Control, Robot, Scanner, Scenario, Vehicle
 from swarm_consensus.scenario.partly import Unread
+from swarm_consensus.scenario.vehicles import attribute_of
 
 FIELDS = {  # world-file key: attribute of the model
     "radius_m": "radius",
@@ -57,10 +56,8 @@ def scanners_of(vehicle: Vehicle) -> tuple[Scanner, ...]:
 
 
 def _scanner(scanner: Scanner) -> ScannerModel:
-    """Return the model, whose attributes are the section's keys without their units."""
-    given = {re.sub("_(m|rad|hz|s)$", "", key): value for key, value in asdict(scanner).items() if value is not None}
-    base = ScannerModel() if scanner.like is None else SCANNERS[scanner.like].model
-    model = replace(base, **{name: value for name, value in given.items() if hasattr(base, name)})
+    given, base = {attribute_of(key): value for key, value in asdict(scanner).items()}, ScannerModel()
+    model = replace(base, **{name: value for name, value in given.items() if value is not None and hasattr(base, name)})
     timeout = scanner.timeout_s or max(0.5, 3.0 / model.rate)
     return replace(model, field_of_view=min(model.field_of_view, math.tau), timeout=timeout)
 

@@ -1,9 +1,13 @@
 """The vehicles section of a world file, and the geodetic origin."""
 
+import re
 from typing import Annotated, Literal
 
 from msgspec import Meta
+from msgspec.structs import asdict, force_setattr
 
+from swarm_consensus.robot.scanner_presets import SCANNERS
+from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario.basics import NotNegative, Number, Positive, Share, Strict
 
 Kind = Literal["multirotor", "rover"]
@@ -38,6 +42,17 @@ class Scanner(Strict, frozen=True):
     loss: Share = 0.0  # simulation: share of whole scans that are lost
     delay_s: NotNegative = 0.05  # simulation: latency
     like: ScannerName | None = None
+
+    def __post_init__(self) -> None:
+        base = SCANNERS[self.like].model if isinstance(self.like, str) else ScannerModel()
+        for key, value in asdict(self).items():
+            if value is None and key not in ("timeout_s", "like"):
+                force_setattr(self, key, getattr(base, attribute_of(key)))
+
+
+def attribute_of(key: str) -> str:
+    """Return the attribute of `ScannerModel` for a key of `Scanner`: the key without its unit."""
+    return re.sub("_(m|rad|hz|s)$", "", key)
 
 
 class Vehicle(Strict, frozen=True):

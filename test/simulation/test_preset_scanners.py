@@ -18,7 +18,7 @@ from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.reading.loading import dump, parse
-from swarm_consensus.scenario.vehicles import ScannerName
+from swarm_consensus.scenario.vehicles import Scanner, ScannerName
 from swarm_consensus.vehicles.scanners.drivers import recognised
 
 CORRIDOR = [box(-15, -1.7, 15, -1.5, known=False), box(-15, 1.5, 15, 1.7, known=False)]
@@ -50,6 +50,11 @@ def test_keys_override_the_preset_also_with_the_general_default_and_after_a_dump
     scenario = parse(dump(parsed(site({"like": "lds_01", "rate_hz": 10, "last_beam_first": False}))), "w")
     (model,) = model_of(scenario, "mine").scanners
     assert (model.rate, model.last_beam_first, model.range, model.no_return) == (10.0, False, 3.5, "zero")
+
+
+def test_omitted_keys_of_the_section_read_as_their_defaults() -> None:
+    assert (Scanner().range_m, Scanner().no_return, Scanner().last_beam_first) == (12.0, "inf", False)
+    assert (Scanner(like="lds_01").range_m, Scanner(like="lds_01").timeout_s) == (3.5, None)
 
 
 @pytest.mark.parametrize(

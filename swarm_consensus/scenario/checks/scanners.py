@@ -121,7 +121,7 @@ def scanner_notes(scenario: Scenario) -> Iterator[str]:
 
 
 def _timing_notes(path: str, given: Scanner, scanner: ScannerModel, rate: int) -> Iterator[str]:
-    if (given.rate_hz or 0.0) > rate:
+    if scanner.rate > rate and not scanner.like:
         yield f"{path}.rate_hz is above control.rate_hz: the simulator takes one scan per tick, {rate} per second"
     oldest = (math.ceil(given.delay_s * rate - 1e-9) + math.ceil(rate / scanner.rate - 1e-9) - 1) / rate
     oldest += SCANNERS[scanner.like].sweep / scanner.rate if scanner.like else 0.0
