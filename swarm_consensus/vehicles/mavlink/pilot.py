@@ -233,7 +233,7 @@ class Pilot:
             return LifeState.PILOT if telemetry.armed else LifeState.PREFLIGHT, why
         if telemetry.armed:
             return self._armed_state(now, autopilot)
-        problem = self._interlocks.why(now) or next(self._problems(autopilot, now), "")
+        problem = self._interlocks.why(now) or next(self._problems(autopilot), "")
         if problem:
             return LifeState.PREFLIGHT, problem
         return LifeState.READY, next(self._orders.missing(now), "arming")
@@ -260,15 +260,13 @@ class Pilot:
         if not telemetry.follows_setpoints:
             cause = telemetry.cause or _FIXES.get(fix, "")
             return LifeState.FAILSAFE, f"autopilot failsafe in {telemetry.mode}{': ' if cause else ''}{cause}"
-        return self._guided_state(fix, autopilot, now)
+        return self._guided_state(fix, autopilot)
 
-    def _guided_state(self, fix: Fix, autopilot: Autopilot, now: float) -> tuple[LifeState, str]:
+    def _guided_state(self, fix: Fix, autopilot: Autopilot) -> tuple[LifeState, str]:
         """Return the state of a vehicle that has taken off and is in GUIDED or OFFBOARD."""
         telemetry, tuning = self.heard, self._tuning
         if telemetry.terminated or fix is not Fix.GOOD or self._traffic.delay > MOST_DELAY_S:
-            cause = (
-                "the motors are killed" if telemetry.terminated else self._traffic.slow(autopilot, now) or _FIXES[fix]
-            )
+            cause = "the motors are killed" if telemetry.terminated else self._traffic.slow(autopilot) or _FIXES[fix]
             return LifeState.FAILSAFE, f"stopped: {cause}"
         if self._rising or telemetry.landed == TAKING_OFF:
             return LifeState.TAKING_OFF, "taking off"
@@ -286,7 +284,7 @@ class Pilot:
             return "" if self._task.restore is None else RESTORED
         return unknown if self._fence.conflict is None else self._fence.conflict
 
-    def _problems(self, autopilot: Autopilot, now: float) -> Iterator[str]:
+    def _problems(self, autopilot: Autopilot) -> Iterator[str]:
         """Yield the preflight checks that fail."""
         telemetry, task = self.heard, self._task
         if self.others:
@@ -294,7 +292,7 @@ class Pilot:
             yield f"several vehicles are on this link (systems {systems}): choose one with the parameter system"
         parameters = "waiting for the autopilot" if self._tuning is None else self._tuning.wrong()
         setting = self._setting(unknown=f"reading {autopilot.name}'s fence")
-        slow = self._traffic.slow(autopilot, now)
+        slow = self._traffic.slow(autopilot)
         yield from filter(None, (autopilot.unsupported(telemetry.version), parameters, setting, slow))
         if telemetry.unsure():
             yield f"waiting for the estimator: {telemetry.unsure()}"

@@ -174,8 +174,9 @@ class Traffic:
         is_crowded = counts["ATTITUDE_QUATERNION"] < CROWDED or self.delay > QUEUED_S  # PX4 thins, ArduPilot queues
         return [self.heard[name][1].get_msgId() for name in names if is_crowded]
 
-    def slow(self, autopilot: Autopilot, now: float) -> str:
+    def slow(self, autopilot: Autopilot) -> str:
         """Return why the link is too slow, or ''. One long interval is an outage; two of the last four are not."""
+        now = max((time for time, _ in self.heard.values()), default=0.0)  # a silent link is not a slow one
         found = [("positions are delayed by", self.delay, MOST_DELAY_S)]
         for name, longest in _LONGEST_S.items():
             found.append((f"{name} comes every", sorted(self._gaps[name])[-2], longest))
