@@ -90,7 +90,7 @@ def checked(preferred: Any, situation: Situation, source: str) -> PreferredVeloc
         note=_note(preferred.note, source),
         keeps_course=_flag(preferred.keeps_course, "keeps_course", source),
         waits_for=_robot(preferred.waits_for, source),
-        unreachable=preferred.unreachable[:80] if type(preferred.unreachable) is str else "",
+        unreachable=_text(preferred.unreachable, "unreachable", source),
     )
 
 
@@ -122,6 +122,12 @@ def _flag(value: Any, field: str, source: str) -> bool:
         return bool(value)
     except Exception as error:
         raise _invalid(source, field, value, "True or False") from error
+
+
+def _text(value: Any, field: str, source: str) -> str:
+    if not isinstance(value, str):
+        raise _invalid(source, field, value, "a text")
+    return str(value)[:80]
 
 
 def _left(value: Any, source: str) -> float | None:

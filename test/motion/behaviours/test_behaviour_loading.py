@@ -168,12 +168,13 @@ def test_every_field_is_converted_to_its_declared_type() -> None:
         "note": bytearray(msgspec.msgpack.encode([1, 2])),
         "keeps_course": np.array(True),
         "waits_for": np.int64(2),
+        "unreachable": np.str_("a room"),
     }
     assert tuple(given) == PreferredVelocity.__struct_fields__  # a new field needs a conversion, too
     velocity, *others = msgspec.structs.astuple(checked(PreferredVelocity(**given), PLANAR, "it"))
     assert (velocity.dtype, velocity.tolist()) == (np.float64, [1.0, 0.0])
-    assert others == [True, True, 2.0, False, b"\x92\x01\x02", True, 2]
-    assert [type(each) for each in others] == [bool, bool, float, bool, bytes, bool, int]
+    assert others == [True, True, 2.0, False, b"\x92\x01\x02", True, 2, "a room"]
+    assert [type(each) for each in others] == [bool, bool, float, bool, bytes, bool, int, str]
 
 
 @pytest.mark.parametrize(
@@ -189,6 +190,7 @@ def test_every_field_is_converted_to_its_declared_type() -> None:
         ("left", "far"),
         ("left", float("inf")),
         ("left", float("nan")),
+        ("unreachable", True),
         ("note", [1, 2]),
         ("note", "text"),
         ("note", 3),
