@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -82,6 +83,11 @@ def test_an_explorer_enters_a_room_or_reports_it_as_unreachable(known: bool, spa
     assert (farthest > 0.1) == (spare > 0.0)
     assert status.reason is (Reason.ARRIVED if spare > 0.0 else Reason.UNREACHABLE)
     assert status.text.startswith("arrived" if spare > 0.0 else "unexplored space at [")
+
+
+def test_a_large_explorer_reports_a_room_whose_unknown_space_only_its_body_fits_into() -> None:
+    status, _ = explored(replace(drawn(0), vehicle=JACKAL | {"like": "outdoor_rover"}, spare=-0.048, has_opening=False))
+    assert status.reason is Reason.UNREACHABLE
 
 
 def test_an_explorer_without_a_scanner_reports_it_too() -> None:

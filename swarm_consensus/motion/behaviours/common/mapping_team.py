@@ -323,23 +323,40 @@ class Frontiers:
         costs = travel_costs(cells, start.real, start.imag, site.clearance - slack, True)
         self._unknown = maximum_filter(minimum_filter(cells == UNKNOWN, SPECK), SPECK)
         self._states, self._clearance, self._beside_free = cells, site.clearance, maximum_filter(cells == FREE, 3)
+        self._costs, stands = costs, self._stands()[1] if slack else None
+        if stands is not None:
+            costs = costs[stands]
         unknown = self._unknown & np.isfinite(costs)
         x, y = np.nonzero(unknown & self._beside_free)
         order = np.argsort(costs[x, y], kind="stable")
         squares = (x[order] + low[0]) // SPACING + 1j * ((y[order] + low[1]) // SPACING)
         nearest = order[np.unique(squares, return_index=True)[1]]
         x, y = x[nearest], y[nearest]
-        self.places: Points = np.asarray(self._corner + CELL * (x + 0.5 + 1j * (y + 0.5)))
+        u, v = (x, y) if stands is None else (stands[0][x, y], stands[1][x, y])
+        self.places: Points = np.asarray(self._corner + CELL * (u + 0.5 + 1j * (v + 0.5)))
         self.costs: Array = costs[x, y]
         regions = label(unknown)[0]
         self.areas: Array = np.asarray(CELL**2 * np.bincount(regions.ravel())[regions[x, y]])
 
+    def _stands(self) -> tuple[NDArray[np.bool_], tuple[NDArray[np.intp], ...]]:
+        """Return where the robot's centre fits, and for each cell the index of the cell from which it is explored.
+
+        That is the cell itself, except in an unknown region that only the robot's body fits into.
+        """
+        fits = CELL * distance_transform_edt(self._states != OCCUPIED) >= self._clearance
+        away, nearest = distance_transform_edt(~fits, return_indices=True)
+        regions = label(self._unknown & (CELL * away < self._clearance - CELL))[0]
+        is_nook = (regions > 0) & (np.bincount(regions.ravel())[regions] >= _NOOK) & fits.any()
+        return fits, tuple(np.where(is_nook, nearest, np.indices(fits.shape)))
+
     def unexplored(self, robots: Points, radii: Array) -> str:
         """Name the largest unknown region beside free space that the robot fits into, reachable or not; '' if none.
 
-        The floor within `radii`, m, of `robots` does not count.
+        In a room that the robot cannot enter, it is enough that its body fits. The floor within `radii`, m, of `robots`
+        does not count.
         """
-        regions = label(self._unknown & (CELL * distance_transform_edt(self._states != OCCUPIED) >= self._clearance))[0]
+        fits, stands = self._stands()
+        regions = label(self._unknown & (fits | (fits & np.isinf(self._costs))[stands]))[0]
         x, y = np.nonzero((regions > 0) & self._beside_free)
         places = self._corner + CELL * (x + 0.5 + 1j * (y + 0.5))
         sizes = np.bincount(regions.ravel())[regions[x, y]] * (np.abs(places[:, None] - robots) >= radii).all(axis=1)
