@@ -147,6 +147,39 @@ def test_vertical_bound_grows_with_the_height_by_the_barometer() -> None:
     assert (errors(crew)[1] > 0.5, crew.report.vehicle.vertical) == (True, 1.0)  # 0.15 m + 0.07 times 12 m
 
 
+@pytest.mark.parametrize("rate", [0.5, -0.5])  # m/s, as fast as PX4 1.16.0 strayed
+@pytest.mark.parametrize("restarted", [False, True], ids=["from the ground", "driver restarted"])
+def test_barometer_reveals_a_height_that_strays_from_it(rate: float, restarted: bool) -> None:
+    crew = hovering(SimulatedPx4)
+    if restarted:
+        crew.restart_driver(1.0)
+        crew.until(LifeState.IN_SWARM)
+        crew.wait(2.0)
+    for _ in range(round(5.0 / STEP)):
+        crew.firmware.estimator.height_stray += rate * STEP
+        fly(crew, STEP)
+    assert (crew.state, errors(crew)[1]) == (LifeState.IN_SWARM, pytest.approx(2.5, abs=0.05))
+    crew.firmware.estimator.height_stray = 0.0  # a reset, which the odometry ignores
+    fly(crew, 11.0)
+    assert crew.report.vehicle.vertical <= 3.6  # 2.5 m, once, plus 0.15 m and 0.07 times 12 m
+
+
+def test_weather_and_downwash_on_the_ground_do_not_widen_the_bound() -> None:
+    def disturb(item: object) -> bool:
+        if isinstance(item, MavlinkMessage) and item.get_type() == "ALTITUDE":
+            is_idling = crew.firmware.armed and not crew.firmware.airborne
+            item.altitude_monotonic += 3.0 * (crew.vehicle.time > 6.0) - 2.0 * is_idling
+        return True
+
+    crew = Crew(SimulatedPx4, order="disarmed")
+    crew.vehicle.passes = disturb
+    crew.wait(10.0)
+    crew.order = "armed"
+    crew.until(LifeState.IN_SWARM)
+    fly(crew, 11.0)
+    assert crew.report.vehicle.vertical == 0.9  # 2.8 times PX4's deviation of 0.29 m
+
+
 @pytest.mark.parametrize("level", [True, False])
 def test_range_finder_does_not_shrink_the_vertical_bound(level: bool) -> None:
     crew = Crew(SimulatedPx4, level=level)

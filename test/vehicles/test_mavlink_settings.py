@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import math
+import re
+from collections import Counter
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
@@ -198,6 +200,34 @@ def test_link_that_is_too_slow_is_named_with_its_parameter(kind: Kind, parameter
         assert crew.report.why.startswith("the link to the autopilot is too slow")
     assert parameter in crew.report.why
     assert crew.vehicle.commands == []
+
+
+def test_px4_that_thins_its_streams_flies_through_lost_packets() -> None:
+    """At 57,600 baud PX4 1.15.2 sends a third of each stream, so two lost fixes in a row must not be a GNSS gap."""
+    crew = Crew(SimulatedPx4)
+    crew.vehicle.endpoint.limit(2400)
+    counts = Counter[str]()
+
+    def passes(item: Any) -> bool:
+        counts[name := getattr(item, "mavpackettype", "")] += 1
+        return name not in ("GPS_RAW_INT", "EXTENDED_SYS_STATE") or counts[name] % 10 > 1
+
+    crew.vehicle.passes = passes
+    crew.until(LifeState.IN_SWARM, 40.0)
+    for _ in range(round(15.0 / STEP)):
+        crew.step()
+        assert crew.report.why == ""
+
+
+@pytest.mark.parametrize("name", ["GPS_RAW_INT", "EXTENDED_SYS_STATE"])
+def test_missing_stream_is_blamed_on_the_link_with_a_time_above_the_limit(name: str) -> None:
+    crew = Crew(SimulatedPx4, order="disarmed")
+    crew.until(LifeState.READY)
+    crew.vehicle.passes = lambda each: getattr(each, "mavpackettype", "") != name
+    crew.until(LifeState.PREFLIGHT, 1.2)
+    found = re.search(rf"{name} is missing for (\S+) s, must be (\S+) s or less; .*MAV_n_RATE", crew.report.why)
+    assert found
+    assert float(found[1]) > float(found[2])
 
 
 @pytest.mark.parametrize("seed", range(5))

@@ -36,7 +36,7 @@ from swarm_consensus.vehicles.mavlink.requests import (
 )
 
 _QUADROTOR, _ARMED, _CUSTOM_MODE = 2, 128, 1
-_HEARTBEAT, _ORIGIN, _TIMESYNC, _CURRENT_MODE = 0, 49, 111, 436  # message numbers
+_HEARTBEAT, _ORIGIN, _TIMESYNC, _ALTITUDE, _CURRENT_MODE = 0, 49, 111, 141, 436  # message numbers
 _INT32, _REAL32 = 6, 9  # MAV_PARAM_TYPE
 _PREARM, _MOTORS = 1 << 28, 1 << 15  # MAV_SYS_STATUS_PREARM_CHECK and _SENSOR_MOTOR_OUTPUTS
 _HALF = math.sqrt(0.5)
@@ -76,7 +76,7 @@ class MavlinkEndpoint:
         }
         self._is_px4 = protocol.sub_modes
         if self._is_px4:
-            self._makers[_CURRENT_MODE] = self._current_mode
+            self._makers |= {_ALTITUDE: self._altitude, _CURRENT_MODE: self._current_mode}
         self._mode = ("", "")
         self._byte_rate, self._slowed_until = math.inf, 0.0
         self.reset()
@@ -276,6 +276,11 @@ class MavlinkEndpoint:
         return MavlinkMessage(
             mavpackettype="LOCAL_POSITION_NED", time_boot_ms=boot, x=north, y=east, z=down, vx=v, vy=u, vz=-w
         )
+
+    def _altitude(self) -> MavlinkMessage:
+        frame, estimator = self._firmware.frame, self._firmware.estimator
+        local = math.nan if frame is None else -frame.to_local(estimator.position)[2]
+        return MavlinkMessage(mavpackettype="ALTITUDE", altitude_monotonic=estimator.barometer, altitude_local=local)
 
     def _origin(self) -> MavlinkMessage | None:
         if self._firmware.frame is None:

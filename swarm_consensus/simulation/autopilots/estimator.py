@@ -64,6 +64,8 @@ class Estimator:
         self.height_offset = 0.0  # m, error of the receiver's altitude
         self.accuracy: float | None = None  # m, RMS error that the receiver claims; None: as the world file says
         self.stray = 0j  # m, error that the receiver does not share; PX4 1.15.4 strayed 0.7 m from an RTK fix
+        self.height_stray = 0.0  # m, error that the barometer does not share; PX4 1.16.0 strayed 2.3 m after a gap
+        self.barometer = 0.0  # m, the height that it measures
         self.scale = 0.0  # relative error of the barometer's height; ArduCopter 4.5.7 showed 0.055
         self.gnss_height = False  # the height follows the receiver, not the barometer; set by the parameters
         self.position = ZERO  # m
@@ -112,13 +114,14 @@ class Estimator:
         self.glitch = now - self._flagged_at <= traits.flag_hold
         east, north, up = self.drift.at(now)
         up += self.scale * z
+        self.barometer = z + up
         if now < self._ready_at + self._period:  # the origin takes the altitude of the first fix, and keeps it
             self._barometer = self.height_offset
         elif self.gnss_height and self.has_fix:
             most = ABSORBS * self._period
             self._barometer += min(max(self.height_offset - self._barometer - up, -most), most)
         error = self._absorbed + self.stray
-        east, north, up = east + error.real, north + error.imag, up + self._barometer
+        east, north, up = east + error.real, north + error.imag, up + self._barometer + self.height_stray
         self.error = (east, north, up)
         self.position = (x + east + self._jumped.real, y + north + self._jumped.imag, z + up)
 

@@ -17,6 +17,7 @@ VERTICAL_95 = 1.96  # half of the interval that holds 95 % of the altitudes, ove
 ROUGHEST = 0.5  # m, largest vertical standard deviation of a receiver on which an altitude may rest
 PRECISE = 0.25  # m, accuracy of a receiver against which the estimate is checked at all times
 NOISE, SCALE = 0.15, 0.07  # a barometer's error, m, and per metre of climb: air 20 K off the standard temperature
+SMOOTHING = 0.05  # weight of each update in the mean of the barometer on the ground, which spans about 1 s
 CORRECTION_S = 1.0  # for which the position counts as lost after a correction, so that the robot expects the jump
 SETTLE_S = 5.0  # time for which a bound must be too wide before it shrinks
 WIDEST = 1000.0  # m
@@ -56,6 +57,8 @@ class WorldTransform:
         self._datum: float | None = None  # m above sea level, of the estimator's zero by the receiver at that time
         self.datum_accuracy = 0.0  # m, its standard deviation
         self.drift = 0.0  # m, by which the receiver's altitude has risen above the odometry since then
+        self._pad: float | None = None  # m, the barometer's altitude on the ground
+        self.stray = 0.0  # m, by which the odometry's height above the ground exceeds the barometer's
         self._since: float | None = None  # when the estimator first had a position but no global origin
         self._local = False  # the estimator's frame is the world frame, even if an origin is reported later
 
@@ -71,6 +74,13 @@ class WorldTransform:
             if grounded or self._datum is None:
                 self._datum, self.datum_accuracy = datum, gnss.vertical
             self.drift = _followed(self.drift, datum - self._datum, slack)
+        if telemetry.altitudes is not None and self._ground is not None:
+            barometer, height = telemetry.altitudes[0], telemetry.altitudes[1] + self._ground
+            if self._pad is None:
+                self._pad = barometer - height
+            elif not telemetry.armed:  # the downwash disturbs the barometer on the ground
+                self._pad += SMOOTHING * (barometer - self._pad)
+            self.stray = height - (barometer - self._pad) if telemetry.airborne else 0.0
         self.missing = self._missing(telemetry, now)
         if not (self.missing or self._local) and self._level and self._ground is None:  # indoors PX4 has no home
             self.missing = "waiting for the autopilot's home position"
@@ -197,7 +207,8 @@ class Accuracy:
             if not self._level or 0.0 < receiver <= PRECISE:
                 vertical, rise = max(vertical, receiver), max(rise, abs(transform.drift))
             elif math.isfinite(height := transform.rise(telemetry, 0.0)):
-                vertical = max(vertical, (NOISE + SCALE * abs(height)) / VERTICAL_95)
+                stray = max(abs(transform.stray) - rise, 0.0)  # it includes the resets
+                vertical = max(vertical, (NOISE + SCALE * abs(height) + stray) / VERTICAL_95)
         self.horizontal.update(HORIZONTAL_95 * horizontal + shift, now)
         self.vertical.update(VERTICAL_95 * vertical + rise, now)
 

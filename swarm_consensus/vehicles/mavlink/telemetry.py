@@ -11,6 +11,7 @@ LOCAL_POSITION_NED          time_boot_ms, x, y, z, vx, vy, vz
 GPS_RAW_INT                 time_usec, fix_type, lat, lon, alt, h_acc, v_acc
 GPS_GLOBAL_ORIGIN           latitude, longitude, altitude; requested with command 512
 HOME_POSITION               z
+ALTITUDE (PX4)              altitude_monotonic (the raw barometer), altitude_local
 EKF_STATUS_REPORT           flags, pos_horiz_variance (ArduPilot)
 ESTIMATOR_STATUS (PX4)      flags, pos_horiz_ratio, pos_horiz_accuracy, pos_vert_accuracy
 SYS_STATUS                  battery_remaining, voltage_battery, current_battery, onboard_control_sensors_enabled and
@@ -115,6 +116,7 @@ class Telemetry:
         self.home: float | None = None  # m, down coordinate of the arming position in the estimator's frame
         self.gnss: GnssReport | None = None  # the last one
         self.deviation = (0.0, 0.0)  # m, horizontal and vertical standard deviation of the estimate; PX4 only
+        self.altitudes: tuple[float, float] | None = None  # m, of the barometer and of `position` at one time; PX4 only
         self.resets = Jumps()
         self.names: set[str] = set()  # of the messages that have arrived
         self._latest_origin: GeoPlace | None = None
@@ -293,6 +295,10 @@ class Telemetry:
     def _on_home(self, message: Any, _: float) -> None:
         self.home = message.z if _finite(message.z) else None
 
+    def _on_altitude(self, message: Any, _: float) -> None:
+        if _finite(message.altitude_monotonic, message.altitude_local):
+            self.altitudes = message.altitude_monotonic, message.altitude_local + self.resets.offset[2]
+
     def _on_ekf_status(self, message: Any, now: float) -> None:
         self._flags = message.flags
         # pos_horiz_variance is a test ratio, and shows a glitch a second earlier than the flag
@@ -357,6 +363,7 @@ _READERS: dict[str, Callable[[Telemetry, Any, float], None]] = {
     "GPS_RAW_INT": Telemetry._on_gnss,
     "GPS_GLOBAL_ORIGIN": Telemetry._on_origin,
     "HOME_POSITION": Telemetry._on_home,
+    "ALTITUDE": Telemetry._on_altitude,
     "EKF_STATUS_REPORT": Telemetry._on_ekf_status,
     "ESTIMATOR_STATUS": Telemetry._on_estimator_status,
     "SYS_STATUS": Telemetry._on_system,

@@ -18,7 +18,7 @@ from swarm_consensus.vehicles.mavlink.requests import (
     Write,
     decode,
 )
-from swarm_consensus.vehicles.mavlink.telemetry import Telemetry
+from swarm_consensus.vehicles.mavlink.telemetry import FIX_3D, STALE_S, Telemetry
 
 ROUND_S = 0.25  # interval between two batches of requests
 HANDFUL = 8  # requests per batch; every supported autopilot can queue this many
@@ -28,6 +28,7 @@ REFRESH_S = 10.0  # rates are set again, because a ground station on the same li
 POLL_S = 0.2  # between two requests for a heartbeat of PX4, whose own rate is fixed at 1 Hz
 HEARTBEAT, GNSS, ORIGIN, VERSION, CURRENT_MODE = 0, 24, 49, 148, 436
 RATES = {HEARTBEAT: 5, 1: 2, GNSS: 5, 31: 30, 32: 30, ORIGIN: 1, 242: 1, 245: 5}  # Hz, by message number
+PX4_RATES = {GNSS: 10, 141: 10, 245: 10, CURRENT_MODE: 20}  # it thins all streams alike: to a third at 57,600 baud
 STREAMS = {"HEARTBEAT", "SYS_STATUS", "ATTITUDE_QUATERNION", "LOCAL_POSITION_NED", "EXTENDED_SYS_STATE"}
 LATE_S, GONE_S = 0.21, 5.0  # a position that is missing for a time between these has had its rate lowered
 CROWDED, QUEUED_S = 15, 0.15  # other streams give way with fewer attitudes per second, or a longer delay
@@ -181,11 +182,15 @@ class Traffic:
         for name, longest in _LONGEST_S.items():
             found.append((f"{name} comes every", sorted(self._gaps[name])[-2], longest))
             found.append((f"{name} is missing for", now - self.heard.get(name, (now,))[0], max(longest, 0.9)))
+        time, gnss = self.heard.get("GPS_RAW_INT", (now, None))
+        if gnss is not None and gnss.fix_type >= FIX_3D:  # a receiver that fails is reported without a fix
+            found.append(("GPS_RAW_INT is missing for", now - time, STALE_S))
         for what, seconds, most in found:
             if seconds > most:
                 return (
-                    f"the link to the autopilot is too slow: {what} {seconds:.1f} s, must be {most:g} s or less; raise "
-                    f"{autopilot.link_rate} and the baud rate in connection, or give a ground station another port"
+                    f"the link to the autopilot is too slow: {what} {math.ceil(100.0 * seconds) / 100.0:g} s, must be "
+                    f"{most:g} s or less; raise {autopilot.link_rate} and the baud rate in connection, or give a "
+                    "ground station another port"
                 )
         return ""
 
@@ -200,7 +205,7 @@ def telemetry_requests(
     requests: list[Request] = []
     complete = telemetry.names >= STREAMS and not telemetry.silent(now)
     # ArduPilot sends everything four times more slowly while a ground station downloads its parameters
-    rates = RATES | {autopilot.estimator: 5} | ({CURRENT_MODE: 20} if autopilot.streamed else {GNSS: 10})
+    rates = RATES | {autopilot.estimator: 5} | (PX4_RATES if autopilot.streamed else {GNSS: 10})
     is_late = LATE_S < now - traffic.heard.get("LOCAL_POSITION_NED", (now,))[0] < GONE_S
     if throttle.due("rates", now, REFRESH_S if complete and not is_late else AGAIN_S):
         again = dict.fromkeys(sorted(traffic.slowed), 1) if is_late and not autopilot.streamed else {}  # also reset
