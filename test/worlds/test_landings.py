@@ -9,6 +9,7 @@ import pytest
 import sorties
 
 from swarm_consensus.scenario.sortie import Sortie
+from swarm_consensus.vehicles.mavlink.tuning import Traffic
 
 pytestmark = pytest.mark.slow
 CONTACT = 0.72  # m, between the centres of two copter_450
@@ -140,3 +141,17 @@ def test_random_sorties_keep_the_guarantees(seed):
 
 def test_random_sorties_fail_with_the_logic_of_version_0_2():
     assert any("unordered" in sorties.judge(seed, "released")[0] for seed in range(8))
+
+
+@pytest.mark.parametrize("orders", [[], [(30, "home")]], ids=["no order", "home"])
+def test_a_drone_that_its_link_keeps_stopped_lands(orders, monkeypatch):
+    take = Traffic.take
+
+    def late(self, message, telemetry, now):
+        take(self, message, telemetry, now)
+        self.delay += 1.5 * (now > 25 and self.delay < 1.5)
+
+    monkeypatch.setattr(Traffic, "take", late)
+    referee = fly(world([[0, 0]], [[0, 10]], duration_s=100), *orders)
+    assert referee.positions[50 * 20, 0, 2] > 4.0
+    assert referee.positions[-1, 0, 2] < 0.2  # 30 s stopped, 15 s without progress, and 10 s of descent

@@ -34,6 +34,7 @@ from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.shield import Shield
 
 _CLIMB_S: Final = 10.0  # maximum duration of the climb to the start altitude, which other robots may block
+_FAILSAFE_S: Final = 30.0  # for which a drone that does not follow commands may hover before its landing begins
 _NOT_LANDING: Final = ON_GROUND | {LifeState.PILOT, LifeState.LANDED}
 _HALTED: Final = Hold(Reason.HALTED, "halted")
 _ORDERS_UNKNOWN: Final = Hold(Reason.ORDERS_UNKNOWN, "the orders in force are not known")
@@ -79,6 +80,7 @@ class SortieControl:
         self._was_up = pad is not None  # the same before this start
         self._landing: Landing | None = None
         self._cut_off = self._climbing = 0  # ticks for which the robot has been cut off, and has been climbing
+        self._failsafe = 0  # ticks for which the driver has been in FAILSAFE
         self._no_clearance: Hold | None = None
         self.halted: Hold | None = None
         self.stops = False  # command zero velocity instead of tracking the setpoint
@@ -157,6 +159,7 @@ class SortieControl:
         self.stops = self.orders.halts(tick)
         self.halted = _HALTED if self.stops else None if active_orders.halt_yields else active_orders.halted
         self._cut_off = self._cut_off + 1 if cut_off is not None or active_orders.uncertain else 0
+        self._failsafe = self._failsafe + 1 if vehicle is LifeState.FAILSAFE else 0
         facts.vehicle, facts.located, facts.unfit, facts.halted = vehicle, True, unfit, self.halted is not None
         if unfit is None:
             self.orders.note_checked()
@@ -244,7 +247,7 @@ class SortieControl:
         return None
 
     def _watch_flight(self, context: TickContext) -> None:
-        """Check whether a low battery, lost contact or a wrong start position forces a return or a landing."""
+        """Check whether a low battery, lost contact, a failsafe or a wrong position forces a return or a landing."""
         facts, config, charge, tick = self._facts, self._config, context.charge, context.tick
         if tick % self._rate == 0 and charge is not None and config.battery_reserve is not None:
             way = 0.0 if self._pad is None else self._site.way_to(context.reference, self._pad)
@@ -252,6 +255,7 @@ class SortieControl:
         facts.forced = Descent.HOME if self._endurance.must_return else Descent.NONE
         drained = charge is not None and config.battery_reserve is not None and charge <= config.battery_reserve
         must_land = facts.unfit is not None and facts.unfit.reason in (Reason.MISPLACED, Reason.LEFT)
+        must_land = must_land or self._failsafe > _FAILSAFE_S * self._rate
         if self._cut_off >= config.land_after or must_land or (drained and self.halted is not None):
             facts.forced = Descent.HERE
 
@@ -281,6 +285,8 @@ class SortieControl:
             self.cause = Hold(Reason.ORDERED_DOWN, f"{what}, as ordered")
         elif self._cut_off >= self._config.land_after:
             self.cause = Hold(Reason.NO_QUORUM, f"{what}: cut off from the swarm")
+        elif self._failsafe > _FAILSAFE_S * self._rate:
+            self.cause = Hold(Reason.VEHICLE, f"{what}: the vehicle does not follow commands")
         else:
             self.cause = self._facts.unfit or Hold(Reason.LOW_BATTERY, f"{what}: low battery")
         landing = Landing(self._config, self._geofence, self._site, descent, (x, y, z), self.ground, self.top)
