@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 from functools import partial
+from itertools import groupby
 from typing import Any
 
 import numpy as np
@@ -165,6 +166,7 @@ def gap(start: Start, kind: Kind, seconds: float = 12.0) -> Field:
     program.lose_gnss(True)
     field.run(seconds)
     program.lose_gnss(False)
+    returned = program.position[:2].copy()
     field.run(15)
     seen = field.seen[0]
     field.judge.note("error_m", error := math.dist(program.position[:2], seen.position[:2]) if seen else math.inf)
@@ -172,7 +174,12 @@ def gap(start: Start, kind: Kind, seconds: float = 12.0) -> Field:
     if state(field) is LifeState.IN_SWARM:
         return home(field)
     text(field)  # the autopilot's failsafe is landing it
+    stopped = program.position[:2].copy()
     land(field, "home")
+    field.judge.note("drifted_m", drifted := math.dist(program.position[:2], returned))
+    # 2 s until the failsafe ends and 1 s to react, at the speed of the wind, and then 2.5 m/s^2 of braking
+    field.judge.expect(drifted < 3 * 6.0 + 6.0**2 / 5, "it drifts on after GNSS has returned")
+    field.judge.expect(field.judge.farthest([stopped]) < 1.0, "it does not land vertically")
     return field
 
 
@@ -273,7 +280,8 @@ def polygon_fence(start: Start, kind: Kind, east: float = 10.0) -> Field:
 def serial(start: Start, kind: Kind, station: bool = False) -> Field:
     """A flight of 45 m on a link of 57,600 baud with a ground station, or else with 25 ms of delay and 3 % loss.
 
-    The station asks for all streams at 4 Hz every 15 s, and once for all parameters.
+    The station asks for all streams at 4 Hz every 15 s, and once for all parameters. The drone may stop for it,
+    if its status names the link's parameter.
     """
     field = start(kind, one(kind, (45, 0)), baud=SERIAL)
     assert field.drivers[0]
@@ -293,13 +301,15 @@ def serial(start: Start, kind: Kind, station: bool = False) -> Field:
 
     if station:
         field.each_second = ask
-    field.each_tick = lambda: states.append(not (status := field.status[0]) or status.is_stopped)
+    field.each_tick = lambda: states.append(status.text if (status := field.status[0]) and status.is_stopped else "")
     field.run(1)
     states.clear()
     arrive(field, 60)
     field.judge.note("bytes_s", (wire.received - received) / (field.now - began))
-    field.judge.note("stops", stops := sum(np.diff(np.array(states, int), prepend=0) > 0))
-    field.judge.expect(not stops, "it stopped on the way")
+    stops = [" ".join(texts) for is_stopped, texts in groupby(states, bool) if is_stopped]
+    field.judge.note("stops", len(stops))
+    is_named = all("SERIALn_BAUD" in stop or "MAV_n_RATE" in stop for stop in stops)
+    field.judge.expect(not stops or (station and is_named), "it stopped on the way")
     return home(field)
 
 

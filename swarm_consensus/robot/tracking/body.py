@@ -152,7 +152,7 @@ class Body:
         if self._jump.waits or self.response.delay:  # the vehicle must not drive back to its setpoint
             self.recovery.update(False, 0.0)
             if self.response.delay and not self._jump.waits:
-                self.off = responds_late(self.response.delay)
+                self.off = responds_late(self.response.delay, self.traits.flies)
         elif not self.traits.flies:
             self.recovery.update(self.off is not None, math.hypot(self.rests[0] - head[0], self.rests[1] - head[1]))
             if self.recovery.active and self.off is None:

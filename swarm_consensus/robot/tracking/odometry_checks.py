@@ -81,10 +81,11 @@ def first_reference(position: Array, config: AgentConfig) -> Array:
     return reference
 
 
-def responds_late(delay: float) -> Off:
+def responds_late(delay: float, flies: bool) -> Off:
     """Return why a vehicle that executes its commands `delay` s late must stop."""
-    words = f"the vehicle responds {delay:.1f} s later than its lag_s: check the link to its base, and odometry latency"
-    return Off(words, regains=True)
+    link = "autopilot (ArduPilot: SERIALn_BAUD, PX4: MAV_n_RATE)" if flies else "base"
+    words = f"the vehicle responds {delay:.1f} s later than its lag_s: check the link to its {link}"
+    return Off(f"{words}, and odometry latency", regains=True)
 
 
 def carried_off(away: float, config: AgentConfig) -> Off | None:

@@ -71,6 +71,7 @@ class SimulatedArduPilot(Firmware):
     _climb: tuple[float, float] | None = None  # m, altitudes of the estimate at the start and the end of a take-off
     _setpoint: Fly | Stay | None = None
     _setpoint_at = _descends_at = -math.inf
+    _drifts = False  # in LAND: the position has been lost, and position control stays off until the mode changes
     _glitch_reported = _battery_reported = False
 
     @property
@@ -139,7 +140,7 @@ class SimulatedArduPilot(Firmware):
     def _enter(self, mode: str) -> None:
         super()._enter(mode)
         self._climb = self._setpoint = None
-        self._descends_at = -math.inf
+        self._descends_at, self._drifts = -math.inf, False
 
     def refusal(self) -> str:
         """Return the pre-arm check that fails, or ''."""
@@ -197,7 +198,9 @@ class SimulatedArduPilot(Firmware):
     def _fly(self) -> tuple[Vector, float]:
         parameters = self.parameters
         if self.mode == "LAND":
-            return self._vertically(-parameters["LAND_SPD_MS"] * (self.now >= self._descends_at)), 0.0
+            self._drifts = self._drifts or not self.estimator.valid
+            up = -parameters["LAND_SPD_MS"] * (self.now >= self._descends_at)
+            return (*self.sortie.wind_m_s, up) if self._drifts else self._vertically(up), 0.0
         if self.mode == "LOITER":
             return self._piloted(), 0.0
         velocity, turn = self._guided() if self.mode == "GUIDED" else (self._hover(), 0.0)

@@ -15,6 +15,8 @@ FAILSAFE        holds position if it still has control; never selects GUIDED or 
 PILOT           sends no commands
 ==============  ======================================================================================================
 
+A landing of ArduPilot that has lost its position is restarted through BRAKE when GNSS is back.
+
 After a flight or a cancelled order, the motors start only once the order has changed to ``disarmed`` and back.
 """
 
@@ -46,7 +48,8 @@ from swarm_consensus.vehicles.mavlink.requests import (
     Request,
     Stay,
 )
-from swarm_consensus.vehicles.mavlink.telemetry import IN_AIR, MULTIROTORS, ON_GROUND, TAKING_OFF, Telemetry
+from swarm_consensus.vehicles.mavlink.streams import StreamPacer
+from swarm_consensus.vehicles.mavlink.telemetry import CRITICAL, IN_AIR, MULTIROTORS, ON_GROUND, TAKING_OFF, Telemetry
 from swarm_consensus.vehicles.mavlink.trajectory import Trajectory
 from swarm_consensus.vehicles.mavlink.tuning import MOST_DELAY_S, Throttle, Traffic, Tuning, telemetry_requests
 from swarm_consensus.vehicles.motor_orders import FRESH_S, MotorOrders
@@ -107,6 +110,7 @@ class Pilot:
         self.scanners = task.model.scanners
         self._orders = MotorOrders()
         self._throttle, self._interlocks, self._traffic = Throttle(), Interlocks(), Traffic()
+        self._pacer = StreamPacer()
         self._fence: AutopilotFence | None = None  # None while the autopilot enforces none
         self._accuracy = Accuracy(task.origin is not None, task.level)
         self._transform = WorldTransform(task.origin, task.model.height, task.level)
@@ -115,6 +119,8 @@ class Pilot:
         self._booted = math.inf  # since when parameters and position are known, and yet a check fails
         self._had_mode = False  # while arming: the autopilot has been in GUIDED or OFFBOARD
         self._rising = self._flown = self._landing = False  # taking off; has been airborne; the driver is landing it
+        self._drifts = self._brakes = False  # ArduPilot lands without position control; the driver restores that
+        self._piloted = False  # a person has had control since the vehicle last followed setpoints
         self._spot: Vector | None = None  # m, where the take-off began
         self._trajectory: Trajectory | None = None
         self._command = (_STILL, 0.0)  # the last velocity, north, east, down, and yaw rate
@@ -131,7 +137,7 @@ class Pilot:
             self._transform = WorldTransform(self._task.origin, self._task.model.height, self._task.level)
         if telemetry.armed != armed:
             self._rising = telemetry.armed and now - self._asked < ANSWER_S
-            self._flown = self._landing = self._had_mode = False
+            self._flown = self._landing = self._had_mode = self._drifts = False
             self._asked = -math.inf
             self._orders.spent = not telemetry.armed and self._orders.order == "armed"
         self._flown = self._flown or telemetry.airborne
@@ -186,6 +192,8 @@ class Pilot:
         """Return the requests that are due; call it about twenty times a second."""
         telemetry, autopilot, task = self.heard, self.heard.autopilot, self._task
         requests = telemetry_requests(telemetry, self._throttle, self._traffic, now, self._interlocks.bars_arming)
+        if autopilot is not None and not autopilot.streamed:
+            requests = self._pacer.pace(requests, telemetry, self._traffic, now)
         if autopilot is None or telemetry.kind not in MULTIROTORS or telemetry.silent(now):
             self._trajectory = None
             self._watch(now)
@@ -242,7 +250,7 @@ class Pilot:
         """Return the state of a vehicle whose motors run. The first condition that holds decides."""
         telemetry = self.heard
         ordered = self._landing or self._orders.order == "disarmed"
-        descending = telemetry.mode in autopilot.landing
+        descending = telemetry.mode in autopilot.landing or (self._brakes and telemetry.mode == autopilot.holding)
         if not telemetry.landed:
             return LifeState.BOOTING, "waiting for the autopilot"
         if not (self._rising or self._flown or telemetry.airborne):
@@ -325,9 +333,13 @@ class Pilot:
             return idle
         if state is LifeState.BOOTING:
             return []
+        self._piloted = state is LifeState.PILOT or (self._piloted and not telemetry.follows_setpoints)
         if state is LifeState.PILOT:
-            self._rising = self._landing = False
+            self._rising = self._landing = self._drifts = self._brakes = False
             return self._standby(autopilot)
+        if not (autopilot.streamed or self._piloted) and self._can_end_drift(autopilot):
+            self._landing = self._brakes = True
+            return self._select(autopilot.holding, now, autopilot)
         if state is LifeState.LANDING:
             self._rising, self._landing, self._flown = False, True, True
             return self._land(now, autopilot)
@@ -338,6 +350,19 @@ class Pilot:
         if state is LifeState.IN_SWARM and now - self._orders.commanded <= FRESH_S:
             return self._setpoint(now, autopilot) if autopilot.streamed and now - self._sent > GAP_S else []
         return self._stop(now, autopilot) if telemetry.landed == IN_AIR else []
+
+    def _can_end_drift(self, autopilot: Autopilot) -> bool:
+        """Return whether ArduPilot lands without position control, although its position is back.
+
+        It regains that control only on entering LAND from another mode. The driver changes to BRAKE for that, but not
+        while any failsafe is active.
+        """
+        telemetry = self.heard
+        self._drifts = telemetry.mode in autopilot.landing and (self._drifts or bool(telemetry.unsure()))
+        self._brakes = self._brakes and (self._drifts or telemetry.mode == autopilot.holding)
+        if not (self._drifts and telemetry.airborne and telemetry.has_fix) or telemetry.unsure() or telemetry.glitch:
+            return False
+        return bool(self._traffic.heard["HEARTBEAT"][1].system_status != CRITICAL)
 
     def _arm(self, now: float, autopilot: Autopilot) -> list[Request]:
         """Select GUIDED or OFFBOARD, then arm."""
