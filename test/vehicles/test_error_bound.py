@@ -211,6 +211,23 @@ def test_reset_after_a_gap_corrects_the_odometry_while_the_robot_is_stopped() ->
     assert crew.report.vehicle.horizontal == 0.5
 
 
+def test_report_between_a_returned_fix_and_the_next_tick_keeps_the_drone_stopped(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    crew = hovering(SimulatedPx4)
+    gap(crew, 3.0)
+    tick, states = crew.pilot.tick, []
+
+    def report_first(now: float) -> object:  # as the node does, which reports more often than it ticks
+        if crew.pilot.heard.has_fix:
+            states.append(crew.pilot.report(now).vehicle.state)
+        return tick(now)
+
+    monkeypatch.setattr(crew.pilot, "tick", report_first)
+    crew.wait(3.0)
+    assert (states[0], states[-1]) == (LifeState.FAILSAFE, LifeState.IN_SWARM)
+
+
 def test_false_fix_after_a_gap_stays_within_the_bound() -> None:
     crew = hovering(SimulatedPx4)
     gap(crew, 9.0, 12 + 0j)

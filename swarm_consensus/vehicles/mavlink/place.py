@@ -167,12 +167,13 @@ class Accuracy:
         self.horizontal, self.vertical = Bound(), Bound()
         self._outdoors, self._level = outdoors, level
         self._apart = 0.0  # m, horizontally, between the receiver's position and the odometry
+        self._had_fix = True  # at the last `update`; the bounds do not cover a fix that has returned since
 
     def fix(self, telemetry: Telemetry) -> Fix:
         """Return the state of the position estimate. A receiver that never had a fix does not count."""
         satellites = self._outdoors and telemetry.gnss is not None
         jumped = telemetry.heard - telemetry.resets.corrected_at < CORRECTION_S
-        if telemetry.unsure() or jumped or (satellites and not telemetry.has_fix):
+        if telemetry.unsure() or jumped or (satellites and not (telemetry.has_fix and self._had_fix)):
             return Fix.LOST
         return Fix.GLITCH if satellites and telemetry.glitch else Fix.GOOD
 
@@ -194,6 +195,7 @@ class Accuracy:
         horizontal, vertical = (0.0, 0.0) if telemetry.unsure() else telemetry.deviation
         gnss, resets = telemetry.gnss, telemetry.resets
         shift, rise = resets.error(now), abs(resets.offset[2])
+        self._had_fix = gnss is None or telemetry.has_fix
         if self._level:
             vertical = math.hypot(vertical, max(vertical, transform.ground_deviation))  # a difference of two estimates
         if self._outdoors and gnss is not None:
