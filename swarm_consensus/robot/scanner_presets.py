@@ -8,6 +8,7 @@ from math import inf, nan, pi, radians, tau
 from swarm_consensus.safety.vehicle import ScannerModel
 
 HOKUYO_NO_ECHO = 65.533  # m
+UNTIMED_SPEED = 1.0  # m/s; the error of a scanner whose beams have no times includes half a sweep at this speed
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +54,7 @@ SCANNERS = {
         replace(_WIDE, beams=811, rate=15.0, no_return="zero"),
         (-_EDGE, _EDGE, radians(1 / 3)), (0.0, 100.0), 0.0, 0.0, sweep=0.75,
     ),
-    "velodyne_vlp16": ScannerPreset(  # its error includes the motion in half a sweep at 1 m/s
+    "velodyne_vlp16": ScannerPreset(
         ScannerModel(range=30.0, beams=898, min_range=0.9, error=0.1),
         (-pi, pi, 0.007), (0.0, 200.0), inf, inf, stamps_end=True, is_timed=False,
     ),

@@ -9,6 +9,7 @@ import numpy as np
 import pytest
 import shapely
 from open_site import EXACT, box, parsed, site
+from scanner_presets import preset_run
 
 from swarm_consensus import Simulation
 from swarm_consensus.errors import InputError
@@ -87,6 +88,16 @@ def test_sweep_of_a_moving_turning_robot_is_read_back_onto_the_walls(like: str) 
     points, walls = scan.points()[scan.ranges < 2.5], shapely.multilinestrings([each["polygon_m"] for each in CORRIDOR])
     assert len(points) > 50
     assert shapely.distance(walls, shapely.points(points)).max() < 0.02  # half a piece of a sweep is 0.01 m
+
+
+@pytest.mark.parametrize(
+    ("seed", "mode"),
+    [(46, "reverse"), pytest.param(27, "commands", marks=pytest.mark.slow)],
+)
+def test_post_that_a_turning_velodyne_has_misplaced_stays_an_obstacle_in_its_near_zone(seed: int, mode: str) -> None:
+    run = preset_run("velodyne_vlp16", seed, mode)
+    assert run["gap"] > 0.1
+    assert run["arrived"] or mode == "commands"
 
 
 def test_camera_turns_away_from_a_wall_that_fills_its_near_zone() -> None:

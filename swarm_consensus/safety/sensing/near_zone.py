@@ -62,6 +62,10 @@ class NearZone:
         if least > _GRAIN:
             self._remember(scan, known, here, least)
         doubtful = scan.ranges == math.inf
+        for _ in range(round(scan.blur / scan.step)):
+            doubtful |= (np.roll(doubtful, 1) | np.roll(doubtful, -1)) & (scan.ranges >= least)
+        if 2.0 * scan.blur * least > self._model.thinnest:  # the sweep may have left out an obstacle, in any direction
+            doubtful = scan.ranges >= least
         beams = np.flatnonzero(doubtful)
         origins = here + complex(*scan.velocity) * scan.time_increment * beams
         ends = np.column_stack((origins, origins + least * np.exp(1j * scan.angles()[beams])))
@@ -71,7 +75,7 @@ class NearZone:
 
     def _remember(self, scan: Scan, known: shapely.Geometry, here: complex, least: float) -> None:
         """Give a range to the beams with +inf in whose direction a moving return has vanished."""
-        ranges, ends = scan.ranges, scan.points()
+        ranges, ends = scan.ranges, scan.points() @ np.array([1.0, 1.0j])
         rays = self._movers - here
         rays = rays[np.abs(rays) < least + _FASTEST * (scan.time - self._time)]
         depths = np.arange(least - _GRAIN, 0.5 * least, -_GRAIN)
@@ -84,7 +88,10 @@ class NearZone:
         covered = (beams[kept, None] + spread) % round(math.tau / scan.step)
         point, beam = np.nonzero(np.isin(covered, np.flatnonzero(ranges == math.inf)))
         np.minimum.at(ranges, covered[point, beam], np.abs(points[kept][point] - here))
-        self._movers = ends[shapely.contains_xy(known, *ends.T)] @ np.array([1.0, 1.0j])
+        # Free space has no margin across the beams, so the outline of a stationary obstacle can lie just within it.
+        across = 1j * np.exp(1j * scan.angles()) * (self._model.error + scan.blur * np.nan_to_num(ranges, posinf=0.0))
+        places = ends + np.outer((-1.0, 0.0, 1.0), across)
+        self._movers = ends[shapely.contains_xy(known, places.real, places.imag).all(axis=0)]
         self._inside, self._time = points[kept], scan.time
 
     def _restart(self, here: complex, reach: float) -> None:

@@ -53,6 +53,11 @@ class Perception:
         self._lookout = lookout + self._stopping + speed * self._age
         self._memory = ScanMemory(self._models, vehicle.radius + vehicle.reach if vehicle.dims == 3 else math.inf)
         self._zones = [NearZone(model, speed * model.timeout, vehicle.radius) for model in self._models]
+        # What such a scanner does not see is an obstacle in its near zone, and turning does not show it.
+        self._is_surrounding = any(
+            each.min_range > vehicle.radius and each.field_of_view >= math.tau and not each.mask
+            for each in self._models
+        )
         self._sectors = Sectors()
         self._views: dict[int, ScanView] = {}  # the newest of each scanner
         self._times = [-math.inf] * count  # s, of each scanner's newest usable scan
@@ -135,21 +140,28 @@ class Perception:
         if people is not None:
             radius = max(radius, clearance + margin + self._stopping + people.distance(self._age))
         for scan, doubtful in zip(scans, doubts, strict=True):
-            if True in doubtful:
-                if np.count_nonzero(~(np.isnan(scan.ranges) | doubtful)) < 2:
-                    continue
-                scan.ranges[doubtful] = math.nan  # in place, so that the map keeps what is near
-            explained = [] if people is None else people.explained(scan, radius + self._travel)
-            view = ScanView(scan, self._models[scan.scanner], radius + self._travel, explained, doubtful)
-            self._views[view.scanner] = view
-            self._memory.add(view, horizon)
-            if people is not None:
-                people.shared.add(scan, view, clearance)
+            self._add(scan, doubtful, radius + self._travel, horizon, clearance)
         if scans or not self._is_traced:
             self._trace(own, clearance, horizon)
         if people is not None:
             views = list(self._views.values()) if len(self._views) == len(self._models) else []
             people.update(views, own, self._now, clearance + margin)
+
+    def _add(self, scan: Scan, doubtful: list[bool], radius: float, horizon: float, clearance: float) -> None:
+        """Keep a scan's view up to `radius`, m: `widened` if it is blurred, or must show a later near zone free."""
+        model, people = self._models[scan.scanner], self.people
+        wide = scan.widened(model.error, radius) if scan.blur or self._zones[scan.scanner].horizon else scan
+        if True in doubtful:
+            if np.count_nonzero(~(np.isnan(scan.ranges) | doubtful)) < 2:
+                return
+            scan.ranges[doubtful] = wide.ranges[doubtful] = math.nan  # in place, so that the map keeps what is near
+        explained = [] if people is None else people.explained(scan, radius)
+        view = self._views[scan.scanner] = ScanView(wide, model, radius, explained, doubtful)
+        if wide is not scan:
+            view.thin = ScanView(scan, model, radius, explained, doubtful).thin
+        self._memory.add(view, horizon)
+        if people is not None:
+            people.shared.add(wide, view, clearance)
 
     def setpoint_limit(self, speed: float) -> float:
         """Lower the setpoint's speed limit, m/s, as people require."""
@@ -174,7 +186,8 @@ class Perception:
         for view in self._views.values():
             for first, last in view.gaps:
                 sectors.close(first, last)
-        sectors.mark_unseen()
+        if not self._is_surrounding:
+            sectors.mark_unseen()
         self._memory.apply(sectors)
         self.outline.trace(sectors)
         self._is_traced = True

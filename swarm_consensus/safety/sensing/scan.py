@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 import numpy as np
@@ -39,6 +39,8 @@ class Scan:
     velocity: tuple[float, float] = (0.0, 0.0)  # m/s, of the scanner during the sweep, world frame
     yaw_rate: float = 0.0  # rad/s, during the sweep
     fault: str = ""  # why the message is unusable; the fields after `time` are then ignored
+    blur: float = 0.0  # rad by which each beam may be off, because the scanner turned and the beams have no times
+    spare: float = 0.0  # m of the scanner's error that allow for motion during such a sweep, and that it did not need
 
     @property
     def step(self) -> float:
@@ -55,6 +57,23 @@ class Scan:
         times = self.time_increment * np.arange(len(ranges))
         x = self.position[0] + self.velocity[0] * times + ranges * np.cos(angles)
         return np.column_stack((x, self.position[1] + self.velocity[1] * times + ranges * np.sin(angles)))
+
+    def widened(self, error: float, reach: float) -> Scan:
+        """Return a scan whose valid beams, less `error`, m, end before each place where a return may really be.
+
+        That is within `blur` and then `error` less `spare`, also across its beam. Returns beyond `reach`, m, stay.
+        """
+        beams, turn = np.flatnonzero(self.ranges < reach), max(round(math.tau / self.step), len(self.ranges))
+        hits, radius = self.ranges[beams, None], max(error - self.spare, 0.5 * error)
+        nearest = max(hits.min(initial=reach), 2.0 * radius)  # bounds the work for a return on the robot itself
+        most = round((math.asin(radius / nearest) + self.blur) / self.step)
+        offsets = np.arange(-most, most + 1)
+        angles = np.maximum(self.step * np.abs(offsets) - self.blur, 0.0)
+        depths = radius**2 - (hits * np.sin(angles)) ** 2
+        ends = np.where(depths < 0.0, math.inf, hits * np.cos(angles) + error - np.sqrt(np.abs(depths)))
+        least = np.full(turn, math.inf)
+        np.minimum.at(least, ((beams[:, None] + offsets) % turn).ravel(), ends.ravel())
+        return replace(self, ranges=np.minimum(self.ranges, least[: len(self.ranges)]))
 
 
 class ScanError(ValueError):
@@ -98,6 +117,8 @@ def cleaned(scan: Scan, model: ScannerModel) -> Scan:
         time_increment=float(scan.time_increment),
         velocity=(float(u), float(v)),
         yaw_rate=float(scan.yaw_rate),
+        blur=float(scan.blur),
+        spare=float(scan.spare),
     )
     if model.mask or model.field_of_view < math.tau:
         ranges[masked_beams(clean, model)] = math.nan
@@ -112,7 +133,7 @@ def _check(scan: Scan) -> None:
     count = len(scan.ranges)
     if not 2 <= count <= MOST_BEAMS:
         raise ScanError(f"it has {count} ranges, must have 2 to {MOST_BEAMS}")
-    motion = sum(scan.velocity) + scan.yaw_rate + scan.time_increment
+    motion = sum(scan.velocity) + scan.yaw_rate + scan.time_increment + scan.blur + scan.spare
     if not math.isfinite(scan.time + sum(scan.position) + scan.heading + scan.angle_min + motion):
         raise ScanError("its time, its pose or angle_min is not finite")
     if not (scan.angle_increment > 0.0 and scan.step > 1e-6):

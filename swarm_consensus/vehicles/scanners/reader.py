@@ -10,7 +10,7 @@ from typing import Any
 
 import numpy as np
 
-from swarm_consensus.robot.scanner_presets import SCANNERS
+from swarm_consensus.robot.scanner_presets import SCANNERS, UNTIMED_SPEED
 from swarm_consensus.safety.sensing.scan import Scan, ScanError
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.vehicles.scanners.beams import cloud_beams, cloud_points, laser_beams, sweep_time
@@ -94,6 +94,11 @@ class ScanReader:
         if duration:
             u, v, _ = ((end.position - begin.position) / duration).tolist()
             scan.velocity, scan.yaw_rate = (u, v), math.remainder(last.heading - body.heading, math.tau) / duration
+        elif model.like and not SCANNERS[model.like].is_timed and model.cloud_heights is None:
+            ends = [self._poses.at(start + half / model.rate) or body for half in (-0.5, 0.5)]
+            scan.blur = max(abs(math.remainder(pose.heading - body.heading, math.tau)) for pose in ends)
+            moved = max(math.dist(pose.of(mount).position, begin.position) for pose in ends)
+            scan.spare = 0.5 * UNTIMED_SPEED / model.rate - moved
         if scan.time_increment < 0.0:
             body, begin = last, end
         heading = body.heading + model.heading  # masks are relative to the world file's heading, whatever tf says
