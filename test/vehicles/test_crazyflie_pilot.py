@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import math
+from contextlib import suppress
 
 import numpy as np
 import pytest
 from crazyflie_vehicle import STEP, Flight
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.robot.messages import LifeState, VelocityCommand
@@ -377,12 +378,16 @@ def test_a_takeoff_that_does_not_begin_times_out_and_needs_a_new_order(ignored: 
     gaps=st.lists(st.tuples(st.floats(0.1, 4.0), st.floats(0.05, 0.9)), max_size=4),
     silent=st.booleans(),
 )
+@example(loss=0.25, seed=196, gaps=[], silent=False)
 def test_packet_loss_and_short_outages_cause_no_crash(
     loss: float, seed: int, gaps: list[tuple[float, float]], silent: bool
 ) -> None:
     flight = Flight(seed=seed)
     flight.loss = loss
-    flight.until("")
+    with suppress(AssertionError):
+        flight.until("")
+    if flight.why:  # lost statuses may cancel the take-off, which must end on the ground too
+        flight.until("take-off cancelled")
     flight.velocity = (0.7, -0.3, 0.0)
     for apart, gap in gaps:
         flight.wait(apart)
