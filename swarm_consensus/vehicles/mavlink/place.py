@@ -57,6 +57,7 @@ class WorldTransform:
         self._datum: float | None = None  # m above sea level, of the estimator's zero by the receiver at that time
         self.datum_accuracy = 0.0  # m, its standard deviation
         self.drift = 0.0  # m, by which the receiver's altitude has risen above the odometry since then
+        self.hidden = 0.0  # m, allowance for further drift that the receiver's latency hides in a climb or descent
         self._pad: float | None = None  # m, the barometer's altitude on the ground
         self.stray = 0.0  # m, by which the odometry's height above the ground exceeds the barometer's
         self._since: float | None = None  # when the estimator first had a position but no global origin
@@ -74,6 +75,7 @@ class WorldTransform:
             if grounded or self._datum is None:
                 self._datum, self.datum_accuracy = datum, gnss.vertical
             self.drift = _followed(self.drift, datum - self._datum, slack)
+            self.hidden = min(slack, NOISE)
         if telemetry.altitudes is not None and self._ground is not None:
             barometer, height = telemetry.altitudes[0], telemetry.altitudes[1] + self._ground
             if self._pad is None:
@@ -207,7 +209,7 @@ class Accuracy:
                 shift = max(shift, self._apart)
             receiver = math.hypot(gnss.vertical, transform.datum_accuracy if self._level else 0.0)
             if not self._level or 0.0 < receiver <= PRECISE:
-                vertical, rise = max(vertical, receiver), max(rise, abs(transform.drift))
+                vertical, rise = max(vertical, receiver), max(rise, abs(transform.drift) + transform.hidden)
             elif math.isfinite(height := transform.rise(telemetry, 0.0)):
                 stray = max(abs(transform.stray) - rise, 0.0)  # it includes the resets
                 vertical = max(vertical, (NOISE + SCALE * abs(height) + stray) / VERTICAL_95)
