@@ -88,7 +88,7 @@ class NearZone:
         covered = (beams[kept, None] + spread) % round(math.tau / scan.step)
         point, beam = np.nonzero(np.isin(covered, np.flatnonzero(ranges == math.inf)))
         np.minimum.at(ranges, covered[point, beam], np.abs(points[kept][point] - here))
-        # Free space has no margin across the beams, so the outline of a stationary obstacle can lie just within it.
+        # An error across its beam can put the return of a stationary obstacle just within the known free space.
         across = 1j * np.exp(1j * scan.angles()) * (self._model.error + scan.blur * np.nan_to_num(ranges, posinf=0.0))
         places = ends + np.outer((-1.0, 0.0, 1.0), across)
         self._movers = ends[shapely.contains_xy(known, places.real, places.imag).all(axis=0)]

@@ -53,7 +53,7 @@ class Perception:
         self._lookout = lookout + self._stopping + speed * self._age
         self._memory = ScanMemory(self._models, vehicle.radius + vehicle.reach if vehicle.dims == 3 else math.inf)
         self._zones = [NearZone(model, speed * model.timeout, vehicle.radius) for model in self._models]
-        # What such a scanner does not see is an obstacle in its near zone, and turning does not show it.
+        # A full-turn scanner with a near zone misses only what is too near, so turning the robot would not show it.
         self._is_surrounding = any(
             each.min_range > vehicle.radius and each.field_of_view >= math.tau and not each.mask
             for each in self._models
