@@ -85,6 +85,7 @@ nav:
       - design.md
       - guarantees.md
       - traffic.md
+      - airtime.md
       - averaging.md
       - graphs.md
       - optimization.md

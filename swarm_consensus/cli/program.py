@@ -304,6 +304,12 @@ def _check(args: argparse.Namespace) -> int:
             sys.stdout.writelines(f"{name}: {line}\n" for line in consequences(scenario))
             sys.stdout.writelines(f"{name}: note: {note}\n" for note in weaker(scenario))
             sys.stderr.writelines(f"swarm: warning: {name}: {warning}\n" for warning in takeoff_warnings(scenario))
+            if scenario.radio.rate_mbit_s is not None:
+                from swarm_consensus.run.airtime import predict_airtime  # noqa: PLC0415 - loads the simulator
+
+                prediction, crowded = predict_airtime(scenario)
+                sys.stdout.write(f"{name}: {prediction}\n")
+                sys.stderr.write(f"swarm: warning: {name}: {crowded}\n" if crowded else "")
         except InputError as error:
             problems += error.problems
     if problems:

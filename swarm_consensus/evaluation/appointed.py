@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from swarm_consensus.evaluation.airtime import AirtimeJudge
 from swarm_consensus.evaluation.assumptions import AssumptionJudge
 from swarm_consensus.evaluation.fleet import HandlingJudge, SidesJudge
 from swarm_consensus.evaluation.judge import Judge, Tell
@@ -39,6 +40,8 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
     judges: list[Judge] = [FaultJudge(robots)]
     if scenario.power_faults or scenario.control.starts == "anywhere":
         judges.append(HandlingJudge(robots, tell))
+    if scenario.radio.rate_mbit_s is not None:
+        judges.append(AirtimeJudge([robot.name for robot in robots], scenario.control.rate_hz))
     if expect.one_side_moves is not None:
         judges.append(SidesJudge(scenario, robots))
     if expect.covered_within_m or expect.coverage_rms_m:

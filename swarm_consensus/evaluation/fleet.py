@@ -81,7 +81,7 @@ class LinkedGroups:
     """
 
     def __init__(self, scenario: Scenario, names: Sequence[str]) -> None:
-        self._names, self._range = names, scenario.radio.range_m
+        self._names, self._range, self._attenuation = names, scenario.radio.range_m, scenario.radio.attenuation
         self._walls = [(wall.polygon, wall.height) for wall in blocking(scenario)]
         self._group = np.arange(len(names))
         self._seen: tuple[object, object] = (None, None)  # the links and the power at the last update
@@ -99,7 +99,7 @@ class LinkedGroups:
         position = record.truth.position
         linked = (distances(position) <= self._range) & alive & alive[:, None]
         first, second = np.nonzero(linked)
-        linked[first, second] = ~cut_by_walls(position[first], position[second], self._walls)
+        linked[first, second] = ~cut_by_walls(position[first], position[second], self._walls, self._attenuation)
         part = _components(linked)
         eldest = np.unique(self._group, return_index=True)[1]
         cut_off = np.flatnonzero(part != part[eldest[self._group]]).tolist()

@@ -121,7 +121,7 @@ class Monitor:
         self.frames = FrameNetwork(self.names, round(control.max_age_s * control.rate_hz), self.add_event)
         self.judges = (self.frames, *self._appoint(robots))
         self._sight = SightLines([(wall.polygon, wall.height) for wall in blocking(scenario)])
-        self._graph = RadioGraph(count, radio_range, self._sight)
+        self._graph = RadioGraph(count, radio_range, SightLines(self._sight.walls, scenario.radio.attenuation))
         self._pairs = all_pairs(self._graph.living)
         self._goals, self._goalless = _goals(scenario, robots)
         self._base = base_of(scenario)

@@ -74,13 +74,13 @@ def _failed(series: Series) -> Any:
 
 
 def final_links(scenario: Scenario, series: Series) -> list[tuple[int, int]]:
-    """Return the pairs of live robots in radio range at the last tick, with line of sight if walls block the radio."""
+    """Return the pairs of live robots in radio range at the last tick, unless walls block the radio between them."""
     position: Array = series["path"][-1]
     alive = ~_failed(series)
     linked = np.triu((distances(position) <= scenario.radio.range_m) & alive & alive[:, None], 1)
     first, second = np.nonzero(linked)
     walls = [(wall.polygon, wall.height) for wall in blocking(scenario)]
-    seen = ~cut_by_walls(position[first], position[second], walls)
+    seen = ~cut_by_walls(position[first], position[second], walls, scenario.radio.attenuation)
     return list(zip(first[seen].tolist(), second[seen].tolist(), strict=True))
 
 

@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.stretch import Ends, Stretch, moments
-from swarm_consensus.network.walls import Wall, cut_by_walls
+from swarm_consensus.network.walls import Attenuation, Wall, cut_by_walls
 
 _MANY = 64  # number of robots from which tracking one eigenvalue takes half the time of computing all
 _BELOW = 0.1  # largest decrease between consecutive graphs that can be tracked
@@ -102,11 +102,11 @@ def _factor(matrix: Array, shift: float) -> tuple[Array, int]:
 class SightLines:
     """Tests the lines between robots against the walls that block the radio; `walls` may be empty.
 
-    The exact test runs only for lines that may have reached a wall.
+    The exact test runs only for lines that may have reached a wall. With `attenuation`, short lines pass through walls.
     """
 
-    def __init__(self, walls: Sequence[Wall]) -> None:
-        self.walls = walls
+    def __init__(self, walls: Sequence[Wall], attenuation: Attenuation | None = None) -> None:
+        self.walls, self._attenuation = walls, attenuation
         self._union = shapely.union_all([shapely.Polygon(corners) for corners, _ in walls])
         shapely.prepare(self._union)
 
@@ -123,7 +123,7 @@ class SightLines:
         close = self._clear(moves.start[period, ends[0]], moves.start[period, ends[1]]) <= moves.moved[period]
         period, ends = period[close], ends[:, close]
         first, second = (moves.path[period, :, end].reshape(-1, 3) for end in ends)
-        cut[unsure[close]] = cut_by_walls(first, second, self.walls).reshape(-1, cut.shape[1])
+        cut[unsure[close]] = cut_by_walls(first, second, self.walls, self._attenuation).reshape(-1, cut.shape[1])
         return cut
 
     def _clear(self, first: Array, second: Array) -> Array:

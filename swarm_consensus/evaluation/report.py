@@ -225,10 +225,12 @@ def _page(folder: Path, scenario: Scenario, verdict: Verdict, series: plots.Seri
 def summary(scenario: Scenario) -> str:
     """Summarise the robots, radio, mission, duration and faults in one line."""
     radio = scenario.radio
+    walls = "walls block the radio" if radio.wall_loss_db is None else f"{radio.wall_loss_db:g} dB per wall"
     parts = [
         _vehicles(scenario),
         f"radio range {radio.range_m:g} m, {radio.loss:.0%} loss, {1000 * radio.delay_s:g} ms delay",
-        *(["walls block the radio"] if radio.walls == "block" else []),
+        *([] if radio.rate_mbit_s is None else [f"{radio.rate_mbit_s:g} Mbit/s shared"]),
+        *([walls] if radio.walls == "block" else []),
         f"mission {scenario.mission.behaviour}",
         *(phrase for system in systems_of(scenario) for phrase in system.summary(scenario)),
         f"{scenario.duration_s:g} s" if scenario.duration_s < LARGEST else "no time limit",

@@ -1,7 +1,8 @@
-"""The simulated radio channel: range, line of sight, packet loss, latency, duplication and reordering.
+"""The simulated radio channel: range, walls, airtime, packet loss, latency, duplication and reordering.
 
-All robots send one frame per tick, at the same time. Every tick consumes the same number of random values for each
-ordered pair of robots, whether or not a frame is sent, so two runs with one seed differ only where their robots do.
+All robots send one frame per tick: at the same time if airtime is free, and otherwise staggered, as real nodes do.
+Every tick consumes the same number of random values for each ordered pair of robots, whether or not a frame is sent, so
+two runs with one seed differ only where their robots do.
 """
 
 from __future__ import annotations
@@ -15,7 +16,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.network.walls import Wall, cut_by_walls
+from swarm_consensus.network.airtime import SharedMedium, Wifi
+from swarm_consensus.network.stagger import phase
+from swarm_consensus.network.walls import Attenuation, Wall, cut_by_walls
 
 REORDER_PERIODS = 3.0  # maximum extra delay of a reordered frame, in periods
 _ROUNDED = 1e-6  # periods; rounding tolerance of an arrival time
@@ -49,6 +52,8 @@ class ChannelModel:
     duplicate: float = 0.0  # probability of a second copy, one period later and with its own jitter
     reorder: float = 0.0  # probability of an extra delay of up to `REORDER_PERIODS`
     partitions: tuple[Outage, ...] = field(default=())
+    wifi: Wifi | None = None  # None: airtime is free
+    attenuation: Attenuation | None = None  # None: one wall blocks a frame
 
 
 class _Arrivals(NamedTuple):
@@ -67,7 +72,10 @@ class Channel:
         self._model = model
         self._rng = rng
         self._due: dict[int, list[_Arrivals]] = {}
-        self._counts = dict.fromkeys(_CAUSES, 0)
+        self._counts = dict.fromkeys(_CAUSES if model.wifi is None else (*_CAUSES, "congested", "collided"), 0)
+        self._medium = None if model.wifi is None else SharedMedium(model.wifi, model.period, rng.spawn(1)[0])
+        # (n,) share of the last period that each node's own frame and those that reach it needed; None if it is free
+        self.airtime: Array | None = None
         self._skip: Callable[[int], object] = getattr(rng.bit_generator, "advance", rng.random)
         twice, late = model.duplicate > 0.0, model.reorder > 0.0
         self._used = (model.jitter > 0.0, twice, twice and model.jitter > 0.0, late, late)
@@ -79,7 +87,8 @@ class Channel:
     def counts(self) -> dict[str, int]:
         """Frame counts so far, one per frame and receiver.
 
-        sent + duplicated = delivered + lost + out_of_range + walls + partition + dead + `in_flight`.
+        sent + duplicated = delivered + lost + out_of_range + walls + partition + dead + `in_flight`, and on a shared
+        channel + congested + collided.
         """
         return dict(self._counts)
 
@@ -111,9 +120,12 @@ class Channel:
             open_ = self._keep(open_, works[:, None] & works, "partition")
         if model.walls:
             open_ = self._keep(open_, self._in_sight(open_, position), "walls")
+        arrival: Array | float = now + model.delay
+        if self._medium is not None:
+            open_, end = self._share(now, frames, sends, open_)
+            arrival = np.broadcast_to(end[:, None] + model.delay, open_.shape)
         if model.loss:
             open_ = self._keep(open_, lost >= model.loss, "lost")
-        arrival: Array | float = now + model.delay
         again = None
         if model.duplicate:
             again = open_ & (twice < model.duplicate)
@@ -161,6 +173,20 @@ class Channel:
         self._counts["dead"] += len(source) - delivered
         return received
 
+    def _share(
+        self, now: float, frames: Sequence[bytes | None], sends: NDArray[np.bool_], reaches: NDArray[np.bool_]
+    ) -> tuple[NDArray[np.bool_], Array]:
+        """Contend for the channel. Return the pairs whose frame survives, and when each transmission ends, s."""
+        wifi, period = self._model.wifi, self._model.period
+        assert wifi is not None
+        assert self._medium is not None
+        tick, size = round(now / period), np.array([len(frame or b"") for frame in frames], dtype=float)
+        ready = now + period * np.array([phase(node, tick) for node in range(len(frames))])
+        needs = sends * wifi.airtime(size) / period
+        self.airtime = needs + (needs[:, None] * reaches).sum(axis=0)
+        end, clear = self._medium.contend(np.where(sends, ready, np.inf), size, reaches)
+        return self._keep(self._keep(reaches, np.isfinite(end)[:, None], "congested"), clear, "collided"), end
+
     def _draw(self, count: int, *, lossy: bool) -> list[Array]:
         """Return six (n, n) arrays of random values. The generator skips those that the model does not use."""
         found, over = [], 0
@@ -192,7 +218,7 @@ class Channel:
     def _in_sight(self, open_: NDArray[np.bool_], position: Array) -> NDArray[np.bool_]:
         sight = np.ones_like(open_)
         first, second = np.nonzero(np.triu(open_ | open_.T))  # line of sight is symmetric
-        seen = ~cut_by_walls(position[first], position[second], self._model.walls)
+        seen = ~cut_by_walls(position[first], position[second], self._model.walls, self._model.attenuation)
         sight[first, second] = sight[second, first] = seen
         return sight
 

@@ -1,4 +1,4 @@
-"""Line-of-sight tests against walls."""
+"""Which radio paths walls block, by line of sight or by attenuation."""
 
 from __future__ import annotations
 
@@ -12,12 +12,18 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array
 
 Wall = tuple[Array, float]  # corners (m, 2) in m, and height in m
+Attenuation = tuple[float, float]  # the radio's range without walls, m, and the loss per wall, dB
+PATH_LOSS_EXPONENT = 3.0  # of the log-distance model; ns-3's default
+_TOUCHING = 1e-6  # m; obstacles that are this close along a path are one wall
 
 
-def cut_by_walls(start: Array, end: Array, walls: Sequence[Wall]) -> NDArray[np.bool_]:
+def cut_by_walls(
+    start: Array, end: Array, walls: Sequence[Wall], attenuation: Attenuation | None = None
+) -> NDArray[np.bool_]:
     """Return which segments a wall blocks, shape (k,). Touching a wall's side blocks; touching its top does not.
 
-    `start` and `end` have shape (k, 3), m. Walls are prisms on the ground.
+    `start` and `end` have shape (k, 3), m. Walls are prisms on the ground. With `attenuation`, k walls of L dB block
+    only a segment that is longer than range * 10^(-k L / (10 n)), where n is `PATH_LOSS_EXPONENT`.
     """
     cut = np.zeros(len(start), dtype=bool)
     if not (len(start) and walls):
@@ -29,11 +35,32 @@ def cut_by_walls(start: Array, end: Array, walls: Sequence[Wall]) -> NDArray[np.
     if not len(wall):
         return cut
     inside = shapely.intersection(paths[crossing], polygons[wall])
+    if attenuation is not None:  # a path can enter a concave obstacle more than once
+        inside, whole = shapely.get_parts(inside, return_index=True)
+        wall, crossing = wall[whole], crossing[whole]
     points, part = shapely.get_coordinates(inside, return_index=True)
     segment = crossing[part]
     low = _height_at(points, start[segment], end[segment]) < heights[wall[part]]
     cut[segment[low]] = True
-    return cut
+    if attenuation is None or not cut.any():
+        return cut
+    along = np.linalg.norm(points - start[segment, :2], axis=1)
+    enters, leaves = np.full(len(inside), np.inf), np.zeros(len(inside))
+    np.minimum.at(enters, part, along)
+    np.maximum.at(leaves, part, along)
+    met = np.unique(part[low])
+    count = _separate(crossing[met], enters[met], leaves[met], len(start))
+    reach = attenuation[0] * 10.0 ** (-count * attenuation[1] / (10.0 * PATH_LOSS_EXPONENT))
+    return np.asarray(cut & (np.linalg.norm(end - start, axis=1) > reach))
+
+
+def _separate(segment: NDArray[np.intp], enters: Array, leaves: Array, segments: int) -> NDArray[np.intp]:
+    """Return the number of disjoint stretches on each segment, given intervals along them in m."""
+    offset = segment * (leaves.max() + 1.0)  # lays the segments end to end
+    order = np.argsort(enters + offset)
+    reached = np.maximum.accumulate((leaves + offset)[order])
+    is_new = (enters + offset)[order] > np.append(-np.inf, reached[:-1]) + _TOUCHING
+    return np.bincount(segment[order[is_new]], minlength=segments)
 
 
 @lru_cache(maxsize=1024)

@@ -420,6 +420,7 @@ class Engine:
             leaving=self._clean,
             off_site=self.off_site,
             carried=self._carried,
+            airtime=self.airtime,
             **record_fields(self.devices),
         )
         for observer in self.observers:
@@ -429,6 +430,11 @@ class Engine:
     def radio_counts(self) -> Mapping[str, int]:
         """Frame counts so far, by outcome."""
         return self._channel.counts
+
+    @property
+    def airtime(self) -> Array | None:
+        """The share of the last period that frames needed at each robot, (n,); None if airtime is free."""
+        return None if self._channel.airtime is None else self._channel.airtime[: len(self.robots)]
 
 
 Simulation = Engine  # the name in versions 0.1 and 0.2

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from swarm_consensus.network.airtime import Wifi
 from swarm_consensus.network.channel import ChannelModel, Outage
 from swarm_consensus.scenario import Fault, Partition, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
@@ -30,7 +31,15 @@ def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot], antennas: i
         reorder=radio.reorder,
         period=1.0 / scenario.control.rate_hz,
         partitions=tuple(outages),
+        wifi=wifi_of(scenario),
+        attenuation=radio.attenuation,
     )
+
+
+def wifi_of(scenario: Scenario) -> Wifi | None:
+    """Return the timing of a scenario's shared channel; None if its airtime is free."""
+    radio = scenario.radio
+    return None if radio.rate_mbit_s is None else Wifi.at(radio.rate_mbit_s, radio.header_bytes)
 
 
 def _outage(partition: Partition, robots: Sequence[PlacedRobot], antennas: int) -> Outage:

@@ -44,6 +44,7 @@ class TickRecord(Struct, frozen=True):
     leaving: frozenset[int] = frozenset()  # robots that are shutting down cleanly, or have done so and are off
     off_site: frozenset[int] = frozenset()  # robots whose `truth` is that of the depot
     carried: frozenset[int] = frozenset()  # robots that were carried since the last tick
+    airtime: Array | None = None  # (n,) share of this period that frames need at each robot; None if airtime is free
 
     def observed(self, kind: type[_Observation]) -> list[_Observation]:
         """Return the devices' observations of one class."""

@@ -96,3 +96,29 @@ def test_agrees_with_sampling_the_segment(start: tuple[float, ...], end: tuple[f
         share = np.linspace(0.0, 1.0, 8001)[:, None]
         px, py, pz = (first + share * (second - first)).T
         assert ((abs(px - 1.5) < x.max() + 0.01) & (abs(py) < y.max() + 0.01) & (pz < 2.01)).any()
+
+
+def slab(left: float, right: float, height: float = 3.0):
+    return np.array([[left, -1.0], [right, -1.0], [right, 1.0], [left, 1.0]]), height
+
+
+U_SHAPE = np.array([[1, -1], [4, -1], [4, 1], [3, 1], [3, -0.5], [2, -0.5], [2, 1], [1, 1]], dtype=float), 3.0
+
+
+@pytest.mark.parametrize(
+    ("walls", "count"),
+    [
+        ([slab(1, 2, height=0.5)], 0),
+        ([slab(1, 2)], 1),
+        ([slab(2, 3), slab(1, 2)], 1),  # touching
+        ([slab(1, 4), slab(2, 2.5), slab(3, 3.5)], 1),  # nested
+        ([slab(1, 2), slab(3, 4)], 2),
+        ([slab(1, 2), slab(2, 3, height=0.5), slab(3, 4)], 2),
+        ([U_SHAPE], 2),
+    ],
+)
+def test_every_separate_wall_shortens_the_range(walls, count):
+    reach = 80.0 * 10 ** (-count * 9 / 30)
+    near, far = [0.99 * reach, 0.0, 1.0], [1.01 * reach, 0.0, 1.0]
+    start, end = np.array([[0.0, 0.0, 1.0]] * 2 + [near, far]), np.array([near, far] + [[0.0, 0.0, 1.0]] * 2)
+    assert cut_by_walls(start, end, walls, (80.0, 9.0)).tolist() == [False, count > 0] * 2

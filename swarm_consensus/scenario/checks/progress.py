@@ -104,7 +104,8 @@ def _in_contact(scenario: Scenario) -> tuple[_Links, _Links]:
     position = np.array([robot.position for robot in place(scenario, np.random.default_rng(0))])
     likely = distances(position) <= scenario.radio.range_m
     first, second = np.nonzero(np.triu(likely, 1))
-    cut = cut_by_walls(position[first], position[second], [(wall.polygon, wall.height) for wall in blocking(scenario)])
+    walls = [(wall.polygon, wall.height) for wall in blocking(scenario)]
+    cut = cut_by_walls(position[first], position[second], walls, scenario.radio.attenuation)
     likely[first[cut], second[cut]] = likely[second[cut], first[cut]] = False
     entries = [entry for entry in scenario.robots for _ in names_of(entry)]
     models = [model_of(scenario, entry.vehicle) for entry in entries]

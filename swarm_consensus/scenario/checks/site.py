@@ -148,10 +148,11 @@ def _sight_problems(scenario: Scenario) -> Iterator[str]:
     models = {entry.name or entry.group: model_of(scenario, entry.vehicle) for entry in scenario.robots}
     unfit = [name for name, model in models.items() if model.dims == 3 or not model.scanners]
     if walls and unfit:
+        without = "" if scenario.radio.wall_loss_db is None else " (without radio.wall_loss_db, which implies block)"
         yield (
             f"obstacles[{walls[0]}].known is false and radio.walls is block, but '{unfit[0]}' is not a rover with a "
             "scanner, so its links cannot be kept clear of that obstacle; use such a rover, or set known to true, "
-            "radio.walls to pass or control.redundancy to 0"
+            f"radio.walls to pass{without} or control.redundancy to 0"
         )
 
 

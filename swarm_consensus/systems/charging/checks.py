@@ -114,7 +114,9 @@ def _claim_problems(scenario: Scenario, given: Claims) -> Iterator[str]:
                 "rename one of them"
             )
     if scenario.radio.walls == "block" and scenario.obstacles:
-        yield "radio.walls is block, so obstacles may cut a robot off from a dock; with claims it must be pass"
+        without = "" if scenario.radio.wall_loss_db is None else ", without radio.wall_loss_db, which implies block"
+        repair = f"with claims it must be pass{without}"
+        yield f"radio.walls is block, so obstacles may cut a robot off from a dock; {repair}"
 
 
 def _range_problems(scenario: Scenario) -> Iterator[str]:
