@@ -12,6 +12,7 @@ ORDER = b"SO"  # an operator's signed order, from a ground station
 RULING = b"SJ"  # an executor's reply about a job
 DOCK = b"SD"  # a reply from a dock that arbitrates its own access
 NOTICE = b"SF"  # a change of the fleet, signed by the fleet key
+REPORTS = b"SR"  # calls of ground stations, and the reports that answer them
 PacketHandler: TypeAlias = Callable[[bytes], None]
 
 

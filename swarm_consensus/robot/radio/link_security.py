@@ -139,6 +139,7 @@ class FrameVerifier:
     """Verifies frames for a passive receiver, such as a ground station. `group` is the group key, if one is used."""
 
     def __init__(self, trust: Trust | None, group: bytes, shelf: MarkShelf) -> None:
+        self.trust, self.group = trust, group
         sealed = trust is not None and trust.seal != "none"
         self._opener = opener(NOBODY, trust, group, shelf) if trust is not None and sealed else None
 

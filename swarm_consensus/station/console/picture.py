@@ -11,13 +11,16 @@ import numpy as np
 
 from swarm_consensus.evaluation.ground_map import map_of
 from swarm_consensus.graph import components
-from swarm_consensus.network.frame import Frame, unpack_ids
+from swarm_consensus.network.frame import FARTHEST, Frame, pack_ids, unpack_ids
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.station.relay.packets import period_of
 
 SILENT_S = 3.0  # s without a frame, after which a robot counts as out of radio range
+MISSED = 4  # periods without a report, after which a robot that reports on the radio counts as silent
+GAP_S = 1.25  # s without a frame or a message on the status topic, after which a robot is asked to report
 RECEPTION_S = 5.0  # s over which the share of received frames is measured
 _MIN_SPEED = 0.02  # m/s; a slower robot keeps its last heading
 
@@ -37,7 +40,10 @@ class SwarmPicture:
         self._arrivals: list[deque[float]] = []  # s, of each robot's frames within `RECEPTION_S`
         self._first: dict[int, float] = {}  # s, arrival of each robot's first frame
         self._heading: list[float] = []  # rad, direction of the last observed motion
-        self._received: list[float] = []  # s, arrival of each robot's last frame
+        self._received: list[float] = []  # s, time of each robot's last position, from a frame or a report
+        self._limits: list[float] = []  # s, age at which each robot's data is stale
+        self._published: dict[int, float] = {}  # s, arrival of the last message on each robot's status topic
+        self.via: dict[int, int] = {}  # for a robot whose position is relayed: the robot that delivered it
         self._maintained: list[frozenset[int]] = []
         self._parts: tuple[tuple[int, ...], list[int]] = ((), [])
         self.status: dict[int, Status] = {}
@@ -53,6 +59,7 @@ class SwarmPicture:
         self._arrivals += [deque(maxlen=math.ceil(RECEPTION_S * self._rate)) for _ in range(more)]
         self._heading += [0.0] * more
         self._received += [-math.inf] * more
+        self._limits += [SILENT_S] * more
         self._maintained += [frozenset()] * more
         self._parts = ((), [])
 
@@ -61,10 +68,15 @@ class SwarmPicture:
         robot = frame.sender
         if robot >= len(self.names):
             return
-        self.frames[robot], self._received[robot] = frame, now
         self._arrivals[robot].append(now)
         self._first.setdefault(robot, now)
         self._tick = frame.tick
+        self.via.pop(robot, None)
+        self._locate(frame, now)
+
+    def _locate(self, frame: Frame, at: float) -> None:
+        robot = frame.sender
+        self.frames[robot], self._received[robot] = frame, at
         east, north, _ = frame.velocity
         if math.hypot(east, north) > _MIN_SPEED:
             self._heading[robot] = math.atan2(north, east)
@@ -74,30 +86,57 @@ class SwarmPicture:
         if name in self.names:
             robot = self.names.index(name)
             self.status[robot], self._status_at[robot] = status, now
-            self._stages = dict(status.members)
+            self._stages, self._limits[robot], self._published[robot] = dict(status.members), SILENT_S, now
+
+    def take_report(self, robot: int, status: Status, at: float, via: int | None) -> None:
+        """Update from a status that came over the radio, and was valid at the time `at`.
+
+        `via` is the robot that delivered it; None if its author has no position yet. Frames take precedence.
+        """
+        if at >= self._status_at.get(robot, -math.inf):
+            self.status[robot], self._status_at[robot], self._stages = status, at, dict(status.members)
+            self._limits[robot] = MISSED * period_of(len(self.names), self._rate) / self._rate
+        is_newer = at > max(self._received[robot], self._last_frame(robot) + GAP_S / 2)
+        if via is not None and is_newer and (np.abs([status.reference, status.velocity]) <= FARTHEST).all():
+            held = pack_ids(self.names.index(name) for name in status.held if name in self.names)
+            position, velocity = tuple(status.reference.tolist()), tuple(status.velocity.tolist())
+            self._locate(Frame(robot, 0, self._tick, position, velocity, held, False), at)
+            self.via[robot] = via
+
+    def _last_frame(self, robot: int) -> float:
+        return self._arrivals[robot][-1] if self._arrivals[robot] else -math.inf
+
+    def indirect(self, now: float) -> list[int]:
+        """Return the robots whose frames or status topic do not arrive, so that only reports can show them."""
+        last = [min(self._last_frame(robot), self._published.get(robot, -math.inf)) for robot in range(len(self.names))]
+        return [robot for robot, at in enumerate(last) if now - at > GAP_S]
 
     def has_restarted(self, frame: Frame) -> bool:
         """Return whether a frame, not yet taken, shows that a simulation has begun again."""
         return frame.tick < self._tick - SILENT_S * self._rate
 
     def age(self, robot: int, now: float) -> float:
-        """Return the time since a robot's last frame, s; infinite before the first."""
+        """Return the age of a robot's position, s; infinite before the first."""
         return now - self._received[robot]
 
+    def is_heard(self, robot: int, now: float) -> bool:
+        """Return whether a robot's position is recent."""
+        return now - self._received[robot] <= self._limits[robot]
+
     def heard(self, now: float) -> list[int]:
-        """Return the robots that are in radio range."""
-        return [robot for robot, at in enumerate(self._received) if now - at <= SILENT_S]
+        """Return the robots that are in radio range, of the station or of robots that relay for them."""
+        return [robot for robot in range(len(self.names)) if self.is_heard(robot, now)]
 
     def fresh_status(self, robot: int, now: float) -> Status | None:
-        """Return a robot's status, unless it is older than `SILENT_S`."""
-        return self.status[robot] if now - self._status_at.get(robot, -math.inf) <= SILENT_S else None
+        """Return a robot's status, unless it is stale."""
+        return self.status[robot] if now - self._status_at.get(robot, -math.inf) <= self._limits[robot] else None
 
     def place(self, robot: int) -> tuple[float, float, float] | None:
         """Return a robot's last setpoint, m, with its measured altitude: a take-off reserves the space above it."""
         frame, status = self.frames.get(robot), self.status.get(robot)
         if frame is None:
             return None
-        is_current = self._status_at.get(robot, -math.inf) >= self._received[robot] - SILENT_S
+        is_current = self._status_at.get(robot, -math.inf) >= self._received[robot] - self._limits[robot]
         x, y, z = frame.position
         return x, y, status.altitude if is_current and status is not None and status.altitude is not None else z
 
@@ -121,8 +160,7 @@ class SwarmPicture:
         leaving = {self.names[robot]: "left" for robot, status in self.status.items() if status.reason is Reason.LEFT}
         stages = (self._stages.get(name) or leaving.get(name, "") for name in self.names)
         return [
-            stage if stage != "joining" and now - at > SILENT_S else ""
-            for stage, at in zip(stages, self._received, strict=True)
+            stage if stage != "joining" and not self.is_heard(robot, now) else "" for robot, stage in enumerate(stages)
         ]
 
     def is_silent(self, now: float) -> bool:
@@ -131,7 +169,7 @@ class SwarmPicture:
 
     def heard_last(self) -> str:
         """Return the name of the robot whose frame arrived last."""
-        return self.names[max(range(len(self.names)), key=self._received.__getitem__)]
+        return self.names[max(range(len(self.names)), key=self._last_frame)]
 
     def moment(self, now: float) -> dict[str, Any]:
         """Return the positions and links that the page draws several times a second.

@@ -9,7 +9,7 @@ from typing import Any, Literal, TypeAlias
 from swarm_consensus.robot.messages import Fix, LifeState, Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.station.console.alarms import Concern
-from swarm_consensus.station.console.picture import SILENT_S, SwarmPicture
+from swarm_consensus.station.console.picture import SwarmPicture
 
 Checks: TypeAlias = Sequence[tuple[bool, str]]
 """Preflight results: whether each check has passed, and its text."""
@@ -73,7 +73,7 @@ class RobotList:
     def _silence(self, robot: int) -> str:
         """Return why no frame of a robot is accepted; '' if one is, or if it has no position to send yet."""
         age, status = self._picture.age(robot, self._now), self._picture.fresh_status(robot, self._now)
-        if age <= SILENT_S:
+        if self._picture.is_heard(robot, self._now):
             return ""
         if robot in self._refused or None in self._refused:
             return "its frames are refused"
@@ -93,7 +93,7 @@ class RobotList:
             level, activity = "warning", "its status is not received"
         else:
             level, activity = level_of(name, status, speed), activity_of(status, speed)
-        checks = self._checks.get(name, ())
+        checks, via = self._checks.get(name, ()), picture.via.get(robot, robot)
         if all(passed for passed, _ in checks):  # otherwise they explain the robot's own result
             checks = [*_own_checks(status), *checks]
         return {
@@ -102,8 +102,10 @@ class RobotList:
             "level": level,
             "gone": gone,
             "age": _rounded(age, 1),
+            "stale": not picture.is_heard(robot, now),
+            "via": None if via == robot else picture.names[via],
             "altitude": None if place is None else _rounded(place[2], 1),
-            "speed": _rounded(picture.speed(robot, now), 2) if age <= SILENT_S else None,
+            "speed": _rounded(picture.speed(robot, now), 2) if picture.is_heard(robot, now) else None,
             "link": {
                 "station": _rounded(picture.reception(robot, now), 2),
                 "neighbours": None if status is None else _rounded(status.reception, 2),

@@ -215,6 +215,23 @@ class ConsoleStation:
                 self.picture.take_status(name, status, self._clock())
                 self.book.update({self.picture.names.index(name): status})
 
+    def take_report(self, robot: int, status: Status, age: float, via: int | None) -> None:
+        """Handle a status that came over the radio and is `age` s old; see `SwarmPicture.take_report`."""
+        with self._lock:
+            self.picture.take_report(robot, status, self._clock() - age, via)
+            self.book.update({robot: status})
+
+    def indirect(self) -> list[int]:
+        """Return the robots that the transport should ask for reports."""
+        with self._lock:
+            return self.picture.indirect(self._clock())
+
+    def running(self) -> dict[str, Status]:
+        """Return the recent statuses, by name."""
+        with self._lock:
+            found = {name: self.picture.fresh_status(i, self._clock()) for i, name in enumerate(self.picture.names)}
+        return {name: status for name, status in found.items() if status is not None}
+
     def take_preflight(self, name: str, checks: Checks) -> None:
         with self._lock:
             self._checks[name] = checks

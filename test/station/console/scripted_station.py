@@ -17,6 +17,8 @@ STATES = [
 ROW = STATES[0] | {
     "gone": "",
     "age": 0.1,
+    "stale": False,
+    "via": None,
     "altitude": 2.5,
     "speed": 1.2,
     "charge": 0.5,

@@ -337,7 +337,8 @@ def test_an_alarm_is_acknowledged_only_if_it_was_shown_and_stays_listed(
 def test_telemetry_preflight_and_every_operators_orders_are_shown(in_browser: Any, station: ScriptedStation) -> None:
     one, two, three = station.panels["robots"]
     one["preflight"] = [{"passed": True, "text": "keys"}, {"passed": False, "text": "clock is 9 s off"}]
-    two["age"] = 12.0
+    two |= {"age": 12.0, "stale": True, "via": "one"}
+    three["stale"] = True
     three |= dict.fromkeys(("age", "altitude", "speed", "charge", "gnss", "lambda2", "state", "reason"))
     fence = {"index": 8, "author": "carol", "action": "fence", "all": True, "robots": [0, 1, 2], "altitude": [1, 4]}
     station.panels["in_force"] = [HALT, fence | {"points": [[-4, -4], [4, -4], [0, 4]]}]
@@ -348,6 +349,7 @@ def test_telemetry_preflight_and_every_operators_orders_are_shown(in_browser: An
         async with visit(browser, console(station), token=False):
             assert await browser.value(texts(f"{row(0)} .value")) == ["2.5", "1.2", "50%", "±1.5", "90%"]
             assert await browser.value(texts(f"{row(2)} .value")) == [*"\N{EN DASH}" * 4, "90%"]
+            assert (await browser.value(texts(f"{row(1)} .value")))[-1] == "12 s"  # the age of a relayed position
             assert await browser.value(texts("#robots .stale th")) == ["two", "three"]
             await select(browser, 0)
             assert await browser.value(texts("#checks li")) == ["clock is 9 s off", "keys"]

@@ -301,3 +301,45 @@ def test_an_incomplete_action_is_not_run(request_: ActionRequest, problem: str) 
     with pytest.raises(InputError, match=problem):
         station.act(request_)
     assert station.act(ActionRequest("paint", (NAMES[0],), values={"colour": "red"})) == "red"
+
+
+def beyond_range(air: Airwaves, seconds: int, status: Status, via: int | None = 0) -> Any:
+    """Run with the third robot out of range, whose status is relayed once a second and takes 0.5 s."""
+    air.seals.pop(2, None)
+    air.status.pop(2, None)
+    for _ in range(seconds):
+        air.station.take_report(2, status, 0.5, via)
+        lists = air.run(1.0)
+    return lists
+
+
+def test_a_relayed_robot_is_shown_with_its_age_and_raises_an_alarm_once_its_reports_end() -> None:
+    air = Airwaves()
+    air.run(4.0)
+    assert air.station.indirect() == []
+    far = replace(MOVING, reference=np.array([40.0, 1.0, 2.5]), velocity=np.ones(3), held=(NAMES[1], "stranger"))
+    lists = beyond_range(air, 8, far)
+    row, moment = lists["robots"][2], air.station.moment()
+    assert (row["activity"], row["age"], row["via"], row["stale"]) == ("moving", 1.5, NAMES[0], False)
+    assert (moment["robots"][2], moment["links"]) == ([40.0, 1.0, 2.5, 0.79, 1.5, 0], [(0, 1), (1, 2)])
+    assert (lists["alarms"], air.station.indirect(), list(air.station.running())) == ([], [2], NAMES)
+    lists = air.run(3.0)
+    assert lists["robots"][2]["stale"]
+    assert [alarm["text"] for alarm in lists["alarms"]] == ["not heard for 4 s"]
+
+
+def test_frames_take_precedence_over_reports() -> None:
+    air = Airwaves()
+    air.run(1.0)
+    air.station.take_report(2, replace(MOVING, charge=0.5), 0.0, 0)
+    assert air.station.moment()["robots"][2][:2] == [2.0, 0.0]
+    row = air.station.lists()["robots"][2]
+    assert (row["charge"], row["via"]) == (0.5, None)
+
+
+@pytest.mark.parametrize(("x", "via"), [(0.0, None), (float("nan"), 0)])
+def test_a_report_without_a_position_puts_no_robot_on_the_map(x: float, via: int | None) -> None:
+    air = Airwaves()
+    booting = replace(MOVING, mode="no odometry", state=LifeState.BOOTING, reference=np.full(3, x))
+    assert beyond_range(air, 1, booting, via)["robots"][2]["activity"] == "no odometry"
+    assert air.station.moment()["robots"][2] is None

@@ -12,7 +12,7 @@ function factsOf(robot, place) {
     ["GNSS", gnss ? [gnss.fix, ...bounds].join(", ") : UNKNOWN],
     ["Reception", `here ${percent(link?.station)}, on board ${percent(link?.neighbours)}`],
     ["Links", `${link?.count ?? UNKNOWN} maintained, λ₂ ${fixed(robot.lambda2, 2)}`],
-    ["Last heard", robot.age === null ? "never" : `${duration(robot.age)} ago`],
+    ["Last heard", robot.age === null ? "never" : `${duration(robot.age)} ago${robot.via ? `, relayed by ${robot.via}` : ""}`],
   ];
 }
 

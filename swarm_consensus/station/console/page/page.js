@@ -10,7 +10,7 @@ import { extendPlots } from "./plots.js";
 import { Prompt } from "./prompt.js";
 import { showGiven, showInForce, showJournal, toggleJournal } from "./records.js";
 import { showReplay } from "./replay.js";
-import { RobotList, STALE_S } from "./robots.js";
+import { RobotList, isCurrent } from "./robots.js";
 
 const LATE_S = 1.5; // without an update for this long, the whole page is marked as stale
 
@@ -132,7 +132,7 @@ function showState() {
     write(get("state"), updatedAt === null ? "not connected" : `this picture is ${duration(age)} old`, "error");
     return;
   }
-  const heard = latest.moment.robots.filter((robot) => robot && robot[4] <= STALE_S);
+  const heard = latest.moment.robots.filter(isCurrent);
   const expected = latest.plan.robots.length - latest.robots.filter((robot) => robot.gone).length;
   const parts = new Set(heard.map((robot) => robot[5]).filter((part) => part >= 0)).size;
   const text = `${heard.length} of ${expected} robots heard${parts > 1 ? `, in ${parts} parts` : ""}`;

@@ -1,7 +1,7 @@
 // Small history plots of the swarm's connectivity, separation and battery level.
 
 import { fixed, get, make, write } from "./dom.js";
-import { STALE_S, isStale } from "./robots.js";
+import { isCurrent, isStale } from "./robots.js";
 
 const SAMPLES = 600; // five minutes at two updates per second
 const SVG = "http://www.w3.org/2000/svg";
@@ -15,7 +15,7 @@ function median(values) {
 }
 
 function smallestSeparation(places) {
-  const heard = places.filter((place) => place && place[4] <= STALE_S);
+  const heard = places.filter(isCurrent);
   let least = Infinity;
   heard.forEach(([x, y, z], i) => {
     for (const other of heard.slice(0, i)) least = Math.min(least, Math.hypot(x - other[0], y - other[1], z - other[2]));

@@ -2,13 +2,17 @@
 
 import { UNKNOWN, fixed, get, make, mark, percent, write } from "./dom.js";
 
-export const STALE_S = 3; // age at which a robot's values are marked as stale
 const LOW_CHARGE = 0.15;
 const POOR_LINK = 0.5; // share of frames received
 const OVERVIEW_FROM = 13; // robots; fewer are seen in the list itself
 
 export function isStale(robot) {
-  return robot.age === null || robot.age > STALE_S;
+  return robot.stale;
+}
+
+/** Return whether an entry of a moment is a recent position: a silent robot is in no network component. */
+export function isCurrent(place) {
+  return Boolean(place) && place[5] >= 0;
 }
 
 export function stateOf(robot) {
@@ -20,7 +24,7 @@ function warnBelow(value, least) {
 }
 
 /** Return the text and the level of each value column. */
-function columns({ altitude, speed, charge, gnss, link }) {
+function columns({ altitude, speed, charge, gnss, link, via, age }) {
   let fix = [UNKNOWN, ""];
   if (gnss?.fix === "good") fix = [gnss.horizontal ? `±${fixed(gnss.horizontal, 1)}` : "good", ""];
   else if (gnss) fix = [gnss.fix, "error"];
@@ -30,7 +34,7 @@ function columns({ altitude, speed, charge, gnss, link }) {
     [fixed(speed, 1), ""],
     [percent(charge), warnBelow(charge, LOW_CHARGE)],
     fix,
-    [percent(reception), warnBelow(reception, POOR_LINK)],
+    via ? [`${age < 10 ? fixed(age, 1) : fixed(age, 0)} s`, ""] : [percent(reception), warnBelow(reception, POOR_LINK)],
   ];
 }
 
