@@ -6,10 +6,13 @@ from launch.substitutions import LaunchConfiguration
 from launch_ros.actions import Node
 from launch_ros.parameter_descriptions import ParameterValue
 
+from swarm_consensus.network.link_settings import DESCRIPTIONS
+
 ARGUMENTS = {
     "keys": "key directory (default: $SWARM_KEYS or ~/.swarm/keys)",
     "swarm": "swarm name that signatures are bound to (default: the world's name)",
     "robot": "simulation only: the robot whose topics carry the requests",
+    **DESCRIPTIONS,
 }
 
 

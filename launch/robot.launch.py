@@ -22,6 +22,8 @@ from launch_ros.actions import Node
 from launch_ros.parameter_descriptions import ParameterValue
 
 from swarm_consensus.errors import InputError, SwarmError, nearest
+from swarm_consensus.network.link_settings import DESCRIPTIONS
+from swarm_consensus.ros.environment import on_board_variables
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES
@@ -90,6 +92,13 @@ def generate_launch_description() -> LaunchDescription:
             ),
             DeclareLaunchArgument("record_folder", default_value="", description="folder for the flight records"),
             DeclareLaunchArgument("record_mb", default_value="", description="size limit of the flight records, MB"),
+            *(DeclareLaunchArgument(name, default_value="", description=text) for name, text in DESCRIPTIONS.items()),
+            DeclareLaunchArgument(
+                "on_board",
+                default_value="",
+                choices=["", "true", "false"],
+                description="true: only frames leave this computer, and no ROS topic or service; default with udp",
+            ),
             DeclareLaunchArgument(
                 "driver",
                 default_value="",
@@ -151,9 +160,11 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         if not params.is_file():  # ROS would start the node without it
             raise InputError([f"params_file {params}: no such file"])
     texts = {"scenario": str(scenario), "robot": robot}  # these override params_file
-    texts |= {name: argument(name) for name in ("seal", "keys", "scan_frames", "record_folder") if argument(name)}
+    optional = ("seal", "keys", "scan_frames", "record_folder", *DESCRIPTIONS)
+    texts |= {name: argument(name) for name in optional if argument(name)}
     own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()}
-    own |= {name: argument(name) == "true" for name in ("rejoin", "goals", "record") if argument(name)}
+    own |= {name: argument(name) == "true" for name in ("rejoin", "goals", "record", "on_board") if argument(name)}
+    variables = on_board_variables() if own.get("on_board", argument("link") == "udp") else {}  # for the drivers
     if size := argument("record_mb"):
         if not size.isdecimal():
             raise InputError([f"record_mb:={size}: not a whole number of MB"])
@@ -178,6 +189,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
             namespace=robot,
             parameters=[*parameters, *clock],
             remappings=_remappings({name: argument(name) for name in TOPICS}, BASES.get(base, {})),
+            additional_env=variables or None,
             output="screen",
             on_exit=ended,
         )

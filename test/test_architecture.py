@@ -26,6 +26,7 @@ LAYERS = [
         "installed",
         "arrays",
         "cdr",
+        "datagram",
         "geodesy",
         "plugins",
         "moved",
@@ -103,11 +104,11 @@ def test_packages_import_only_from_lower_layers() -> None:
 
 @pytest.mark.slow
 def test_the_core_has_no_clock_no_socket_and_no_global_randomness() -> None:
-    impure = {"time", "datetime", "random", "socket", "threading", "asyncio", "subprocess"}
+    impure = {"time", "datetime", "random", "socket", "threading", "asyncio", "subprocess", "swarm_consensus.datagram"}
     users = {
         module_name(path)
         for path in modules()
-        if package_of(path) in CORE and any(name.partition(".")[0] in impure for name in imported(path))
+        if package_of(path) in CORE and any({name, name.partition(".")[0]} & impure for name in imported(path))
     }
     assert f"{TRANSPORTS[0]}.udp" in users  # the rule finds what it looks for
     assert {module for module in users if not module.startswith(TRANSPORTS)} == set()

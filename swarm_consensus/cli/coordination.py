@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from swarm_consensus.cli.background import add_background, background_of
+from swarm_consensus.cli.link import add_link, link_of
 from swarm_consensus.cli.live import add_live, is_live, live_journal, live_log, print_tables
 from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, day, seconds
 from swarm_consensus.errors import InputError, SwarmError
@@ -89,6 +90,7 @@ def _add_command(parser: argparse.ArgumentParser) -> None:
     _add_authentication(parser, "swarm run")
     parser.add_argument("--robot", default="", metavar="NAME", help="in a simulation: use this robot's radio topics")
     parser.add_argument("--wait", type=seconds, default=15.0, metavar="S", help="reply timeout, s (default: 15)")
+    add_link(parser)
     parser.set_defaults(command=_command)
 
 
@@ -125,6 +127,7 @@ def _add_console(parser: argparse.ArgumentParser) -> None:
         help="listen address (default: 127.0.0.1; 0.0.0.0 for all)",
     )
     parser.add_argument("--sim-time", action="store_true", help="the robots run in simulated time (/clock)")
+    add_link(parser)
     add_background(parser)
     parser.set_defaults(command=_console)
 
@@ -149,7 +152,7 @@ def _console(args: argparse.Namespace) -> int:
 
     keys = None if args.keys is None else Path(args.keys)
     where = find_world(args.world), args.operator, args.seal, keys, args.swarm, args.address, args.port
-    serve(ConsoleOptions(*where, args.sim_time), announce, partial(background_of, args))
+    serve(ConsoleOptions(*where, args.sim_time, link_of(args, where[0])), announce, partial(background_of, args))
     return SUCCESS
 
 
@@ -167,7 +170,7 @@ def _command(args: argparse.Namespace) -> int:
     def announce(ruling: Ruling) -> None:
         sys.stdout.write(said(ruling) + "\n")
 
-    ruling = ask_once(side, args.robot, args.wait, announce)
+    ruling = ask_once(side, args.robot, args.wait, announce, link_of(args, scenario))
     if ruling is None:
         sys.stderr.write(f"swarm: no reply within {args.wait:g} s; the order may still take effect\n")
     return SUCCESS if ruling is not None and ruling.allowed else FAILED

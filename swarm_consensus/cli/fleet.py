@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from swarm_consensus.cli.link import add_link, link_of
 from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, seconds, whole
 from swarm_consensus.station.fleet.starter import HOME, SETUPS, copy_command
 
@@ -27,7 +28,7 @@ def add_fleet(subcommands: Any) -> None:
     actions = parser.add_subparsers(metavar="ACTION", required=True, parser_class=Parser)
     new = actions.add_parser("make", help="create or update the folders; existing keys are kept")
     new.add_argument("world", metavar="WORLD", help="world file, or the name of a world")
-    examples = "for robot.launch.py: odom:=base/odom, base:=clearpath, driver:=mavlink connection:=/dev/ttyACM0,115200"
+    examples = "for robot.launch.py: link:=udp, base:=clearpath, driver:=mavlink connection:=/dev/ttyACM0,115200"
     new.add_argument("arguments", nargs="*", metavar="NAME:=VALUE", help=examples)
     new.add_argument("--out", default="fleet", metavar="DIR", help="output folder (default: fleet)")
     new.add_argument("--keys", metavar="DIR", help="folder of existing public keys, e.g. generated on the robots")
@@ -59,6 +60,7 @@ def add_fleet(subcommands: Any) -> None:
     for each in (retire, away):
         force = "without a quorum: you have made sure that no robot is running out of radio range"
         each.add_argument("--force", action="store_true", help=force)
+        add_link(each)
         each.add_argument("--sim-time", action="store_true", help="the robots run in simulated time (/clock)")
         each.add_argument("--wait", type=seconds, default=WAIT_S, metavar="S", help=f"timeout, s (default: {WAIT_S:g})")
 
@@ -122,15 +124,17 @@ def _tell(args: argparse.Namespace, kinds: Sequence[WordKind]) -> int:
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.station.fleet.changes import note_retired  # noqa: PLC0415
     from swarm_consensus.station.fleet.courier import Courier  # noqa: PLC0415
+    from swarm_consensus.station.fleet.record import GROUND, WORLD  # noqa: PLC0415
 
     courier = Courier(Path(args.fleet), args.name, kinds, args.force, args.sim_time)
+    link = link_of(args, Path(args.fleet, GROUND, WORLD))
     check_ros("swarm fleet " + ("retire" if "retire" in kinds else "away"))
     from swarm_consensus.ros.station.courier_node import deliver  # noqa: PLC0415 - ROS is optional
 
     if courier.domain is not None:
         os.environ["ROS_DOMAIN_ID"] = str(courier.domain)
     try:
-        deliver(courier, args.wait)
+        deliver(courier, args.wait, link)
     finally:
         if "retire" in courier.accepted:
             note_retired(Path(args.fleet), args.name)

@@ -13,6 +13,7 @@ RULING = b"SJ"  # an executor's reply about a job
 DOCK = b"SD"  # a reply from a dock that arbitrates its own access
 NOTICE = b"SF"  # a change of the fleet, signed by the fleet key
 REPORTS = b"SR"  # calls of ground stations, and the reports that answer them
+OTHER_LINK = b"SL"  # the reply to a datagram from a node whose link is not udp
 PacketHandler: TypeAlias = Callable[[bytes], None]
 
 

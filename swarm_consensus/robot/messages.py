@@ -185,6 +185,7 @@ class Status:
     recorder_fault: str | None = None  # why its flight recorder cannot write; '' if it can, None without one
     awaited: tuple[str, ...] = ()  # with ``starts: anywhere``, the robots that it waits for
     longest_tick: float | None = None  # s, of the last 10 s; None in lockstep, where ticks have no deadline
+    link_fault: str | None = None  # why its network link carries no frames; '' if it does, None without a network
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""
@@ -198,7 +199,7 @@ class Status:
     def text(self) -> str:
         """`mode`, except that a robot that has arrived, waits or is blocked says so instead of "moving"."""
         if self.mode != MOVING:
-            return self.mode
+            return f"{self.mode}; {self.link_fault}" if self.link_fault else self.mode
         if self.reason is Reason.WAITING:
             return f"waiting for {self.detail}"
         if self.reason is Reason.BLOCKED:

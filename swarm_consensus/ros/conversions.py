@@ -181,6 +181,8 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
         values |= reported
     if status.recorder_fault is not None:
         values["recorder"] = status.recorder_fault or _RECORDING
+    if status.link_fault is not None:
+        values["link"] = status.link_fault or "ok"
     if status.awaited:
         values["awaited"] = " ".join(status.awaited)
     if status.members:
@@ -247,6 +249,7 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             longest_tick=_finite(values.get("longest_tick_s", "nan")),
             vehicle=_vehicle(values, "vehicle_state"),
             recorder_fault="" if values.get("recorder") == _RECORDING else values.get("recorder"),
+            link_fault="" if values.get("link") == "ok" else values.get("link"),
             errand=values.get("errand", ""),
             armed=values.get("armed", "armed"),
             tail=_vector(values["tail_m"]) if "tail_m" in values else None,

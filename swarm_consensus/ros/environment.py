@@ -121,6 +121,34 @@ def robot_environment(environ: MutableMapping[str, str] = os.environ) -> Iterato
         yield
 
 
+def reaches_network(environ: Mapping[str, str] = os.environ) -> bool:
+    """Return whether ROS discovers other computers, as it does by default."""
+    return environ.get(_RANGE, "") in ("", "SUBNET") and environ.get("ROS_LOCALHOST_ONLY") != "1"
+
+
+def on_board_variables(environ: Mapping[str, str] = os.environ) -> dict[str, str]:
+    """Return the variables that keep a node's ROS graph on its computer, unless the user has narrowed it already."""
+    return {_RANGE: "LOCALHOST"} if reaches_network(environ) else {}
+
+
+@contextmanager
+def on_board(is_on_board: bool = True, environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
+    """Apply `on_board_variables` within a ``with`` block, if `is_on_board`."""
+    changed = on_board_variables(environ) if is_on_board else {}
+    before = {name: environ.pop(name) for name in changed if name in environ}
+    try:
+        with _defaults(environ, changed):
+            yield
+    finally:
+        environ.update(before)
+
+
+def radio_variables(environ: Mapping[str, str] = os.environ) -> dict[str, str]:
+    """Return the environment of the radio's own process. It has no shared memory, which it would leak if killed."""
+    wide = {_RANGE: "SUBNET"} if environ.get(_RANGE) == "LOCALHOST" else {}
+    return {"FASTDDS_BUILTIN_TRANSPORTS": "UDPv4", **environ, **wide, "ROS_LOCALHOST_ONLY": ""}
+
+
 def multicast_warning(environ: Mapping[str, str] = os.environ) -> str:
     """Return why a robot node does not configure one multicast datagram per frame, and the repair, or '' if it does."""
     name = middleware(environ)

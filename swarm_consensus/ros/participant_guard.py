@@ -53,6 +53,20 @@ def participants(library: ctypes.CDLL, domain: int) -> set[int]:
     return set(ctypes.cast(found.begin, POINTER(c_void_p))[: (found.end - found.begin) // ctypes.sizeof(c_void_p)])
 
 
+def hidden_node(name: str) -> Node:
+    """Return a node without topics and services, since every endpoint costs discovery traffic."""
+    node = Node(
+        f"_{name}_{os.getpid()}",
+        use_global_arguments=False,
+        enable_rosout=False,
+        start_parameter_services=False,
+        parameter_overrides=[Parameter("start_type_description_service", value=False)],
+    )
+    for publisher in list(node.publishers):
+        node.destroy_publisher(publisher)
+    return node
+
+
 @contextmanager
 def participant_guard() -> Iterator[None]:
     """Keep the default context's participant alive for a ``with`` block, and then end its discovery callbacks.
@@ -66,15 +80,7 @@ def participant_guard() -> Iterator[None]:
         return
     domain = rclpy.get_default_context().get_domain_id()
     others = participants(library, domain)  # those of other contexts
-    anchor = Node(
-        f"_swarm_{os.getpid()}",
-        use_global_arguments=False,
-        enable_rosout=False,
-        start_parameter_services=False,
-        parameter_overrides=[Parameter("start_type_description_service", value=False)],
-    )
-    for publisher in list(anchor.publishers):  # every endpoint costs discovery traffic
-        anchor.destroy_publisher(publisher)
+    anchor = hidden_node("swarm")
     own = participants(library, domain) - others
     try:
         yield

@@ -52,6 +52,12 @@ class Lab:
         for machine in machines:
             self._ip("-n", self._name("switch"), "link", "set", "dev", machine, "master", side)
 
+    def address(self, machine: str, address: str | None) -> None:
+        """Replace a machine's address, such as ``10.77.0.9/24``, or remove it. This also removes its routes."""
+        self._ip("-n", self._name(machine), "-4", "address", "flush", "dev", "air")
+        if address is not None:
+            self._ip("-n", self._name(machine), "address", "add", address, "dev", "air")
+
     def start(
         self, machine: str, command: Sequence[str], environment: Mapping[str, str], log: Path
     ) -> subprocess.Popen[bytes]:

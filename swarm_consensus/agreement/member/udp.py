@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import socket
 from collections.abc import Iterator, Mapping
 
+from swarm_consensus.datagram import DatagramSocket
 from swarm_consensus.errors import InputError
-
-LARGEST = 2000  # bytes; receive buffer, larger than any message
 
 
 class Udp:
@@ -28,12 +26,9 @@ class Udp:
 
     def __init__(self, own: str, addresses: Mapping[str, tuple[str, int]]) -> None:
         self._addresses = dict(addresses)
-        self._socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        self._socket.setblocking(False)
         try:
-            self._socket.bind(self._addresses[own])
+            self._socket = DatagramSocket(self._addresses[own])
         except (OSError, KeyError) as error:
-            self._socket.close()
             where = self._addresses.get(own)
             raise InputError(
                 [f"member '{own}' can't listen at {where}: {error}; give it a free port of its own"]
@@ -41,18 +36,11 @@ class Udp:
 
     def send(self, to: str, data: bytes) -> None:
         """Send a datagram, or drop it on a socket error."""
-        try:
-            self._socket.sendto(data, self._addresses[to])
-        except OSError:
-            return  # Raft tolerates packet loss
+        self._socket.transmit(data, self._addresses[to])  # Raft tolerates packet loss
 
     def receive(self) -> Iterator[bytes]:
         """Yield the pending datagrams without blocking."""
-        while True:
-            try:
-                yield self._socket.recv(LARGEST)
-            except OSError:  # nothing pending, or an earlier datagram went to a closed port
-                return
+        return (data for data, _ in self._socket.pending())
 
     def fileno(self) -> int:
         """Return the socket's descriptor, which is readable while a datagram is pending."""

@@ -29,6 +29,7 @@ from swarm_consensus.ros.conversions import (
     readings_from_ros,
     vehicle_state_from_ros,
 )
+from swarm_consensus.ros.link.radio_link import OWN_TOPICS, RadioLink
 from swarm_consensus.ros.qos import QosProfiles
 from swarm_consensus.ros.robot.battery import BatteryReader
 from swarm_consensus.ros.robot.tf import listen
@@ -272,7 +273,7 @@ class FromClock:
     Parameters
     ----------
     node
-        Provides the clock, and subscribes to ``odom``, ``rx`` and ``vehicle``.
+        Provides the clock, and subscribes to ``odom`` and ``vehicle``.
     rate
         Tick rate, Hz.
     steady
@@ -281,6 +282,8 @@ class FromClock:
         Number of sensor readings. If non-zero, subscribe to ``readings``.
     battery
         Subscribe to ``battery``.
+    link
+        The source of frames; by default the topic ``rx``.
     """
 
     def __init__(
@@ -293,6 +296,7 @@ class FromClock:
         readings: int = 0,
         battery: bool = False,
         drivers: DriverSettings = DEFAULT_DRIVERS,
+        link: RadioLink | None = None,
     ) -> None:
         self.tick = 0
         self._rate = rate
@@ -325,7 +329,8 @@ class FromClock:
             node.create_subscription(Float64MultiArray, "readings", self._on_readings, qualities.control)
         node.create_subscription(DiagnosticStatus, "vehicle", self._on_vehicle, qualities.control)
         node.create_subscription(OdometryMessage, "odom", self._on_odometry, qualities.control, raw=True)
-        node.create_subscription(UInt8MultiArray, "rx", self._on_frame, qualities.air, raw=True)
+        self._link = link or RadioLink(node, topics=OWN_TOPICS)
+        self._link.listeners.append(self._on_frame)
         node.create_timer(1.0 / (POLLS * rate), self._look)
 
     def _on_odometry(self, data: bytes) -> None:
@@ -368,8 +373,7 @@ class FromClock:
         self._away = "" if obeys else message.message or "its driver reports that the vehicle does not follow commands"
         self._vehicle = vehicle_state_from_ros(message)
 
-    def _on_frame(self, data: bytes) -> None:
-        frame = frame_from_ros(data)
+    def _on_frame(self, frame: bytes) -> None:
         if not is_bundle(frame):
             self._frames.append(frame)
             return
@@ -383,6 +387,7 @@ class FromClock:
         if tick <= self.tick:  # still the same period, or simulated time has not started
             return
         self.tick = tick
+        self._link.poll()
         now = self._steady()
         odometry = self._odometry if now - self._measured < DEADMAN_S else None
         fault = self._fault if odometry is None and now - self._faulty < DEADMAN_S else ""

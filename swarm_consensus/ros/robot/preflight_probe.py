@@ -2,7 +2,6 @@
 
 ====================  =================================  ====================================================
 in ``odom``           nav_msgs/Odometry                  as for the robot node
-in ``rx``             std_msgs/UInt8MultiArray           as for the robot node
 in ``battery``        sensor_msgs/BatteryState           as for the robot node
 in ``vehicle``        diagnostic_msgs/DiagnosticStatus   as for the robot node; ``parameters`` lists wrong settings
 out ``preflight``     diagnostic_msgs/DiagnosticArray    every 2 s while subscribed: the check results, and the
@@ -22,7 +21,6 @@ from nav_msgs.msg import Odometry
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 from sensor_msgs.msg import BatteryState
-from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus import __version__
 from swarm_consensus.agreement.folder_disk import FOLDER
@@ -30,11 +28,11 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.ros.drivers import deadman
+from swarm_consensus.ros.link.radio_link import RadioLink
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot.battery import BatteryReader
 from swarm_consensus.ros.robot.commands import driver_types
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
-from swarm_consensus.ros.wire import frame_from_ros
 from swarm_consensus.station.preflight.checks import CHECKS, digest, problems, reason_to_wait
 from swarm_consensus.station.preflight.computer import free_bytes, store_time, synchronised
 from swarm_consensus.station.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
@@ -56,7 +54,7 @@ class PreflightProbe:
     After that it measures only while ``preflight`` has a subscriber, such as `swarm preflight` or ``ros2 topic echo``.
     `steady` is a monotonic clock in s. With `simulated` time, the system clock need not be synchronised.
     `scans` is the node's scan input, if the vehicle has a scanner. `settings` is the world's `settings_digest`.
-    `longest_tick` returns the duration of the node's longest recent tick, s.
+    `longest_tick` returns the duration of the node's longest recent tick, s. `link` supplies the frames.
     """
 
     def __init__(
@@ -70,6 +68,7 @@ class PreflightProbe:
         scans: ScanInput | None = None,
         settings: str = "",
         longest_tick: Callable[[], float | None] = lambda: None,
+        link: RadioLink | None = None,
     ) -> None:
         self._node, self._agent, self._steady, self._simulated = node, agent, steady, simulated
         self._name, self._scans, self._longest_tick = params.robot, scans, longest_tick
@@ -92,18 +91,19 @@ class PreflightProbe:
         self._publisher = node.create_publisher(DiagnosticArray, TOPIC, CLOCK.report)
         agent.unready = FIRST
         self._subscribe()
+        if link is not None:
+            link.listeners.append(self._on_frame)
         node.create_timer(POLL_S, self.look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def _subscribe(self) -> None:
         config, node = self._agent.config, self._node
         self._since = self._steady()
         self._odometry = OdometryMeter(config.roster[config.index].speed)
-        self._air = RadioMeter(config.index, config.names, config.rate)
+        self._air = RadioMeter(config.index, config.names, config.rate, staggered=not self._simulated)
         if self._scans is not None:
             self._scans.measure(True)
         self._subscriptions = [
             node.create_subscription(Odometry, "odom", self._on_odometry, CLOCK.control),
-            node.create_subscription(UInt8MultiArray, "rx", self._on_frame, CLOCK.air, raw=True),
             node.create_subscription(DiagnosticStatus, "vehicle", self._on_vehicle, CLOCK.control),
         ]
 
@@ -202,8 +202,9 @@ class PreflightProbe:
         self._odometry.take(self._now(), stamp.sec + 1e-9 * stamp.nanosec, (place.x, place.y, place.z))
 
     def _on_frame(self, data: bytes) -> None:
-        self._air.grow(self._agent.names)
-        self._air.take(frame_from_ros(data), self._now())
+        if self._subscriptions:
+            self._air.grow(self._agent.names)
+            self._air.take(data, self._now())
 
     def _on_battery(self, message: BatteryState) -> None:
         self._charge, self._battery_due = self._batteries.read(message), -math.inf

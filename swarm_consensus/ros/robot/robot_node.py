@@ -30,6 +30,7 @@ service ``arm``         std_srvs/Trigger                   as ``resume``; also `
 service ``lock/*``      std_srvs/SetBool                   acquire or release a lock of ``agreement.locks``
 ======================  =================================  ==========================================================
 
+With ``link:=udp``, datagrams replace ``rx`` and ``tx``; see `swarm_consensus.ros.link.radio_link`.
 On SIGINT or SIGTERM the node stops the vehicle, leaves the swarm and exits. A retired robot's node exits with status 0.
 The parameters are in `swarm_consensus.ros.robot.robot_parameters.PARAMETERS`.
 """
@@ -59,6 +60,7 @@ from swarm_consensus.flight_record.folder import RecordFolder
 from swarm_consensus.flight_record.recorded_agent import RecordedAgent
 from swarm_consensus.flight_record.recorder import FlightRecorder
 from swarm_consensus.motion.planning.path_planner import load_graph_search
+from swarm_consensus.network.link_settings import LinkSettings
 from swarm_consensus.robot.admission.membership import LEAVE_S
 from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.robot.agent import Agent
@@ -68,8 +70,9 @@ from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.conversions import status_to_ros
-from swarm_consensus.ros.environment import multicast_warning, robot_environment
+from swarm_consensus.ros.environment import multicast_warning, on_board, robot_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.link.radio_link import OWN_TOPICS, RadioLink
 from swarm_consensus.ros.markers import body_markers, link_markers, motion_markers
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
@@ -99,6 +102,7 @@ from swarm_consensus.ros.robot.robot_parameters import (
     warning,
     with_start_checks,
 )
+from swarm_consensus.ros.robot.staggered_sender import StaggeredSender
 from swarm_consensus.ros.robot.tf import listen
 from swarm_consensus.ros.robot.transforms import WorldFrames
 from swarm_consensus.ros.stopwatch import Stopwatch
@@ -151,6 +155,8 @@ class RobotNode(Node):
         Settings that describe the vehicle's drivers.
     goals
         False: leave ``goal_pose`` and ``navigate_to_pose`` to another node, whether or not it is running.
+    network
+        The link of a real robot, which also staggers its frames; None in a simulation.
     node
         Further arguments of rclpy's Node.
     """
@@ -163,6 +169,7 @@ class RobotNode(Node):
         cmd_vel_frame: str = "",
         drivers: DriverSettings = DEFAULT_DRIVERS,
         goals: bool = True,
+        network: LinkSettings | None = None,
         **node: Any,
     ) -> None:
         super().__init__("robot", start_parameter_services=False, **node)
@@ -174,7 +181,8 @@ class RobotNode(Node):
         frame, usual = cmd_vel_frame or f"{self._name}/base_link", agent.config.vehicle.dims == 3
         self._commands = CommandPublisher(self, stamped, qualities.command, frame, self._rate, usual)
         self._heading = 0.0  # rad, from the last odometry
-        self._tx = self.create_publisher(UInt8MultiArray, "tx", qualities.air)
+        self.link = RadioLink(self, None, network, OWN_TOPICS) if pace == "clock" else None
+        self._tx = self.create_publisher(UInt8MultiArray, "tx", qualities.air) if self.link is None else None
         self._status = self.create_publisher(DiagnosticArray, "status", qualities.report)
         self._markers = self.create_publisher(MarkerArray, "markers", 1)
         self._neighbours = self.create_publisher(MarkerArray, "neighbours", 1)
@@ -191,6 +199,9 @@ class RobotNode(Node):
         self._real, self._drivers = pace == "clock", drivers
         self._unheard = 0  # consecutive watchdog periods without a subscriber to cmd_vel
         self.stopwatch = Stopwatch.of(self)
+        self._sender: StaggeredSender | None = None
+        if self.link is not None and network is not None and not self.stopwatch.is_simulated:
+            self._sender = StaggeredSender(self, self.link.send, agent.config.index, self._rate)
         self._inputs = self._source(qualities)
         self.scans = self._scan_input()
         self._external = self._external_inputs(frame, goals)
@@ -201,7 +212,7 @@ class RobotNode(Node):
         self.on_left: Callable[[], None] = lambda: None  # called when it has left, after `leave` or its retirement
         self.recorder: FlightRecorder | None = None  # that of the agent, for the status
         self._unrecorded = False  # its trouble has been logged
-        self._mode = ""  # last logged mode
+        self._mode = self._link_fault = ""  # as last logged
         self._warnings: set[str] = set()  # of the systems, in the last status
         self._logged_causes: set[str] = set()  # rejection causes already logged
         if self._real:
@@ -216,7 +227,8 @@ class RobotNode(Node):
             needs["scans"] = bool(config.vehicle.scanners)
             return FromWorld(self, self._rate, qualities, self._tick, driver=self._drivers.simulated, **needs)
         needs["battery"] = needs["battery"] or config.vehicle.dims == 3  # a drone returns home on low battery
-        return FromClock(self, self._rate, qualities, self._tick, self.stopwatch, drivers=self._drivers, **needs)
+        needs |= {"drivers": self._drivers, "link": self.link}
+        return FromClock(self, self._rate, qualities, self._tick, self.stopwatch, **needs)
 
     def _scan_input(self) -> ScanInput | None:
         """Subscribe to the vehicle's scanners. In lockstep, scans are part of the simulator's input."""
@@ -281,6 +293,8 @@ class RobotNode(Node):
     def stop(self) -> None:
         """Send the vehicle a stop command. Call this last, before the node is destroyed."""
         self._send_command(STOP, self._inputs.tick)
+        if self._sender is not None:
+            self._sender.flush()
 
     def leave(self) -> None:
         """Stop the vehicle and leave the swarm. `on_left` is called within `LEAVE_S`."""
@@ -350,8 +364,11 @@ class RobotNode(Node):
     def _send(self, response: TickOutput, tick: int) -> None:
         if self._wants(self._commands.publisher):
             self._send_command(response.command, tick)
-        # An empty frame is published only in lockstep, where the simulator waits for it.
-        if (response.frame or not self._real) and self._wants(self._tx):
+        if self._sender is not None:
+            self._sender.put(response.frame, tick)
+        elif self.link is not None:
+            self.link.send(response.frame)
+        elif self._tx is not None and self._wants(self._tx):  # even an empty frame: the simulator waits for it
             self._tx.publish(frame_to_ros(response.frame))
 
     def _send_command(self, command: VelocityCommand, tick: int) -> None:
@@ -380,6 +397,8 @@ class RobotNode(Node):
             if "unkept" in rejected:
                 repair = "its disk does not store their replay counters; free space on it. The radio works"
             self.get_logger().warning(f"rejects frames ({', '.join(sorted(rejected))}): {repair}")
+        if self.link is not None:
+            self._report_link(self.link, status)
         if self.recorder is not None:
             status.recorder_fault = self.recorder.trouble
             self._log_recorder(status.recorder_fault)
@@ -392,6 +411,18 @@ class RobotNode(Node):
             if subscribed:
                 self._diagnostics.publish(message)
         self._show(status, tick)
+
+    def _report_link(self, link: RadioLink, status: Status) -> None:
+        """Add the link's fault and dropped datagrams to a status, and log a change of the fault."""
+        status.link_fault = link.fault if len(self._agent.names) > 1 else None
+        status.refused += link.dropped
+        status.dropped += sum(count for _, count in link.dropped)
+        fault = status.link_fault or ""
+        if fault and fault != self._link_fault:
+            self.get_logger().warning(fault, throttle_duration_sec=1.0)
+        elif self._link_fault and not fault:
+            self.get_logger().info("the link carries frames again", throttle_duration_sec=1.0)
+        self._link_fault = fault
 
     def _log_recorder(self, trouble: str) -> None:
         """Log the beginning and the end of an outage of the flight recorder."""
@@ -471,10 +502,11 @@ def turn_of(robot: int, count: int, report: int) -> tuple[bool, int]:
 
 def run(arguments: list[str]) -> None:
     """Run one robot's node until a signal arrives."""
-    with robot_environment(), session(arguments):
-        params = check_parameters(*read_parameters(arguments, "robot", PARAMETERS))
-        with single_instance(params.robot):  # before the epoch is incremented
-            _serve(with_start_checks(params))
+    with robot_environment():
+        with on_board(), session(arguments):  # other computers must not discover it before ``on_board`` is known
+            params = check_parameters(*read_parameters(arguments, "robot", PARAMETERS))
+        with single_instance(params.robot), on_board(params.network.on_board), session(arguments):
+            _serve(with_start_checks(params))  # increments the epoch
 
 
 def _serve(params: RobotParameters) -> None:
@@ -484,9 +516,8 @@ def _serve(params: RobotParameters) -> None:
     simulated = params.pace == "lockstep" and has_autopilot(model) and scenario.sortie is not None
     bound, frames = model.tracking + model.localisation[0], scan_frames(params)
     drivers = DriverSettings(params.world_frame, params.battery_full, bound, simulated, frames, agent.config.anywhere)
-    node = RobotNode(
-        agent, params.pace, params.stamped, params.cmd_vel_frame, drivers, params.goals, namespace=params.robot
-    )
+    options = params.stamped, params.cmd_vel_frame, drivers, params.goals, params.network if params.is_real else None
+    node = RobotNode(agent, params.pace, *options, namespace=params.robot)
     node.recorder = recorder
     used = values_in_force(params, agent.config) | {"stamped": node.is_stamped}
     offer_parameters(node, PARAMETERS, used, on_demand=params.seal == "simulated")
@@ -501,6 +532,7 @@ def _serve(params: RobotParameters) -> None:
             scans=node.scans,
             settings=settings,
             longest_tick=node.longest_tick,
+            link=node.link,
         )
     serve(node, agent, params, leaves=params.pace == "clock")
 
@@ -540,7 +572,7 @@ def serve(node: RobotNode, agent: Agent, params: RobotParameters, leaves: bool =
 def notes(params: RobotParameters, config: AgentConfig) -> list[str]:
     """Return the start-up warnings, about authentication, multicast and an even number of voters."""
     warnings = [warning(params)]
-    if params.is_real:
+    if params.is_real and params.network.link == "dds":
         warnings.append(multicast_warning())
     if config.anywhere and config.trust is not None and config.trust.seal != "none" and config.trust.fleet is None:
         warnings.append(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any, Literal, cast, get_args
 
@@ -19,6 +19,7 @@ from swarm_consensus.flight_record.folder import DEFAULT_MB, LEAST_MB
 from swarm_consensus.network import key_files
 from swarm_consensus.network.frame import LARGEST_NETWORK, SMALLEST_NETWORK, room_in
 from swarm_consensus.network.keys import KeyFault
+from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings, read_link
 from swarm_consensus.network.seal import WEAKNESS
 from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.robot.agent import Agent
@@ -58,6 +59,7 @@ class RobotParameters:
     record: bool | None = None
     record_folder: Path | None = None
     record_mb: int = DEFAULT_MB
+    network: LinkSettings = LinkSettings()  # the parameters link, peers, interface and on_board
     disk: int = 0  # no ROS parameter: added to the disk ID of a simulated robot whose computer was replaced
 
     @property
@@ -85,6 +87,8 @@ PARAMETERS = {
     "record": (bool, "Whether to keep a flight record; default: true, except in lockstep or with seal simulated"),
     "record_folder": (str, "Folder in which the flight recorder keeps ROBOT.flights; default: storage"),
     "record_mb": (int, "Size limit of the robot's flight records, MB"),
+    **{name: (str, text) for name, text in DESCRIPTIONS.items()},
+    "on_board": (bool, "Whether only frames leave this computer, and no ROS topic or service; default: true with udp"),
 }
 
 
@@ -119,6 +123,9 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
     record_mb = given.get("record_mb", DEFAULT_MB)
     if record_mb < LEAST_MB:
         raise SwarmError(f"parameter record_mb is {record_mb}, must be at least {LEAST_MB}; record:=false keeps none")
+    network = read_link(given)
+    if network != LinkSettings() and (pace == "lockstep" or sealing == "simulated"):
+        raise SwarmError("parameters link and on_board apply only to real robots: with pace clock, and real keys")
     return RobotParameters(
         scenario=Path(given["scenario"]),
         robot=robot,
@@ -138,6 +145,7 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
         record=given.get("record"),
         record_folder=Path(given["record_folder"]) if given.get("record_folder") else None,
         record_mb=record_mb,
+        network=network,
     )
 
 
@@ -158,7 +166,8 @@ def record_folder(params: RobotParameters) -> Path:
 
 def values_in_force(params: RobotParameters, config: AgentConfig) -> dict[str, Any]:
     """Return the parameters as ROS values, with the defaults filled in. ``stamped`` is None if it is detected."""
-    return {name: getattr(params, name) for name in PARAMETERS} | {
+    link = asdict(params.network)
+    return {name: link[name] if name in link else getattr(params, name) for name in PARAMETERS} | {
         "scenario": str(params.scenario.absolute()),
         "cmd_vel_frame": params.cmd_vel_frame or f"{params.robot}/base_link",
         "storage": str((params.storage or params.scenario.parent / FOLDER).absolute()),

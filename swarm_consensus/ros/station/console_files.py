@@ -13,6 +13,7 @@ import numpy as np
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.network.link_settings import LinkSettings
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import PlacedRobot, place
@@ -35,6 +36,7 @@ class ConsoleOptions:
     address: str = "127.0.0.1"  # address on which the server listens
     port: int = 8765
     sim_time: bool = False  # the robots run in simulated time
+    link: LinkSettings | None = None  # to real robots; None: only the topic /swarm/air
 
 
 @dataclass(frozen=True, slots=True)

@@ -42,11 +42,12 @@ from swarm_consensus.ros.conversions import status_from_ros
 from swarm_consensus.ros.discovered_map import PERIOD_S, TOPIC, grid_from_ros
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session
+from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.qos import CLOCK, LATCHED, QUERIES
 from swarm_consensus.ros.scenery import publish_map
 from swarm_consensus.ros.station.console_files import Additions, ConsoleFiles, ConsoleOptions, read_files
-from swarm_consensus.ros.station.ground_station import PARAMETERS, RadioTopics
+from swarm_consensus.ros.station.ground_station import PARAMETERS
 from swarm_consensus.ros.station.preflight import PreflightFeed
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.scenario import Scenario
@@ -274,7 +275,7 @@ class ConsoleNode(Node):
         super().__init__("ground_station", start_parameter_services=False, **node)
         self._options, self._station, self._fleet = options, station, fleet
         simulated = options.seal == "simulated"
-        self._radio = RadioTopics(self, files.names if simulated else (), self._on_packet)
+        self._radio = station_radio(self, self._on_packet, options.link, files.names if simulated else ())
         if fleet is not None:
             fleet.send = self._radio.send
         self._journal = JournalReader(self, self._journal_call)

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 from typing import Any, cast, get_args
@@ -23,24 +23,24 @@ from typing import Any, cast, get_args
 from geometry_msgs.msg import PoseStamped
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
-from std_msgs.msg import String, UInt8MultiArray
+from std_msgs.msg import String
 
 from swarm_consensus.cdr import WORLD_FRAME
 from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.network import key_files
+from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session, visit
+from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
-from swarm_consensus.ros.qos import CLOCK
-from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.station.console.station import AGAIN_S, Requester
+from swarm_consensus.station.fleet.record import station_link
 from swarm_consensus.systems.operators.order_syntax import Goto, order
 from swarm_consensus.systems.operators.roles import Body, Ruling
 from swarm_consensus.systems.operators.station import OperatorStation, Seal, desk, said
 
-AIR = "/swarm/air"
 PARAMETERS = {
     "scenario": (str, "World file with placed robots, the same as on the robots"),
     "operator": (str, "Operator whose private key signs"),
@@ -48,27 +48,8 @@ PARAMETERS = {
     "swarm": (str, "Swarm name for signatures; default: the world's name"),
     "seal": (str, "Frame authentication: identity (default), group, none or simulated"),
     "robot": (str, "In simulation only: the robot whose topics carry the requests"),
+    **{name: (str, text) for name, text in DESCRIPTIONS.items()},
 }
-
-
-class RadioTopics:
-    """A station's connection to the robots' radio. `on_packet` is called with each packet that arrives."""
-
-    def __init__(self, node: Node, robots: Sequence[str], on_packet: Callable[[bytes], None]) -> None:
-        """Use the topics of the simulated `robots`, or the radio topic if there are none."""
-        topics = [(f"/{each}/rx", f"/{each}/tx") for each in robots] or [(AIR, AIR)]
-        self._publishers = [node.create_publisher(UInt8MultiArray, out, CLOCK.air) for out, _ in topics]
-        for _, topic in topics:
-            node.create_subscription(
-                UInt8MultiArray, topic, lambda data: on_packet(frame_from_ros(data)), CLOCK.air, raw=True
-            )
-
-    def send(self, packet: bytes | None) -> None:
-        """Transmit a packet, if there is one."""
-        if packet:
-            message = frame_to_ros(packet)
-            for publisher in self._publishers:
-                publisher.publish(message)
 
 
 class GroundStation(Node):
@@ -84,6 +65,8 @@ class GroundStation(Node):
         Called with each reply.
     goals
         Whether to sign every goal on ``/goal_pose``, regardless of its publisher.
+    link
+        The link to real robots; None for only the radio topic.
     """
 
     def __init__(
@@ -92,12 +75,13 @@ class GroundStation(Node):
         robot: str = "",
         on_ruling: Callable[[Ruling], None] = lambda _: None,
         goals: bool = True,
+        link: LinkSettings | None = None,
         **node: Any,
     ) -> None:
         super().__init__("ground_station", start_parameter_services=False, **node)
         self._ears, self._ruling_callback = side.ears, on_ruling
         self.requester = Requester(side.key, side.swarm)
-        self._radio = RadioTopics(self, [robot] if robot else [], self._on_packet)
+        self._radio = station_radio(self, self._on_packet, link, [robot] if robot else [])
         self._ruling = self.create_publisher(String, "ruling", 10)
         if goals:
             self.create_subscription(PoseStamped, "/goal_pose", self._on_goal, 10)
@@ -147,9 +131,11 @@ def run(arguments: list[str]) -> None:
         keys = Path(given["keys"]) if given.get("keys") else None
         robot, swarm = given.get("robot") or "", given.get("swarm") or ""
         side = desk(Path(given["scenario"]), given["operator"], (), cast("Seal", seal), keys, swarm, robot)
-        node = GroundStation(side, robot)
+        link = station_link(Path(given["scenario"]), given)
+        node = GroundStation(side, robot, link=link)
         folder = str(key_files.folder(given.get("keys")))
         used = {"keys": folder, "swarm": side.swarm.decode(), "seal": seal, "robot": robot}
+        used |= {name: getattr(link, name) for name in DESCRIPTIONS}
         offer_parameters(node, PARAMETERS, given | used)
         name = given["operator"]
         node.get_logger().warning(
@@ -161,7 +147,9 @@ def run(arguments: list[str]) -> None:
             loop.run()
 
 
-def ask_once(side: OperatorStation, robot: str, wait: float, tell: Callable[[Ruling], None]) -> Ruling | None:
+def ask_once(
+    side: OperatorStation, robot: str, wait: float, tell: Callable[[Ruling], None], link: LinkSettings | None = None
+) -> Ruling | None:
     """Send one request, and return the log's decision, or None if there is none within `wait` s.
 
     Raises `KeyboardInterrupt` on SIGINT or SIGTERM.
@@ -175,7 +163,7 @@ def ask_once(side: OperatorStation, robot: str, wait: float, tell: Callable[[Rul
                 final.append(ruling)
                 end()
 
-        node = GroundStation(side, robot, on_ruling, goals=False)
+        node = GroundStation(side, robot, on_ruling, goals=False, link=link)
         node.create_timer(wait, end)
         return node
 

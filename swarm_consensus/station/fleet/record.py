@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
 import msgspec
 
 from swarm_consensus.errors import UNREADABLE, InputError
 from swarm_consensus.network.key_files import replace_file
+from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings, launch_values, read_link
 from swarm_consensus.station.fleet.starter import Starting
 
 GROUND = "ground-station"  # the operators' folder; cannot clash with a robot, whose name has no '-'
@@ -52,6 +55,18 @@ def read_record(fleet: Path) -> Record | None:
         return msgspec.json.decode(path.read_bytes(), type=Record)
     except UNREADABLE as error:
         raise _damaged(path, error) from None
+
+
+def station_link(world: Path, given: Mapping[str, Any]) -> LinkSettings:
+    """Return the link of a ground station: as `given`, or else that of the fleet whose folder holds `world`.
+
+    Raises `InputError` if it is invalid.
+    """
+    folder = world.resolve().parent
+    record = read_record(folder.parent) if folder.name == GROUND and given.get("link") != "dds" else None
+    values = {} if record is None else launch_values(record.starting.arguments)
+    values.pop("interface", None)  # that of the robots' computers
+    return read_link(values | {name: given[name] for name in DESCRIPTIONS if given.get(name)} | {"on_board": False})
 
 
 def write_record(fleet: Path, record: Record) -> None:

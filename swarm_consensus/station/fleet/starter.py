@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.network.link_settings import launch_values, read_link
 
 HOME = "mission"  # name of the folder in the user's home directory on the robot
 SETUPS = ("~/ws/venv/bin/activate", "~/ws/install/setup.sh")  # the workspace that docs/ros.md builds
@@ -72,7 +73,7 @@ class Starting:
 def files(robot: str, how: Starting) -> dict[str, str]:
     """Return a robot's start script and systemd unit, by file name.
 
-    Raises `InputError` if a launch argument is malformed or is one that the script sets itself.
+    Raises `InputError` if a launch argument is malformed, selects an invalid link, or is set by the script itself.
     """
     problems = []
     for argument in how.arguments:
@@ -83,6 +84,7 @@ def files(robot: str, how: Starting) -> dict[str, str]:
             problems.append(f"'{argument}': {found[1]} is set by each robot's start script; leave it out")
     if problems:
         raise InputError(problems)
+    read_link(launch_values(how.arguments))
     variables = "" if how.domain is None else f"export ROS_DOMAIN_ID={how.domain}\n"
     arguments = "".join(f"{shlex.quote(each)} " for each in how.arguments)
     setups = " ".join(map(_path, how.setups))

@@ -14,6 +14,7 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import FrameError, decode
 from swarm_consensus.network.seal import inside
+from swarm_consensus.network.stagger import phase
 from swarm_consensus.safety.sensing.scan import Scan, ScanError, cleaned, masked_beams
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.station.preflight.readiness import LinkStats, OdometryStats, ScanStats
@@ -135,12 +136,14 @@ def _between(before: _Fix, fix: _Fix) -> float:
 class RadioMeter:
     """Measures packet loss and latency per sender, from the sequence numbers and ticks of its frames.
 
-    `own` is this robot's index, `names` the roster and `rate` the tick rate in Hz.
+    `own` is this robot's index, `names` the roster and `rate` the tick rate in Hz. If the senders are `staggered`,
+    their delay within the tick counts towards a state's age, but not towards latency, which gives the clock offsets.
     """
 
-    def __init__(self, own: int, names: Sequence[str], rate: int) -> None:
-        self._own, self._names, self._rate = own, names, rate
-        self._received: list[deque[tuple[float, int, float]]] = [deque() for _ in names]  # arrival, sequence, sent
+    def __init__(self, own: int, names: Sequence[str], rate: int, staggered: bool = False) -> None:
+        self._own, self._names, self._rate, self._staggered = own, names, rate, staggered
+        # arrival, sequence, start of the sender's tick, latency
+        self._received: list[deque[tuple[float, int, float, float]]] = [deque() for _ in names]
 
     def grow(self, names: Sequence[str]) -> None:
         """Adopt a roster that may have grown at its end."""
@@ -155,7 +158,8 @@ class RadioMeter:
             return
         if frame.sender != self._own and frame.sender < len(self._names):
             sent = (frame.tick - 1) / self._rate  # a frame holds the sender's state at the end of the period
-            self._received[frame.sender].append((arrived, frame.sequence, sent))
+            delay = phase(frame.sender, frame.tick - 1) / self._rate if self._staggered else 0.0
+            self._received[frame.sender].append((arrived, frame.sequence, sent, arrived - sent - delay))
 
     def measured(self, now: float, believed: Collection[int]) -> dict[str, LinkStats]:
         """Return the statistics of each robot received within the window that ends at Unix time `now`, in s.
@@ -168,13 +172,13 @@ class RadioMeter:
                 received.popleft()
             if not received:
                 continue
-            arrivals, numbers, sent = zip(*received, strict=True)
+            arrivals, numbers, sent, latencies = zip(*received, strict=True)
             ages = [later - sent_at for later, sent_at in zip((*arrivals[1:], now), sent, strict=True)]
             distinct = len(set(numbers))
             found[self._names[robot]] = LinkStats(
                 frames=distinct,
                 lost=max(max(numbers) - min(numbers) + 1 - distinct, 0),
-                late=round(min(arrived - sent_at for arrived, sent_at in zip(arrivals, sent, strict=True)), 4),
+                late=round(min(latencies), 4),
                 oldest=round(max(ages), 3),
                 believed=robot in believed,
             )

@@ -1,0 +1,88 @@
+"""Packets on the network, and the time to rejoin it, for real nodes in network namespaces. It needs root and iproute2.
+
+Each robot is a signed Jackal with a replicated log, at 20 Hz: a node and a driver process. Every packet that a robot
+puts on the switch is counted, from its IP header on. Start-up lasts until 5 s after all robots move.
+"""
+
+from __future__ import annotations
+
+import argparse
+import sys
+import time
+from collections.abc import Sequence
+from pathlib import Path
+from statistics import mean
+from tempfile import TemporaryDirectory
+
+import _support  # noqa: F401
+from experiments.links import LINKS, RATE, wired
+
+IDLE_S = 12.0  # four of Fast DDS's default announcement periods
+AWAY_S = 25.0  # longer than its lease
+LIMITS_S = {"dds": 5.0, "on_board": 5.0, "udp": 1.0}
+
+
+def traffic(link: str, count: int) -> bool:
+    """Print a row of traffic; return whether it meets its target."""
+    with TemporaryDirectory() as folder, wired(Path(folder), count, LINKS[link]) as fleet:
+        for name in fleet.names:
+            fleet.start(name)
+        fleet.moves()
+        time.sleep(5.0)
+        began = time.time()
+        time.sleep(IDLE_S)
+    start = [each.size for each in fleet.captured if each.at < began and not each.frame]
+    idle = [each for each in fleet.captured if began <= each.at < began + IDLE_S]
+    frames, others = [each for each in idle if each.frame], [each.size for each in idle if not each.frame]
+    share = 1.0 / (count * IDLE_S)
+    print(
+        f"{link:9} start-up {len(start):6} packets {sum(start) / 1e6:6.3f} MB; per robot and second:"
+        f" {len(frames) * share:5.2f} frames,"
+        f" {len(others) * share:5.2f} other packets of {sum(others) * share:5.0f} bytes;"
+        f" frame {mean(each.frame for each in frames):.0f} bytes, IP packet {mean(each.size for each in frames):.0f}",
+        flush=True,
+    )
+    return link != "udp" or len(others) * share + RATE <= 21.0
+
+
+def recovery(link: str) -> bool:
+    """Print the delays until frames flow in both directions; return whether they meet their target."""
+    delays = {}
+    with TemporaryDirectory() as folder, wired(Path(folder), 2, LINKS[link]) as fleet:
+        lab = fleet.lab
+        lab.address("r1", None)
+        for name in fleet.names:
+            fleet.start(name)
+        fleet.says("r1", "no network")
+        lab.address("r1", "10.77.0.2/24")
+        delays["interface appears"] = fleet.flows(time.time())
+        fleet.moves()
+        time.sleep(2.0)
+        lab.address("r1", "10.77.0.52/24")
+        delays["address changes"] = fleet.flows(time.time() + 1.0 / RATE) + 1.0 / RATE  # skips frames from before
+        fleet.moves()
+        lab.plug(["r1"], "two")
+        time.sleep(AWAY_S)
+        lab.plug(["r1"], "one")
+        delays["robot returns"] = fleet.flows(time.time())
+        fleet.moves()
+        distance = fleet.least_distance()
+    listed = ", ".join(f"{event} {delay:.2f} s" for event, delay in delays.items())
+    print(f"{link:9} {listed}; centres at least {distance:.2f} m apart", flush=True)
+    return max(delays.values()) <= LIMITS_S[link] and distance > 1.0
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Print the traffic and the delays of each link. The exit status is 1 if one misses its target."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--robots", type=int, choices=range(2, 13), default=8, metavar="N", help="default: 8")
+    parser.add_argument("--links", nargs="+", choices=LINKS, default=list(LINKS), help="default: all")
+    parser.add_argument("--only", choices=("traffic", "recovery"), help="default: both")
+    given = parser.parse_args(arguments)
+    passed = [traffic(link, given.robots) for link in given.links if given.only != "recovery"]
+    passed += [recovery(link) for link in given.links if given.only != "traffic"]
+    return int(not all(passed))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
