@@ -133,6 +133,9 @@
           </services>
         </profile>
         <profile ns="/" node="preflight">
+          <topics publish="ALLOW" subscribe="ALLOW">
+            <topic>/swarm/air</topic>
+          </topics>
           <topics publish="ALLOW">
             <topic>/parameter_events</topic>
           </topics>

@@ -4,9 +4,15 @@ from __future__ import annotations
 
 import argparse
 import os
-from typing import Any
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
+from swarm_consensus.cli.link import add_link, link_of
 from swarm_consensus.cli.parser import FAILED, SUCCESS, seconds
+
+if TYPE_CHECKING:
+    from swarm_consensus.robot.radio.link_security import FrameVerifier
+    from swarm_consensus.scenario import Scenario
 
 WAIT_S = 15.0
 
@@ -21,7 +27,27 @@ def add_preflight(subcommands: Any) -> None:
     parser.add_argument("world", metavar="WORLD", help="world file that the robots run, or a world's name")
     parser.add_argument("--wait", type=seconds, default=WAIT_S, metavar="S", help=f"timeout, s (default: {WAIT_S:g})")
     parser.add_argument("--sim-time", action="store_true", help="the robots use /clock: wait in simulated time")
+    keys = "public keys that verify reports on the radio (default: keys beside WORLD, or else ~/.swarm/keys)"
+    parser.add_argument("--keys", type=Path, metavar="DIR", help=keys)
+    parser.add_argument("--swarm", default="", metavar="NAME", help="swarm name in signatures (default: the world's)")
+    parser.add_argument("--seal", choices=("identity", "group", "none"), help="of the robots (default: identity)")
+    add_link(parser)
     parser.set_defaults(command=_preflight)
+
+
+def _verifier(args: argparse.Namespace, path: Path, scenario: Scenario, names: tuple[str, ...]) -> FrameVerifier:
+    """Return the robots' keys. Unless an option asks for them, the check also runs without."""
+    from swarm_consensus.network.keys import KeyFault  # noqa: PLC0415
+    from swarm_consensus.station.fleet.record import KEYS  # noqa: PLC0415
+    from swarm_consensus.systems.operators.station import listener  # noqa: PLC0415
+
+    folder = args.keys or (path.parent / KEYS if (path.parent / KEYS).is_dir() else None)
+    try:
+        return listener(scenario, names, args.seal or "identity", folder, args.swarm)
+    except KeyFault:
+        if args.keys or args.seal or args.swarm:
+            raise
+        return listener(scenario, names, "none", None)
 
 
 def _preflight(args: argparse.Namespace) -> int:
@@ -32,16 +58,19 @@ def _preflight(args: argparse.Namespace) -> int:
     from swarm_consensus.scenario.configuration import agent_configs  # noqa: PLC0415
     from swarm_consensus.scenario.placement import place  # noqa: PLC0415
     from swarm_consensus.scenario.reading.find import find_world, load  # noqa: PLC0415
-    from swarm_consensus.station.preflight.checks import digest, settings_digest  # noqa: PLC0415
+    from swarm_consensus.station.preflight.checks import Problem, digest, settings_digest  # noqa: PLC0415
     from swarm_consensus.station.preflight.report import page, swarm_problems  # noqa: PLC0415
+    from swarm_consensus.station.relay.collector import ReportCollector  # noqa: PLC0415
 
     path = find_world(args.world)
     scenario = load(path)
     configs = agent_configs(scenario, place(scenario, np.random.default_rng(0)))
+    names, link = configs[-1].names, link_of(args, path)
+    collector = ReportCollector(len(names), scenario.control.rate_hz, _verifier(args, path, scenario, names))
     check_ros("swarm preflight")
     from swarm_consensus.ros.station.preflight import listen  # noqa: PLC0415 - ROS is optional
 
-    reports, statuses = listen(configs[-1].names, args.wait, args.sim_time)
+    reports, statuses = listen(names, args.wait, args.sim_time, collector, link)
     domain = os.environ.get("ROS_DOMAIN_ID") or "0"
     silent = (
         f"no reply within {args.wait:g} s: start its node in ROS_DOMAIN_ID {domain}; if the node has exited, its"
@@ -49,9 +78,17 @@ def _preflight(args: argparse.Namespace) -> int:
     )
     settings = settings_digest(load(path, judged=False))
     found = swarm_problems(reports, configs, digest(path.read_bytes()), silent, settings, statuses.values())
+    refused = "its reports have an invalid signature: check --keys, --swarm and --seal, or copy its folder again"
+    found |= {
+        name: [Problem("keys", refused)]
+        for i, name in enumerate(names)
+        if i in collector.refused and name not in reports
+    }
     table, sentences = page(reports, found, {name: status.text for name, status in statuses.items()})
     console = terminal(highlight=False)
     console.print(table)
     for sentence in sentences:
         console.print(sentence, soft_wrap=True)
+    if collector.has_reports and collector.ears.trust is None and args.seal is None:
+        console.print("The reports on the radio are not verified: give the robots' public keys with --keys.")
     return FAILED if any(each.red for wrong in found.values() for each in wrong) else SUCCESS

@@ -114,12 +114,12 @@ class Days:
     def word(self, start: str, robot: str, options: str = "", status: int = 0) -> str:
         return self.desk(f"{documented(start, robot)} {options} --wait {PATIENCE_S}", status)
 
-    def deploy(self) -> None:
+    def deploy(self, arguments: str = "") -> None:
         """Make the folders from a world file without positions, and copy them to the founders."""
         entries = "\n".join(f"  - {{name: {name}, vehicle: turtlebot}}" for name in self.founders)
         (self.site.folder / DESK / "site.yaml").write_text(WORLD.format(robots=entries))
         copies = [documented("rsync", robot) for robot in self.founders]
-        self.desk(" && ".join([documented("swarm fleet make"), *copies]))
+        self.desk(" && ".join([f"{documented('swarm fleet make')} {arguments}", *copies]))
 
     def first_day(self) -> None:
         """All robots start and move."""

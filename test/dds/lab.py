@@ -58,6 +58,13 @@ class Lab:
         if address is not None:
             self._ip("-n", self._name(machine), "address", "add", address, "dev", "air")
 
+    def isolate(self, machines: Iterable[str]) -> None:
+        """Put machines out of each other's range. They still reach all others."""
+        for machine in machines:
+            self._ip(
+                "-n", self._name("switch"), "link", "set", "dev", machine, "type", "bridge_slave", "isolated", "on"
+            )
+
     def start(
         self, machine: str, command: Sequence[str], environment: Mapping[str, str], log: Path
     ) -> subprocess.Popen[bytes]:

@@ -30,6 +30,7 @@ from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.ros.drivers import deadman
 from swarm_consensus.ros.link.radio_link import RadioLink
 from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.reports import compress
 from swarm_consensus.ros.robot.battery import BatteryReader
 from swarm_consensus.ros.robot.commands import driver_types
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
@@ -37,6 +38,8 @@ from swarm_consensus.station.preflight.checks import CHECKS, digest, problems, r
 from swarm_consensus.station.preflight.computer import free_bytes, store_time, synchronised
 from swarm_consensus.station.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
 from swarm_consensus.station.preflight.readiness import Readiness, encode
+from swarm_consensus.station.relay import packets
+from swarm_consensus.station.relay.forwarder import ReportForwarder
 
 if TYPE_CHECKING:
     from swarm_consensus.ros.robot.scan_input import ScanInput
@@ -55,6 +58,7 @@ class PreflightProbe:
     `steady` is a monotonic clock in s. With `simulated` time, the system clock need not be synchronised.
     `scans` is the node's scan input, if the vehicle has a scanner. `settings` is the world's `settings_digest`.
     `longest_tick` returns the duration of the node's longest recent tick, s. `link` supplies the frames.
+    It also measures while a station asks `reports` for it, and sends the measurements there.
     """
 
     def __init__(
@@ -69,9 +73,10 @@ class PreflightProbe:
         settings: str = "",
         longest_tick: Callable[[], float | None] = lambda: None,
         link: RadioLink | None = None,
+        reports: ReportForwarder | None = None,
     ) -> None:
         self._node, self._agent, self._steady, self._simulated = node, agent, steady, simulated
-        self._name, self._scans, self._longest_tick = params.robot, scans, longest_tick
+        self._name, self._scans, self._longest_tick, self._reports = params.robot, scans, longest_tick, reports
         self._folder = params.storage or params.scenario.parent / FOLDER
         self._store = store_time(self._folder)
         self._text, self._settings = digest(params.scenario.read_bytes()), settings
@@ -116,7 +121,8 @@ class PreflightProbe:
 
     def look(self) -> None:
         """Update whether the robot may move, and publish a report if there is a subscriber."""
-        subscribed = self._publisher.get_subscription_count() > 0
+        is_called = self._reports is not None and self._reports.is_asked(packets.MEASURED)
+        subscribed = is_called or self._publisher.get_subscription_count() > 0
         if self._battery_due is None and self._node.count_publishers(self._battery_topic):
             self._battery_due = self._steady() + BATTERY_WAIT_S
         if not self._subscriptions:
@@ -192,6 +198,8 @@ class PreflightProbe:
             )
         ]
         self._publisher.publish(message)
+        if self._reports is not None:
+            self._reports.offer(packets.MEASURED, lambda: compress(encode(measured)))
 
     def _now(self) -> float:
         """Return the robot's Unix time in s."""

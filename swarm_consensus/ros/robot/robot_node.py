@@ -44,6 +44,7 @@ import time
 from collections import deque
 from collections.abc import Callable
 from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from diagnostic_msgs.msg import DiagnosticArray, KeyValue
@@ -78,6 +79,7 @@ from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QUERIES, QosProfiles
+from swarm_consensus.ros.reports import status_to_report
 from swarm_consensus.ros.robot.commands import CommandPublisher
 from swarm_consensus.ros.robot.inputs import (
     DEFAULT_DRIVERS,
@@ -88,6 +90,7 @@ from swarm_consensus.ros.robot.inputs import (
     without_numbers,
 )
 from swarm_consensus.ros.robot.preflight_probe import PreflightProbe
+from swarm_consensus.ros.robot.reporting import RobotReports
 from swarm_consensus.ros.robot.robot_parameters import (
     PARAMETERS,
     Pace,
@@ -115,6 +118,7 @@ from swarm_consensus.scenario.checks.sortie import has_autopilot
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.station.preflight.checks import settings_digest
+from swarm_consensus.station.relay.packets import STATUS
 
 if TYPE_CHECKING:
     from swarm_consensus.ros.discovered_map import MapOutput
@@ -211,6 +215,7 @@ class RobotNode(Node):
         self._leaves_until: float | None = None  # s, monotonic; set once the robot leaves
         self.on_left: Callable[[], None] = lambda: None  # called when it has left, after `leave` or its retirement
         self.recorder: FlightRecorder | None = None  # that of the agent, for the status
+        self.reports: RobotReports | None = None  # to ground stations; only a real robot sends them
         self._unrecorded = False  # its trouble has been logged
         self._mode = self._link_fault = ""  # as last logged
         self._warnings: set[str] = set()  # of the systems, in the last status
@@ -323,6 +328,8 @@ class RobotNode(Node):
             self._heading = heading_of(tick_input.odometry.orientation)
         if self._external is not None:
             tick_input.external = self._external.take(tick_input.tick, self._heading)
+        if self.reports is not None:
+            tick_input.frames = self.reports.take(tick_input.frames, tick_input.tick)
         stage = self._agent.stage
         gc.disable()  # a full collection can take longer than the tick, so it waits until the command is sent
         try:
@@ -334,6 +341,8 @@ class RobotNode(Node):
             self._send(response, tick_input.tick)
         finally:
             gc.enable()
+        if self.reports is not None:
+            self.reports.send(tick_input.tick)
         if self._external is not None:
             self._external.follow()
         if self._map is not None:
@@ -408,6 +417,8 @@ class RobotNode(Node):
             if self._external is not None:
                 message.status[0].values.append(KeyValue(key="input_refused", value=self._external.faults()))
             self._status.publish(message)
+            if self.reports is not None:
+                self.reports.offer(STATUS, partial(status_to_report, message, self._agent.parts.shield.is_placed))
             if subscribed:
                 self._diagnostics.publish(message)
         self._show(status, tick)
@@ -522,6 +533,8 @@ def _serve(params: RobotParameters) -> None:
     used = values_in_force(params, agent.config) | {"stamped": node.is_stamped}
     offer_parameters(node, PARAMETERS, used, on_demand=params.seal == "simulated")
     if params.is_real:
+        assert node.link is not None
+        node.reports = RobotReports(node, agent.config, Path(used["keys"]), node.link.send)
         clock, settings = node.stopwatch, settings_digest(scenario)
         PreflightProbe(
             node,
@@ -533,6 +546,7 @@ def _serve(params: RobotParameters) -> None:
             settings=settings,
             longest_tick=node.longest_tick,
             link=node.link,
+            reports=node.reports,
         )
     serve(node, agent, params, leaves=params.pace == "clock")
 

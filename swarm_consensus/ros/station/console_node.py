@@ -6,8 +6,8 @@ in ``/<robot>/status``          diagnostic_msgs/DiagnosticArray  each robot's st
 in ``/<robot>/preflight``       diagnostic_msgs/DiagnosticArray  measurements, of a few robots at a time
 in ``/<robot>/discovered_map``  nav_msgs/OccupancyGrid           of one robot at a time
 out, in ``asked``, ``told``     std_msgs/UInt8MultiArray         journal queries and replies, of one robot at a time
-in, out ``/swarm/air``          std_msgs/UInt8MultiArray         frames, signed requests and notices; in simulation
-                                                                 ``rx`` and ``tx`` of each robot instead
+in, out ``/swarm/air``          std_msgs/UInt8MultiArray         frames, requests, notices, calls and reports; in
+                                                                 simulation ``rx`` and ``tx`` of each robot instead
 ==============================  ===============================  ===================================================
 
 ROS runs in the main thread and the web server in another.
@@ -36,7 +36,6 @@ from swarm_consensus.errors import SwarmError
 from swarm_consensus.motion.mapping.grid import Grid
 from swarm_consensus.network import key_files
 from swarm_consensus.robot.admission.notices import FLEET, WordKind
-from swarm_consensus.robot.messages import Status
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.ros.conversions import status_from_ros
 from swarm_consensus.ros.discovered_map import PERIOD_S, TOPIC, grid_from_ros
@@ -45,10 +44,11 @@ from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.qos import CLOCK, LATCHED, QUERIES
+from swarm_consensus.ros.reports import status_from_report
 from swarm_consensus.ros.scenery import publish_map
 from swarm_consensus.ros.station.console_files import Additions, ConsoleFiles, ConsoleOptions, read_files
 from swarm_consensus.ros.station.ground_station import PARAMETERS
-from swarm_consensus.ros.station.preflight import PreflightFeed
+from swarm_consensus.ros.station.preflight import PreflightFeed, reported
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.station.console.actions import Action, ActionField, ActionRequest
@@ -62,6 +62,8 @@ from swarm_consensus.station.fleet.courier import AGAIN_S, Courier
 from swarm_consensus.station.fleet.record import GROUND, KEYS, WORLD
 from swarm_consensus.station.fleet.starter import HOME, START, copy_command
 from swarm_consensus.station.preflight.live import LivePreflight
+from swarm_consensus.station.relay.collector import ReportCollector
+from swarm_consensus.station.relay.packets import STATUS
 from swarm_consensus.systems.operators.roles import includes
 from swarm_consensus.systems.operators.station import listener, said
 from swarm_consensus.systems.shared_log.live import Call, believed
@@ -275,6 +277,7 @@ class ConsoleNode(Node):
         super().__init__("ground_station", start_parameter_services=False, **node)
         self._options, self._station, self._fleet = options, station, fleet
         simulated = options.seal == "simulated"
+        self._reports = ReportCollector(len(files.names), files.scenario.control.rate_hz, files.side.ears)
         self._radio = station_radio(self, self._on_packet, options.link, files.names if simulated else ())
         if fleet is not None:
             fleet.send = self._radio.send
@@ -282,7 +285,7 @@ class ConsoleNode(Node):
         self._ruling = self.create_publisher(String, "ruling", 10)
         station.on_ruling = lambda ruling: self._ruling.publish(String(data=said(ruling)))
         self.create_subscription(PoseStamped, "/goal_pose", self._on_goal, 10)
-        self._statuses: dict[str, tuple[float, Status]] = {}  # the last of each robot, with its time of arrival
+        self._published: dict[str, float] = {}  # s, arrival of the last message on each robot's status topic
         self._follow(files.names)
         self._map = MapFeed(self, background.show) if any(robot.model.scanners for robot in files.robots) else None
         self._preflight = None if files.preflight is None else PreflightFeed(self, LivePreflight(files.preflight))
@@ -301,11 +304,17 @@ class ConsoleNode(Node):
         self._station.take_packet(packet)
         if self._fleet is not None:
             self._fleet.take_packet(packet)
+        for report in self._reports.take(packet, int(time.time())):
+            status, is_placed = status_from_report(report.data) if report.kind == STATUS else (None, False)
+            if status is not None:
+                self._station.take_report(report.robot, status, report.age, report.via if is_placed else None)
+            elif self._preflight is not None and (found := reported(self._station.picture.names[report.robot], report)):
+                self._preflight.live.take(found, time.monotonic())
 
     def _on_status(self, name: str, message: DiagnosticArray) -> None:
         status = status_from_ros(message)
         if status is not None:
-            self._statuses[name] = time.monotonic(), status
+            self._published[name] = time.monotonic()
             self._station.take_status(name, status)
 
     def _on_goal(self, message: PoseStamped) -> None:
@@ -319,6 +328,10 @@ class ConsoleNode(Node):
 
     def _poll(self) -> None:
         self._radio.send(self._station.outgoing())
+        if self._preflight is not None:  # simulated robots send no reports
+            asked, names = self._station.indirect(), self._station.picture.names
+            measuring = [robot for robot in asked if names[robot] in self._preflight.asked]
+            self._radio.send(self._reports.call(asked, measuring, time.monotonic()))
         if wanted := self._station.journal_wanted():
             self._journal.ask(wanted)
         self._journal.poll()
@@ -332,15 +345,15 @@ class ConsoleNode(Node):
         if self._additions is not None and (files := self._additions.poll()):
             self._grow(files)
         now = time.monotonic()
-        running = {name: status for name, (at, status) in self._statuses.items() if now - at <= SILENT_S}
         if self._preflight is not None:
-            self._preflight.update(running, now)
+            self._preflight.update(self._station.running(), now)
         if self._map is not None:
-            self._map.update(list(running), now)
+            self._map.update([name for name, at in self._published.items() if now - at <= SILENT_S], now)
 
     def _grow(self, files: ConsoleFiles) -> None:
         known = len(self._station.picture.names)
         self._station.grow(files.scenario, files.robots, files.side)
+        self._reports.count, self._reports.ears = len(files.names), files.side.ears
         if self._preflight is not None and files.preflight is not None:
             self._preflight.live.world = files.preflight
         self._follow(files.names[known:])

@@ -52,6 +52,10 @@ class ReportCollector:
         self._newest: dict[tuple[int, int], tuple[tuple[int, int], dict[int, bytes]]] = {}  # call, tick and parts
 
     @property
+    def has_reports(self) -> bool:
+        return bool(self._newest)
+
+    @property
     def _calls_per_period(self) -> float:
         return period_of(self.count, self._rate) / self._rate / CALL_S
 

@@ -1,0 +1,57 @@
+"""The contents of the reports that `swarm_consensus.station.relay` carries: compressed JSON."""
+
+from __future__ import annotations
+
+import zlib
+
+import msgspec
+from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
+
+from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.ros.conversions import status_from_ros
+
+LONGEST = 2**16  # bytes of an expanded report
+# Text that most statuses contain. It is part of the wire format.
+_DICTIONARY = (
+    b'"vehicle_state":"ready","fix":"good","localisation_m":"","members":"","awaited":"","errand":"","mode":"arrived",'
+    b'"charge":"0.","ordered_goal_m":"",[true,false,"moving",{"state":"in_swarm","reason":"","reason_detail":"",'
+    b'"reference_m":"","desired_m_s":"0.0 0.0 0.0","velocity_m_s":"","held":"","lost":"","active":"link ",'
+    b'"frames_dropped":"0","lambda2":"unknown","reception":"1.0","altitude_m":"0.0","speed_m_s":"0.",'
+    b'"longest_tick_s":"0.00","recorder":"recording","armed":"armed","tail_m":"","fence":"","orders_denied":"",'
+    b'"orders_obeyed":"","orders_details":"[]","journal_lines":"0","refused own":"'
+)
+_decoder = msgspec.json.Decoder(tuple[bool, bool, str, dict[str, str]])
+
+
+def compress(data: bytes) -> bytes:
+    packer = zlib.compressobj(zdict=_DICTIONARY)
+    return packer.compress(data) + packer.flush()
+
+
+def expand(report: bytes) -> bytes:
+    """Undo `compress`, up to `LONGEST` bytes; empty if the report is malformed."""
+    try:
+        return zlib.decompressobj(zdict=_DICTIONARY).decompress(report, LONGEST)
+    except zlib.error:
+        return b""
+
+
+def status_to_report(message: DiagnosticArray, is_placed: bool) -> bytes:
+    """Return a message of the topic ``status`` as a report. `is_placed` is whether the robot has a position."""
+    entry = message.status[0]
+    values = {pair.key: pair.value for pair in entry.values}
+    return compress(msgspec.json.encode((is_placed, entry.level == DiagnosticStatus.ERROR, entry.message, values)))
+
+
+def status_from_report(report: bytes) -> tuple[Status | None, bool]:
+    """Return what `status_to_report` wrote; the status is None for any other bytes."""
+    try:
+        is_placed, is_faulty, text, values = _decoder.decode(expand(report))
+    except UNREADABLE:
+        return None, False
+    level = DiagnosticStatus.ERROR if is_faulty else DiagnosticStatus.OK
+    pairs = [KeyValue(key=key, value=value) for key, value in values.items()]
+    return status_from_ros(
+        DiagnosticArray(status=[DiagnosticStatus(level=level, message=text, values=pairs)])
+    ), is_placed
