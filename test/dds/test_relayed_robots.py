@@ -39,6 +39,10 @@ def test_robot_beyond_one_hop_passes_preflight_is_shown_and_takes_an_order(days:
     page = days.desk(f"{documented('swarm preflight')} --wait {PATIENCE_S}")
     assert "2 of 2 directed links up" in page
     assert "not verified" not in page
+    if link == "udp":  # no topic tells it about the near robot either
+        assert "invalid signature" in days.desk(f"{documented('swarm preflight')} --swarm other --wait 4", status=1)
+        keyless = f"cp fleet/ground-station/world.yaml . && swarm preflight world.yaml --link udp --wait {PATIENCE_S}"
+        assert "not verified" in days.desk(keyless)
 
     console = DeskConsole(days)
     days.until("the far robot is not shown", lambda: console.row(far)["via"] == near and not console.row(far)["stale"])

@@ -34,7 +34,7 @@ PACKETS = 32  # that are read in one tick
 CHECKS = 8  # signatures that are verified in one tick
 UNHEARD = 64  # cost of the link to a station that does not hear this robot
 TRIES = 4  # transmissions of a part
-RETRY = 4  # ticks between two of them; a station takes `CALL_S` longer to acknowledge
+RETRY = 3  # least ticks between two of them: an idle robot acknowledges within two
 
 
 @dataclass(slots=True)
@@ -45,6 +45,11 @@ class _Held:
     sent_to: frozenset[int] = frozenset()
     due: int = 0  # tick
     tries: int = 0
+
+    @property
+    def is_delivered(self) -> bool:
+        """Whether its last transmission is acknowledged. A later change of route is then no reason to repeat it."""
+        return self.tries > 0 and self.sent_to <= self.holders
 
 
 class ReportForwarder:
@@ -137,9 +142,11 @@ class ReportForwarder:
     def _fill(self, packet: RelayPacket) -> RelayPacket:
         """Add the parts that have waited longest for their turn, while they fit."""
         tick, parents = self._tick, frozenset(call.parent for call in self._calls if call.parent is not None)
-        retry = RETRY + (math.ceil(CALL_S * self._config.rate) if max(parents, default=0) >= ROBOTS else 0)
+        retry = max(RETRY, self._period // (TRIES + 2))  # a large fleet has queues, which early repeats would lengthen
+        if max(parents, default=0) >= ROBOTS:  # a station acknowledges in its next call
+            retry += math.ceil(CALL_S * self._config.rate)
         for key, held in list(self._held.items()):
-            if held.tries >= TRIES or held.due > tick or parents <= held.holders:
+            if held.tries >= TRIES or held.due > tick or parents <= held.holders or held.is_delivered:
                 continue
             part = replace(held.part, age=min(held.part.age + tick - held.since, 2**32))
             longer = replace(packet, parts=(*packet.parts, part))

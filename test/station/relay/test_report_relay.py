@@ -251,3 +251,15 @@ def test_damaged_packets_raise_nothing_and_malformed_ones_are_left_for_the_agent
         assert mesh.robots[1].take([packet], tick) == ((packet,) if unpack(packet) is None else ())
         assert (sent := mesh.robots[1].packet()) == b"" or unpack(sent) is not None
         assert all(each.robot < 3 and each.via < 3 for each in mesh.stations[DESK].take(packet, 0))
+
+
+def test_a_delivered_report_is_not_sent_again_when_the_route_changes() -> None:
+    def route(sender: int, cost: int, *parts: ReportPart) -> bytes:
+        return RelayPacket(sender, (StationCall(ROBOTS, 1, 99, (b"\x01", b""), cost),), parts).pack()
+
+    robot = chain(3).robots[0]
+    robot.take([route(1, 2)], 5)
+    robot.offer(STATUS, lambda: b"ready")
+    (part,) = unpack(robot.packet()).parts
+    robot.take([route(1, 2, part), route(2, 1)], 10)
+    assert robot.packet() == b""
