@@ -21,12 +21,13 @@ from setuptools.command.build_ext import build_ext
 HERE = Path(__file__).parent
 PACKAGE = HERE / "swarm_consensus"
 # The modules that run in every tick of a robot or a simulated body: typed Python that mypyc translates to C.
-# Every build optimises the inner loops (searches and scan geometry), because they set the longest tick.
+# Every build optimises the inner loops (searches, scan geometry and frame decoding), because they set the longest tick.
 INNER_LOOPS = (
     "arrays.py",
     "motion/planning/edge_grid.py",
     "motion/planning/lattice_search.py",
     "motion/planning/routes.py",
+    "network/frame_compact.py",
     "safety/constraints.py",
     "safety/obstacles.py",
     "safety/sensing/memory.py",
@@ -66,6 +67,8 @@ COMPILED = (
     "robot/parts.py",
     "robot/peers/link_state.py",
     "robot/peers/neighbours.py",
+    "robot/peers/relay_schedule.py",
+    "robot/peers/state_relay.py",
     "robot/planning/geofence.py",
     "robot/planning/lazy_situation.py",
     "robot/planning/navigation.py",

@@ -7,12 +7,14 @@ from __future__ import annotations
 
 from typing import Any, Final
 
-from msgspec import Raw
+from msgspec import Raw, msgpack
 from mypy_extensions import i64, mypyc_attr
 
+from swarm_consensus.errors import try_decode
 from swarm_consensus.network.frame import (
     KEPT,
     Anchor,
+    Bitmap,
     Heard,
     LinkClaim,
     LinkClaims,
@@ -20,12 +22,15 @@ from swarm_consensus.network.frame import (
     Note,
     Sightings,
     Trails,
+    pack_ids,
     packed,
     read,
 )
 
 # the topics of notes that only the robot itself may send
-RESERVED: Final = frozenset({"bounds", "come", "echo", "here", "members", "replies", "sight", "view", "world"})
+RESERVED: Final = frozenset({"bounds", "come", "echo", "here", "members", "replies", "sight", "view", "wants", "world"})
+WANTS: Final = "wants"
+_wants_decoder: Final = msgpack.Decoder(tuple[Bitmap, Bitmap])
 WORDS: Final = 720  # bytes, limit of a behaviour's message; the beacon, relayed states and values need the rest
 
 
@@ -73,6 +78,7 @@ class DecodedFrame:
         self.stays: i64 = frame.stays
         self.sighted: list[RelayedState] = []
         self.claims: tuple[LinkClaim, ...] = ()
+        self.wants_states = self.wants_claims = -1  # bitmaps of the robots of which it asks for news; -1: as before
         self.remarks: list[DecodedMessage] = []  # all other messages that this version can decode
         for message in frame.messages:
             if type(message) is Sightings or type(message) is Trails:
@@ -80,6 +86,10 @@ class DecodedFrame:
                 self.sighted += [RelayedState(entry, trails) for entry in message.entries]
             elif type(message) is LinkClaims:
                 self.claims += message.entries
+            elif type(message) is Note and message.topic == WANTS:
+                states, claims = try_decode(_wants_decoder, message.words) or (b"", b"")
+                self.wants_states = int.from_bytes(states, "little")
+                self.wants_claims = int.from_bytes(claims, "little")
             else:
                 self.remarks.append(DecodedMessage(message))
 
@@ -107,3 +117,8 @@ def decode_frame_cached(data: bytes) -> DecodedFrame:
 def note(topic: str, payload: bytes | None) -> tuple[Raw, ...]:
     """Wrap a payload as a message. One that is too long is dropped, so that the beacon is not lost."""
     return () if payload is None or len(payload) > WORDS else (packed(Note(topic, Raw(payload))),)
+
+
+def wants_note(states: list[int], claims: list[int]) -> tuple[Raw, ...]:
+    """Return the message that asks for the states and link advertisements of these robots."""
+    return note(WANTS, msgpack.encode((pack_ids(states), pack_ids(claims))))

@@ -1,7 +1,8 @@
 """The frame: everything that a robot broadcasts in one tick, in one radio packet. docs/frames.md has the wire format.
 
-A five-byte header (magic, version, length) precedes a MessagePack array. For any input, decoding either returns a
-`Frame` or raises `FrameError` with a reason.
+A five-byte header (magic, version, length) precedes the payload: a MessagePack array in format 1, and the same fields
+in fewer bytes in format 2, which robots send. For any input, decoding either returns a `Frame` or raises `FrameError`
+with a reason.
 """
 
 from __future__ import annotations
@@ -17,10 +18,12 @@ from msgspec import Meta, Raw
 from msgspec.structs import asdict
 
 from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.network.frame_compact import compact, expand
 from swarm_consensus.network.kinds import FRAME
 
 MAGIC = FRAME
-VERSION = 1
+VERSION = 1  # the format that `encode` writes by default
+COMPACT = 2  # the format that robots send
 MTU = 1400  # bytes; the largest authenticated frame accepted, as sent by version 0.1.0
 HEADERS = 176  # bytes of IP, UDP and RTPS overhead per packet
 SEAL = 81  # bytes reserved for authentication: sender and signature (`network.seal`)
@@ -177,9 +180,20 @@ def room_in(packet: int) -> int:
     return packet - HEADERS - SEAL
 
 
-def encode(frame: Frame) -> bytes:
-    """Encode a frame; raise `FrameError` ('oversized') if it exceeds `LONGEST` bytes."""
-    return wrap(MAGIC, VERSION, _encoder.encode(frame), LONGEST)
+def encode(frame: Frame, version: int = VERSION) -> bytes:
+    """Encode a frame in format 1 or 2; raise `FrameError` ('oversized') if it exceeds `LONGEST` bytes."""
+    return wrap(MAGIC, version, compact(frame, message_in) if version == COMPACT else _encoder.encode(frame), LONGEST)
+
+
+def _payload(data: bytes | memoryview) -> bytes | memoryview:
+    """Return the payload of a frame of either format, in format 1; raise `FrameError` as `decode` does."""
+    if len(data) < HEADER or data[2] != COMPACT:
+        return unwrap(MAGIC, VERSION, data, LONGEST)
+    payload = bytes(unwrap(MAGIC, COMPACT, data, LONGEST))
+    try:
+        return expand(payload)
+    except (*UNREADABLE, IndexError):
+        raise FrameError("garbage") from None
 
 
 def decode(data: bytes | memoryview) -> Frame:
@@ -192,7 +206,7 @@ def decode(data: bytes | memoryview) -> Frame:
         `LONGEST`. 'version': another protocol version. 'value': a number is not finite or out of range, or the sequence
         exceeds the tick; accepting that once would make every later frame of the real sender look like a replay.
     """
-    payload = unwrap(MAGIC, VERSION, data, LONGEST)
+    payload = _payload(data)
     try:
         frame = _decoder.decode(payload)
     except msgspec.ValidationError:
@@ -206,7 +220,7 @@ def decode(data: bytes | memoryview) -> Frame:
 
 def read(data: bytes) -> Heard:
     """Decode a frame and the messages that this version understands; raise `FrameError` as `decode` does."""
-    payload = unwrap(MAGIC, VERSION, data, LONGEST)
+    payload = _payload(data)
     try:
         heard = _heard_decoder.decode(payload)  # fast path: almost always, every message is valid
     except UNREADABLE:

@@ -18,6 +18,7 @@ def first_stop(robot: Parts) -> ActiveStop | None:
         if hold is not None:
             regains = check is _stalled or (check is _off_setpoint and robot.tracking.regains)
             is_admitted = robot.shield.admitted
+            hold = robot.radio.explained(hold)
             return ActiveStop(hold, idle or not is_admitted, regains and is_admitted and _cut_off(robot) is None)
     return None
 

@@ -6,7 +6,8 @@ state. Throughout tick k, j is then within the uncertainty radius
 .. math:: \rho = V_j \, T \, \max(1, k + 1 - s)
 
 of that position. This robot's command timeout is added to the time, and a stop that j has announced makes rho 0. A
-clock error of e seconds adds V_j e, which `control.margin_m` must cover.
+state that was rounded for the radio adds its `rounding`. A clock error of e seconds adds V_j e, which
+`control.margin_m` must cover.
 
 Each attribute is an array by robot index, because a tick reads all robots and contiguous memory is faster. The robot's
 own entry holds a distant position, so that it produces no constraint.
@@ -55,6 +56,7 @@ class KnownPlaces:
         self.y: vec[float] = vec[float]([_FAR] * ROWS)
         self.z: vec[float] = vec[float]([_FAR] * ROWS)
         self.u, self.v, self.w = self.x, self.y, self.z  # m, tails; equal to the setpoints without inertia
+        self.rounding: vec[float] = vec[float]([0.0] * ROWS)  # m, bound on the error of each state as it was sent
         self.rho: vec[float] = vec[float]([0.0] * ROWS)  # m, position uncertainty during this tick
         self.distance: vec[float] = vec[float]([0.0] * ROWS)  # m, between the setpoints
         self.gap = self.far = self.distance  # m, smallest and largest distance between the two segments
@@ -106,7 +108,7 @@ class KnownPlaces:
             if stays[robot] > tick + silent:  # an announced stop is binding
                 age = 0
             age = min(age, travel_ticks[robot])
-            rho[robot] = steps[robot] * float(age)
+            rho[robot] = steps[robot] * float(age) + self.rounding[robot]
             dx, dy, dz = here.x - x[robot], here.y - y[robot], here.z - z[robot]
             distance[robot] = math.sqrt(dx * dx + dy * dy + dz * dz)
             robot += 1

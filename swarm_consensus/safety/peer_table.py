@@ -18,6 +18,7 @@ from mypy_extensions import i64
 from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import ROBOTS, Anchor, LinkClaim, Trail, unpack_ids
+from swarm_consensus.network.frame_compact import ROUNDING
 from swarm_consensus.safety.config import Peer, SafetyConfig, start_tolerance
 from swarm_consensus.safety.cylinder import Gap
 from swarm_consensus.safety.error_bounds import ErrorBound, ErrorBounds
@@ -138,7 +139,7 @@ class PeerTable:
             places.stays[sender] = max(places.stays[sender], stays)
         elif tick > ticks[sender] and tick >= self._floors[sender]:
             x, y, z = frame.position
-            self._learn(sender, tick, x, y, z)
+            self._learn(sender, tick, x, y, z, 0.0)
             places.stays[sender] = stays
         for seen in frame.sighted:
             robot = seen.robot
@@ -148,7 +149,8 @@ class PeerTable:
                 entry = seen.entry
                 if seen.trails:
                     self._follow(entry)
-                self._learn(robot, seen.tick, entry.x, entry.y, entry.z)
+                is_exact = robot == sender and frame.stays > 0  # any other state in a message is rounded
+                self._learn(robot, seen.tick, entry.x, entry.y, entry.z, 0.0 if is_exact else ROUNDING)
         if self.sensed is not None:
             self.sensed.hear(frame, self._is_placed(int(sender)))
 
@@ -262,10 +264,10 @@ class PeerTable:
         self.places.put(robot, x, y, z)
         self.places.trail(robot, x, y, z)
 
-    def _learn(self, robot: i64, tick: i64, x: float, y: float, z: float) -> None:
+    def _learn(self, robot: i64, tick: i64, x: float, y: float, z: float, rounding: float) -> None:
         places = self.places
         first = places.ticks[robot] < 0
-        places.ticks[robot], places.max_travel[robot] = tick, math.inf
+        places.ticks[robot], places.max_travel[robot], places.rounding[robot] = tick, math.inf, rounding
         self.lease.note_alive(robot, tick)
         places.put(robot, x, y, z)
         if first:
@@ -405,10 +407,12 @@ class PeerTable:
         if not self.is_stationary(robot) or 0 <= places.ticks[robot] < self.lease.last[robot]:
             return  # the limit applies to its last state, which other robots have and will relay
         distance, least = places.gap[robot], self.contact[robot]
-        bound = places.max_travel[robot] = min(places.max_travel[robot], farthest_travel(distance, distance - least))
+        extra = 3.0 * places.rounding[robot]  # covers two errors: of the distance, and of the region's centre
+        bound = min(places.max_travel[robot], farthest_travel(distance + extra, distance - least))
+        places.max_travel[robot] = bound
         if self.is_uncertain[robot] or not self._config.roster[self._own].flies:
             gap = self.gap(robot)  # above or below the region, this robot must still be able to leave sideways
-            bound = min(bound, farthest_travel(gap.across, gap.distance - least))
+            bound = min(bound, farthest_travel(gap.across + extra, gap.distance - least))
         places.rho[robot] = min(places.rho[robot], bound)
 
     def is_stationary(self, robot: int) -> bool:

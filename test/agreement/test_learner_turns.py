@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from swarm_consensus.agreement.raft.follower import REPLIES, Follower
+from swarm_consensus.agreement.raft.follower import IDLE_REPLIES, REPLIES, Follower
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import COMMAND, Append, Entry, Saved, Snapshot, Vote
 from swarm_consensus.agreement.raft.settings import Settings
@@ -29,12 +29,21 @@ class Listener:
         return bool(self.state.outbox)
 
 
-@pytest.mark.parametrize(("learners", "turns"), [(1, 1), (REPLIES, 1), (REPLIES + 1, 2), (95, 6), (251, 16)])
-def test_each_learner_answers_once_per_cycle_and_each_voter_always(learners: int, turns: int) -> None:
+@pytest.mark.parametrize(("learners", "turns"), [(1, 1), (IDLE_REPLIES, 1), (IDLE_REPLIES + 1, 2), (95, 48)])
+def test_each_idle_learner_answers_once_per_cycle_and_each_voter_always(learners: int, turns: int) -> None:
     listeners = [Listener(own, learners) for own in range(1, 5 + learners)]
     rounds = [[each.state.own for each in listeners if each.answers(number)] for number in range(2, 2 + turns)]
-    assert all(answered[:4] == [1, 2, 3, 4] and len(answered[4:]) <= REPLIES for answered in rounds)
+    assert all(answered[:4] == [1, 2, 3, 4] and len(answered[4:]) <= IDLE_REPLIES for answered in rounds)
     assert sorted(own for answered in rounds for own in answered[4:]) == list(range(5, 5 + learners))
+
+
+@pytest.mark.parametrize(("learners", "turns"), [(1, 1), (REPLIES, 1), (REPLIES + 1, 2), (95, 6), (251, 16)])
+def test_each_learner_acknowledges_a_new_entry_within_a_short_cycle(learners: int, turns: int) -> None:
+    listeners = [Listener(own, learners) for own in range(5, 5 + learners)]
+    rounds = [[each.state.own for each in listeners if each.answers(2, entries=1)]]
+    rounds += [[each.state.own for each in listeners if each.answers(number, 1)] for number in range(3, 2 + turns)]
+    assert max(map(len, rounds)) <= REPLIES + IDLE_REPLIES
+    assert {own for answered in rounds for own in answered} == set(range(5, 5 + learners))
 
 
 def test_a_learner_answers_out_of_turn_when_the_leader_waits() -> None:

@@ -107,7 +107,7 @@ def frames(draw: st.DrawFn) -> Frame:
         (encode(PLAIN)[:-1], "truncated"),
         (encode(PLAIN) + b"\x00", "oversized"),
         (bytes(LONGEST + 1), "oversized"),
-        (on_the_wire(b"", version=2), "version"),
+        (on_the_wire(b"", version=3), "version"),
         (on_the_wire(b"", version=0), "version"),
         (on_the_wire(b""), "garbage"),
         (on_the_wire(b"\xc1"), "garbage"),  # the one byte that msgpack never uses

@@ -10,6 +10,7 @@ from swarm_consensus.agreement.raft.messages import COMMAND, Entry
 from swarm_consensus.consensus.census import Input
 from swarm_consensus.network.channel import Channel, ChannelModel
 from swarm_consensus.network.frame import (
+    COMPACT,
     Frame,
     Sighting,
     Sightings,
@@ -90,6 +91,24 @@ def test_the_page_lists_a_real_frame_byte_for_byte() -> None:
     assert b"".join(part for part, _ in annotated(FRAME)) == encode(FRAME)
     assert messages_of(decode(encode(FRAME))) == (NEWS,)
     assert numbered(annotated(FRAME)) in PAGE, f"docs/frames.md should show:\n{numbered(annotated(FRAME))}"
+
+
+def test_the_page_lists_the_same_frame_in_format_2() -> None:
+    parts = [
+        ("53 43 02 00 26", 'magic "SC", version 2, payload of 38 bytes'),
+        ("03 b1 09 02", "sender 3, tick 1201, sequence 1 less"),
+        ("02", "stays for 0 ticks, has an anchor, not pushing"),
+        ("ba 17 95 23 de 0b", "position: 1500, -2250 and 750 mm"),
+        ("ea 07 00 fb 01", "velocity: 500 mm/s, the same as 0, -125 mm/s"),
+        ("04 03 02", "held: 2 bytes"),
+        ("00 00 18", "anchor: 0, 0 and 12 mm from the position"),
+        ("00 04 2c", "a state of robot 4, 11 ticks old"),
+        ("d9 36 fe 2a", "x and y: -3500 and 2750 mm from the position"),
+        ("01 3f b0 00 00 00 00 00 00", "z: exactly 0.0625 m"),
+    ]
+    fields = [(bytes.fromhex(text), meaning) for text, meaning in parts]
+    assert b"".join(part for part, _ in fields) == encode(FRAME, COMPACT)
+    assert numbered(fields) in PAGE, f"docs/frames.md should show:\n{numbered(fields)}"
 
 
 def test_the_page_lists_a_real_message_of_values_byte_for_byte() -> None:

@@ -40,7 +40,7 @@ BAD = {
     "garbage": b"what the cat typed",
     "truncated": GOOD[:-1],
     "oversized": GOOD + b"\x00",
-    "version": GOOD[:2] + b"\x02" + GOOD[3:],
+    "version": GOOD[:2] + b"\x03" + GOOD[3:],
     "value": frame_bytes(sequence=NOW + 1),
     "own": frame_bytes(sender=0),
     "stranger": frame_bytes(sender=4),

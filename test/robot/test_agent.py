@@ -11,7 +11,17 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from peer_frames import echo, roll_call
 
-from swarm_consensus.network.frame import Frame, Sighting, Sightings, decode, encode, pack_ids, packed, unpack_ids
+from swarm_consensus.network.frame import (
+    COMPACT,
+    Frame,
+    Sighting,
+    Sightings,
+    decode,
+    encode,
+    pack_ids,
+    packed,
+    unpack_ids,
+)
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.deadlock import _can_step_aside
@@ -34,7 +44,7 @@ def news(
     silent: dict[int, int] | None = None,
 ) -> bytes:
     messages = (packed(echo(count, silent, tick)), packed(roll_call(count)), *messages)
-    return encode(Frame(sender, tick, tick, place, (0.0, 0.0, 0.0), pack_ids(held), False, messages))
+    return encode(Frame(sender, tick, tick, place, (0.0, 0.0, 0.0), pack_ids(held), False, messages), COMPACT)
 
 
 def still(response: TickOutput) -> bool:

@@ -236,7 +236,7 @@ def test_uncontrolled_vehicle_broadcasts_its_position_predicted_to_the_end_of_th
         home = "flies home by itself" if tick > 30 else ""
         response = robot.tick(tick_input(tick, (0.25 * max(tick - 30, 0), 0, 4), (5.0 if home else 0, 0, 0), away=home))
     assert trail_of(response).tail == pytest.approx((0.25 * 10, 0, 4))  # at the end of the period
-    assert trail_of(response).x - trail_of(response).tail[0] == pytest.approx(COPTER.stopping(5.0))
+    assert trail_of(response).x - trail_of(response).tail[0] == pytest.approx(COPTER.stopping(5.0), abs=0.001)  # mm
 
 
 def test_setpoint_follows_an_uncontrolled_vehicle_without_inertia(orders: Orders) -> None:

@@ -20,7 +20,7 @@ def message(size: int) -> Raw:
     return Raw(
         msgspec.msgpack.encode(["x" * (size - 2)])
         if size < 34
-        else b"\x91\xc5" + (size - 4).to_bytes(2, "big") + bytes(size - 4)
+        else b"\x91\xc5" + (size - 4).to_bytes(2, "big") + b"x" * (size - 4)
     )
 
 

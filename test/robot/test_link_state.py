@@ -15,10 +15,12 @@ from msgspec.structs import astuple, replace
 
 from swarm_consensus.graph import algebraic_connectivity
 from swarm_consensus.graph.families import cycle, path, random_geometric
+from swarm_consensus.network.decoded_frame import wants_note
 from swarm_consensus.network.frame import ROOM as FRAME_ROOM
 from swarm_consensus.network.frame import Frame, LinkClaim, LinkClaims, messages_of, pack_ids, packed
 from swarm_consensus.robot.peers import link_state
-from swarm_consensus.robot.peers.link_state import PER_FRAME, TOLD, LinkState
+from swarm_consensus.robot.peers.link_state import PER_FRAME, LinkState
+from swarm_consensus.robot.peers.relay_schedule import TOLD
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
@@ -192,34 +194,56 @@ def test_robots_compute_the_eigenvalue_in_different_ticks() -> None:
     assert np.diff(known).max() == 2  # staggered over the last quarter of a 20-tick epoch
 
 
-def test_advertisement_is_relayed_a_fixed_number_of_times() -> None:
+def asked(robot: LinkState, wanted: Sequence[int], sender: int = 8, tick: int = 0) -> list[LinkClaim]:
+    """Return the advertisements that a robot relays after a neighbour's request."""
+    hear(robot, said(sender, tick, b"", wants_note([], list(wanted))))
+    messages = robot.claims()
+    return list(decoded(messages)) if messages else []
+
+
+def test_advertisement_is_relayed_only_while_a_neighbour_wants_it() -> None:
     robot = LinkState(0, 9, EPOCH, LOST_AFTER, EVERY)
-    for sender in range(1, 9):
-        hear(robot, said(sender, 0, pack_ids([0])))
-    told = [len(messages_of(said(0, 0, b"", robot.claims()))) for _ in range(20)]
-    assert told == [1] * 8 + [0] * 12  # 8 advertisements, six times each, six per frame
-    assert PER_FRAME == 6
+    hear(robot, said(1, 0, b"", told(LinkClaim(2, 0, b""), LinkClaim(3, 0, b""))))
+    relayed = [[claim.robot for claim in asked(robot, wanted)] for wanted in ([], [3], [3, 4], [], [1, 2])]
+    assert relayed == [[], [3], [3], [], [1, 2]]
 
 
-def test_newest_advertisements_keep_their_repeat_count_under_overload() -> None:
-    robot, told, epochs = LinkState(0, 200, EPOCH, LOST_AFTER, EVERY), Counter[int](), 30
-    for epoch in range(epochs):
-        for sender in range(1, 200):
-            hear(robot, said(sender, epoch * EPOCH, b""))
-        for _ in range(EPOCH):
-            told.update(claim.robot for claim in decoded(robot.claims()) if claim.epoch == epochs - 1)
-    while messages := robot.claims():  # drain the queue
-        told.update(claim.robot for claim in decoded(messages))
-    assert told == dict.fromkeys(range(1, 200), TOLD)
+def test_request_that_never_ends_is_answered_a_fixed_number_of_times() -> None:
+    robot = LinkState(0, 20, EPOCH, LOST_AFTER, EVERY)
+    hear(robot, said(1, 0, b"", told(*[LinkClaim(each, 0, b"") for each in range(10, 18)])))
+    frames = [asked(robot, range(10, 18)) for _ in range(EPOCH)]
+    assert Counter(claim.robot for claims in frames for claim in claims) == dict.fromkeys(range(10, 18), TOLD)
+    assert max(map(len, frames)) == PER_FRAME == 6
+
+
+def test_under_overload_each_advertisement_is_relayed_before_any_is_repeated() -> None:
+    robot = LinkState(0, 110, EPOCH, LOST_AFTER, EVERY)
+    for each in range(10, 106):
+        hear(robot, said(1, 0, b"", told(LinkClaim(each, 0, b""))))
+    relayed = [claim.robot for _ in range(EPOCH) for claim in asked(robot, range(10, 106))]
+    assert sorted(relayed[:96]) == list(range(10, 106))
+
+
+def test_robots_within_one_hop_relay_no_advertisements(monkeypatch: pytest.MonkeyPatch) -> None:
+    relayed, claims = [], LinkState.claims
+    monkeypatch.setattr(LinkState, "claims", lambda robot: relayed.extend(claims(robot)) or ())
+    network = Network(np.ones((12, 12)) - np.eye(12))
+    network.run(EPOCH)
+    relayed.clear()
+    network.run(3 * EPOCH)
+    assert relayed == []
+    assert network.estimates() == pytest.approx([12.0] * 12)
 
 
 @pytest.mark.parametrize("anchored", [False, True])
-@pytest.mark.parametrize("count", [2, 20, 100, 256])
+@pytest.mark.parametrize("count", [3, 20, 100, 256])
 def test_advertisements_use_less_than_a_fifth_of_the_frame(count: int, anchored: bool) -> None:
     robot = LinkState(0, count, EPOCH, LOST_AFTER, EVERY, anchored)
     late = 2**36  # ticks: a century at 20 Hz, and an epoch of five bytes
-    for sender in range(1, count):
-        hear(robot, replace(said(sender, late, pack_ids(range(count))), anchor=(-(10**6), 10**6, 10**5)))
+    for each in range(2, count):
+        claim = LinkClaim(each, late // EPOCH, pack_ids(range(count)), (-(10**6), 10**6, 10**5) if anchored else None)
+        hear(robot, said(1, late, b"", told(claim)))
+    hear(robot, said(2, late, b"", wants_note([], list(range(count)))))
     (message,) = robot.claims()
     assert len(bytes(message)) <= robot.longest
     assert robot.longest < FRAME_ROOM / 5
@@ -245,10 +269,10 @@ def test_relayed_advertisement_is_accepted_once_and_never_from_a_future_epoch() 
 def test_anchors_are_relayed_only_where_they_are_needed(anchored: bool) -> None:
     robot = LinkState(0, 9, EPOCH, LOST_AFTER, EVERY, anchored)
     hear(robot, passed_on())
-    ((_, _, _, anchor),) = [astuple(claim) for claim in decoded(robot.claims())]
+    ((_, _, _, anchor),) = [astuple(claim) for claim in asked(robot, [1])]
     assert anchor == ((1000, 0, 0) if anchored else None)
     hear(robot, passed_on(LinkClaim(5, 3, pack_ids([1]), (7000, -2000, 0))))
-    assert [claim.robot for claim in decoded(robot.claims()) if claim.robot == 5] == ([5] if anchored else [])
+    assert [claim.robot for claim in asked(robot, [5])] == ([5] if anchored else [])
 
 
 def decoded(messages: Sequence[Raw]) -> tuple[LinkClaim, ...]:

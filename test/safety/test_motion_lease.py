@@ -218,7 +218,8 @@ def test_a_robot_of_an_older_release_grants_nothing():
         )
         odometry = Odometry(tick, config.start, np.array([0.0, 0.0, 0.0, 1.0]), np.zeros(3), np.zeros(3))
         modes.append(agent.tick(TickInput(tick, odometry, (old,))).status.mode)
-    assert set(modes[config.lost_after + 1 :]) == {"not heard by r0"}
+    why = "r0 sends frames of format 1, and this robot of format 2: install one release on all robots"
+    assert set(modes[config.lost_after + 1 :]) == {f"not heard by r0; {why}"}
 
 
 @pytest.mark.slow

@@ -10,6 +10,7 @@ from swarm_consensus.agreement.raft.replication import Incoming
 from swarm_consensus.agreement.raft.state import State
 
 REPLIES = 16  # learners that acknowledge each round, at most; a hundred would saturate the leader's radio
+IDLE_REPLIES = 2  # the same while they have nothing new to acknowledge; the leader needs a candidate for a voter
 
 
 class Follower:
@@ -75,7 +76,8 @@ class Follower:
         Many learners take turns, unless the leader is waiting: it probes, or has used half of its window.
         """
         state = self._state
-        turns = math.ceil(len(state.members.current.learners) / REPLIES) or 1
+        replies = REPLIES if agreed > self._index_answered else IDLE_REPLIES
+        turns = math.ceil(len(state.members.current.learners) / replies) or 1
         is_probe = self._round_answered == 0 or bool(message.entries and agreed <= self._index_answered)
         is_filling = 2 * (agreed - self._index_answered) >= state.settings.window
         return (message.round + state.own) % turns == 0 or is_probe or is_filling

@@ -2,8 +2,8 @@
 
 Each frame lists the sender's maintained links, which change only at the end of an epoch (`motion.topology`). The
 advertisement "robot j maintains these links in epoch e" therefore holds for the whole epoch, whichever robot relays it.
-Robots relay new advertisements first, each a few times, and a later epoch replaces an earlier one. A wave of
-advertisements crosses the swarm at about one hop per tick. A lost one is repaired by a repetition or by the next epoch.
+Robots relay them on demand (`relay_schedule`), and a later epoch replaces an earlier one. A wave of advertisements
+crosses a sparse swarm at about one hop per tick. A lost one is repaired by a repetition or by the next epoch.
 
 Each robot computes lambda_2 of the graph of links that *both* ends maintain, without the lost robots. The result is
 exact for what it knows. It is None until all advertisements are known, and while one is older than `lost_after`. No
@@ -19,7 +19,6 @@ biases the averages.
 from __future__ import annotations
 
 import math
-from collections import deque
 from collections.abc import Sequence
 from functools import lru_cache
 from typing import Final
@@ -34,6 +33,7 @@ from swarm_consensus.graph import algebraic_connectivity
 from swarm_consensus.motion.deadlock.homotopy import Network
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import ROBOTS, LinkClaim, LinkClaims, packed
+from swarm_consensus.robot.peers.relay_schedule import RelaySchedule
 from swarm_consensus.safety.known_places import ROWS
 from swarm_consensus.safety.link_obstruction import Anchor
 
@@ -41,9 +41,9 @@ PER_FRAME: Final = 6  # advertisements per frame: those of 100 robots are all re
 ROOM: Final = 140  # their byte budget per frame, for any swarm size
 ANCHORED: Final = 238  # the same if they carry anchors
 AROUND: Final = 10  # bytes of message overhead
-TOLD: Final = 6  # times that each is relayed; with two, a path of 20 robots at 30 % packet loss never converges
 _FRAMING: Final = 10  # bytes of an advertisement without its bitmap, up to epoch 2^32
 _ANCHOR: Final = 16  # bytes of an anchor, at most
+_LATE: Final = 12  # frames for which an advertisement of a past epoch is still relayed
 _UNHEARD: Final = -1
 _NEVER: Final = 2**60  # epoch of this robot and of unused indices, so that no advertisement is newer
 
@@ -93,96 +93,83 @@ class LinkState:
         # Epoch of each robot's newest advertisement; contiguous, since a tick reads it hundreds of times.
         self.epochs: vec[i64] = vec[i64]([_UNHEARD] * count + [_NEVER] * (ROBOTS - count))
         self.epochs[own] = _NEVER
-        self._newest: i64 = _UNHEARD  # the newest of these epochs
-        self._lacks: i64 = count - 1  # robots whose advertisement of that epoch is missing
         self._claims = [LinkClaim(robot, 0, b"", None) for robot in range(count)]
-        self._relayed: vec[i64] = vec[i64]([0] * ROWS)  # how often each was relayed
-        self._fresh: deque[int] = deque()  # robots whose advertisement was not relayed yet
-        self._waits: vec[bool] = vec[bool]([False] * ROWS)  # whether a robot is in that queue
-        self._again: deque[int] = deque()  # advertisements to repeat: see `_mark`
-        self._learnt: vec[i64] = vec[i64]([0] * ROWS)  # advertisements received of each robot
+        self._relay = RelaySchedule(own)
+        self._is_served: vec[bool] = vec[bool]([True] * ROWS)  # whether every neighbour has had each
+        self._epoch: i64 = 0  # the present one
         self.network: Network | None = None  # the known graph, if advertisements carry anchors
 
     def grow(self) -> None:
-        """Append a robot. Advertisements that wait for a repetition are dropped; the next epoch replaces them."""
+        """Append a robot."""
         robot = int(self._count)
-        self._count, self._lacks, self._width = robot + 1, self._lacks + 1, max(self._width, robot // 8 + 1)
+        self._count, self._width = robot + 1, max(self._width, robot // 8 + 1)
         self.epochs[robot], self._most = _UNHEARD, _per_frame(self._width, self._anchored)
         self._claims.append(LinkClaim(robot, 0, b"", None))
-        self._fresh, self._again = deque(), deque()
-        self._waits = vec[bool]([False] * ROWS)
         self.network = None
 
     def note_frame(self, frame: DecodedFrame) -> None:
-        """Record the links of an accepted frame's sender."""
+        """Record the links of an accepted frame's sender, and the advertisements that it wants."""
         epoch = (frame.tick - 1) // self._length
+        self._relay.hear(frame.sender, frame.wants_claims)
         if epoch > self.epochs[frame.sender] and len(frame.held) <= self._width:
-            self._learn(LinkClaim(frame.sender, epoch, frame.held, frame.anchor if self._anchored else None))
+            anchor = frame.anchor if self._anchored else None
+            self._learn(LinkClaim(frame.sender, epoch, frame.held, anchor), frame.sender)
 
-    def take_in(self, tick: i64, claims: tuple[LinkClaim, ...]) -> list[LinkClaim]:
+    def take_in(self, frame: DecodedFrame) -> list[LinkClaim]:
         """Record the advertisements that a frame relays, and return the new ones."""
-        epoch: i64 = (tick - 1) // self._length
+        epoch: i64 = (frame.tick - 1) // self._length
         new: list[LinkClaim] = []
-        if epoch <= self._newest and not self._lacks:  # the usual case: the wave has passed
-            return new
-        for claim in claims:
+        for claim in frame.claims:
             known: i64 = self.epochs[claim.robot]
             if known < claim.epoch <= epoch and self._is_fit(claim):  # a later epoch cannot be known yet
-                self._learn(claim)
+                self._learn(claim, frame.sender)
                 new.append(claim)
+            elif known == claim.epoch:
+                self._relay.overhear(claim.robot)
         return new
 
     def _is_fit(self, claim: LinkClaim) -> bool:
         """Refuse an advertisement that is longer than necessary: relaying it would displace others."""
         return len(claim.held) <= self._width and (self._anchored or claim.anchor is None)
 
-    def _learn(self, claim: LinkClaim) -> None:
+    def _learn(self, claim: LinkClaim, source: i64) -> None:
         robot = claim.robot
-        if claim.epoch > self._newest:
-            self._newest, self._lacks = claim.epoch, self._count - 1
-        if claim.epoch == self._newest:
-            self._lacks -= 1
-        self.epochs[robot] = claim.epoch
-        self._claims[robot] = claim
-        self._relayed[robot] = 0
-        self._learnt[robot] += 1
-        if not self._waits[robot]:
-            self._waits[robot] = True
-            self._fresh.append(robot)
+        self.epochs[robot], self._claims[robot], self._is_served[robot] = claim.epoch, claim, False
+        self._relay.learn(robot, source)
 
-    def _mark(self, robot: i64) -> i64:
-        """Return a queue entry that identifies a robot's newest advertisement. Entries of older ones are skipped."""
-        return self._learnt[robot] * self._count + robot
+    def wants(self) -> list[int]:
+        """Return the robots whose advertisement of this epoch must come through a relay.
 
-    def _repeat(self, robot: i64) -> None:
-        """Queue a robot's advertisement for a repetition."""
-        if len(self._again) == 2 * self._count:  # discard outdated entries
-            self._again = deque([mark for mark in self._again if mark == self._mark(mark % self._count)])
-        self._again.append(self._mark(robot))
+        On a long chain each arrives after its epoch. A pause in the request then acknowledges it.
+        """
+        relay, wanted = self._relay, []
+        for robot in range(self._count):
+            if self.epochs[robot] >= self._epoch or relay.is_neighbour(robot):
+                continue
+            if self._is_served[robot] or 2 * relay.age(robot) >= self._length:
+                wanted.append(int(robot))
+        return wanted
 
     def claims(self) -> tuple[Raw, ...]:
-        """Return the next advertisements to relay as a frame message; none if all were relayed often enough."""
-        chosen: list[i64] = []
-        while self._fresh and len(chosen) < self._most:
-            robot = self._fresh.popleft()
-            self._waits[robot] = False
-            chosen.append(robot)
-        while self._again and len(chosen) < self._most:
-            mark = self._again.popleft()
-            robot = mark % self._count
-            if mark == self._mark(robot):
-                chosen.append(robot)
-        for robot in chosen:
-            self._relayed[robot] += 1
-            if self._relayed[robot] < TOLD:
-                self._repeat(robot)
+        """Return the advertisements that this frame relays, as a message; none if no neighbour wants any."""
+        chosen = self._relay.choose(self._most, self._is_news)
+        for robot in range(self._count):
+            if not self._is_served[robot] and self.epochs[robot] >= self._epoch:
+                self._is_served[robot] = not self._relay.wanted >> int(robot) & 1
         return (packed(LinkClaims(tuple([self._claims[robot] for robot in chosen]))),) if chosen else ()
+
+    def _is_news(self, robot: int) -> bool:
+        """Return whether a neighbour that asks for a robot's advertisement is likely to lack the one known here."""
+        if robot >= self._count or self.epochs[robot] == _UNHEARD:
+            return False
+        return self.epochs[robot] >= self._epoch or (not self._is_served[robot] and self._relay.age(robot) < _LATE)
 
     def look(self, tick: int, maintained: bytes, dead: Sequence[int], anchor: Anchor = (0, 0, 0)) -> None:
         """Update the estimate if it is due.
 
         `maintained` is the bitmap of this robot's maintained links and `anchor` its anchor; `dead` are the lost robots.
         """
+        self._epoch = tick // self._length
         if tick < self._due:
             return
         self._due = tick + 1 + (self._phase - tick - 1) % self._every

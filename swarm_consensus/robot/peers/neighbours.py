@@ -6,14 +6,16 @@ from typing import Any, Final
 
 import numpy as np
 from librt.vecs import vec
+from msgspec import Raw
 from mypy_extensions import i64
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, Vector, length
 from swarm_consensus.motion.potential import Repulsion, repulsion
-from swarm_consensus.network.decoded_frame import NO_FRAME, DecodedFrame
+from swarm_consensus.network.decoded_frame import NO_FRAME, DecodedFrame, wants_note
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.link_state import LinkState
+from swarm_consensus.robot.peers.state_relay import StateRelay
 from swarm_consensus.safety.known_places import ROWS, KnownPlaces
 from swarm_consensus.safety.lease import bits_from
 from swarm_consensus.safety.ledger import Ledger
@@ -38,13 +40,14 @@ class Neighbours(PeerTable):
         self.reception: float | None = None  # share of frames received from the worst neighbour; None: it has none
         self.aside: Array | None = None  # (2,) direction out of a wall's radio shadow, as a share of the speed
         self._unlinked: list[int] = []  # robots to which no path of links leads, if it `senses_walls`
+        self._has_asked = False  # its last request for relays named a robot
         self._split = 0  # epochs for which there have been some
         self.lost_names: tuple[str, ...] = ()
         self._separations: Array | None = None  # cache for `separations`
         self._widest_kept = -1.0  # m, cache for `widest`; -1: invalid
         self._living: NDArray[np.intp] | None = None
         super().__init__(config, boot, ledger)
-        self.view = View(self.places)
+        self.view, self.state_relay = View(self.places), StateRelay(self, config)
         if config.senses_walls:
             from swarm_consensus.robot.peers.link_sight import SensedSight  # noqa: PLC0415 - few robots need it
 
@@ -63,13 +66,22 @@ class Neighbours(PeerTable):
         super().grow()
 
     def update(self, frame: DecodedFrame) -> None:
+        self.state_relay.hear(frame)
         super().update(frame)
         self._frames[frame.sender] = frame
         self._received[frame.sender] += 1
         self.link_state.note_frame(frame)
         if frame.claims:
-            for advertisement in self.link_state.take_in(frame.tick, frame.claims):
+            for advertisement in self.link_state.take_in(frame):
                 self.note_advertisement(advertisement)
+
+    def wants(self, sequence: int) -> tuple[Raw, ...]:
+        """Return the request for relays in the frame with this number. Among many neighbours, every second has one."""
+        if (sequence + self._own) % 2 and not self.state_relay.schedule.is_sparse:
+            return ()
+        states, claims = self.state_relay.wants(), self.link_state.wants()
+        has_asked, self._has_asked = self._has_asked, bool(states or claims)
+        return wants_note(states, claims) if has_asked or self._has_asked else ()
 
     def view_from(self, setpoint: Vector, tick: int, tail: Vector | None = None) -> None:
         """Also update the link state, the reception, and the way out of a radio shadow."""

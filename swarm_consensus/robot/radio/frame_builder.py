@@ -2,7 +2,7 @@
 
 The beacon is always sent, with the small messages that systems send in every tick. Next come the behaviour's message
 and other per-tick messages, which alternate if both do not fit. Link advertisements, relayed states and the systems'
-other traffic share the rest.
+other traffic share the rest. Sizes are those of format 1; the frame is sent in format 2, which is shorter.
 """
 
 from __future__ import annotations
@@ -13,12 +13,11 @@ from msgspec import Raw
 from msgspec.structs import replace
 from mypy_extensions import mypyc_attr
 
-from swarm_consensus.network.frame import ROOM, Frame, Sighting, Sightings, Trail, Trails, encode, packed
+from swarm_consensus.network.frame import COMPACT, ROOM, Frame, encode
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.component import Priority
 from swarm_consensus.robot.plugins.components import Components
 
-RELAYED: Final = 3  # relayed states per frame, so the whole table is relayed in n / 3 ticks
 _ALWAYS: Final = Priority.ALWAYS
 _TURNS: Final = Priority.TURNS
 _OFFERED: Final = Priority.OFFERED
@@ -48,38 +47,7 @@ class FrameBuilder:
 
     def frame(self) -> bytes:
         """Return the encoded frame, or raise `FrameError` if it is oversized."""
-        return encode(replace(self._beacon, messages=tuple(self._messages)))
-
-
-class StateRelay:
-    """Relays other robots' states, a few in each frame."""
-
-    def __init__(self) -> None:
-        self._next = 0
-
-    def messages(self, neighbours: Neighbours) -> tuple[Raw, ...]:
-        """Return the next few states to relay as messages of a frame, cycling through the table.
-
-        Lost robots are included: a robot that has just started must learn where they are.
-        """
-        placed, places = neighbours.heard, neighbours.places
-        if not placed:
-            return ()
-        count = min(RELAYED, len(placed))
-        chosen = [placed[(self._next + i) % len(placed)] for i in range(count)]
-        self._next = (self._next + count) % len(placed)
-        sightings, trails = [], []
-        for robot in chosen:
-            state = (robot, places.ticks[robot], places.x[robot], places.y[robot], places.z[robot])
-            if places.trails[robot]:
-                tail = (places.u[robot], places.v[robot], places.w[robot])
-                trails.append(Trail(*state, tail, neighbours.extra_errors[robot], robot in neighbours.adrift))
-            else:
-                sightings.append(Sighting(*state))
-        messages = [packed(Sightings(tuple(sightings)))] if sightings else []
-        if trails:
-            messages.append(packed(Trails(tuple(trails))))
-        return (*messages, *neighbours.bounds.note(chosen)) if neighbours.bounds.reports else tuple(messages)
+        return encode(replace(self._beacon, messages=tuple(self._messages)), COMPACT)
 
 
 def build(
@@ -87,7 +55,6 @@ def build(
     own: tuple[Raw, ...],
     behaviour: tuple[Raw, ...],
     neighbours: Neighbours,
-    relay: StateRelay,
     parts: Components,
     room: int,
     spare: tuple[Raw, ...] = (),
@@ -108,7 +75,8 @@ def build(
         frame.offer(messages)
     for messages in parts.say(_OFFERED, frame.left, later_first=not odd):
         frame.offer(messages)
-    sightings = relay.messages(neighbours)
+    frame.offer(neighbours.wants(beacon.sequence))
+    sightings = neighbours.state_relay.messages()
     links = neighbours.link_state.longest + _size(sightings)
     for messages in parts.say(_TASK, frame.left - links):
         frame.add(messages)

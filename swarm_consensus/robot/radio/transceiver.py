@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Final
 
 from msgspec import Raw
+from msgspec.structs import replace
 
 from swarm_consensus.network.decoded_frame import RESERVED, DecodedFrame, note
-from swarm_consensus.network.frame import Frame, Trail, Trails, packed
+from swarm_consensus.network.frame import COMPACT, HEADER, VERSION, Frame, Trail, Trails, packed
+from swarm_consensus.network.frame_compact import in_mm
 from swarm_consensus.network.inbox import Inbox
+from swarm_consensus.network.kinds import FRAME
 from swarm_consensus.robot.admission.interface import Admission
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.yield_requests import TOPIC as COME
@@ -16,16 +20,19 @@ from swarm_consensus.robot.guidance.yield_requests import YieldRequests
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.components import Components
-from swarm_consensus.robot.radio.frame_builder import StateRelay, build
+from swarm_consensus.robot.radio.frame_builder import build
 from swarm_consensus.robot.radio.link_security import LinkSecurity, refusals
 from swarm_consensus.robot.radio.world_check import WorldCheck
 from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.robot.tracking.body import Body
 from swarm_consensus.safety.error_bounds import TOPIC as BOUNDS
-from swarm_consensus.safety.reasons import Hold
+from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.people import PeopleLimit
 from swarm_consensus.safety.sensing.shared_views import TOPIC as VIEW
 from swarm_consensus.safety.shield import Shield
+
+_FORMAT: Final = bytes([COMPACT])
+_UNHEARD: Final = (Reason.WAITING_FOR_ROBOT, Reason.NOT_ACKNOWLEDGED, Reason.STALE_NEIGHBOUR, Reason.NO_QUORUM)
 
 
 class Transceiver:
@@ -58,9 +65,9 @@ class Transceiver:
             oldest_ticks=config.lost_after,
         )
         self.world = WorldCheck(config)
-        self._relay = StateRelay()
         self._views = None if people is None else people.shared
         self.sequence = 0  # of the last frame
+        self._other_format, self._other_until = "", 0  # a text on frames of another release, and its last tick
         self._refused = 0
         self._refusals: tuple[tuple[str, int], ...] = ()  # that total by cause
 
@@ -82,12 +89,29 @@ class Transceiver:
         for number, data in enumerate(opened):
             sender = None if senders is None else senders[number]
             decoded = self.inbox.take(data, tick, sender)
+            if data[:2] == FRAME and data[2:3] != _FORMAT:
+                self._note_format(data, decoded, tick)
             if decoded is None:
                 self.world.refused(data, sender, tick)
             elif self.world.accepts(decoded, tick) and self._admission.accepts(decoded, neighbours, tick):
                 self._read(decoded, neighbours, tick, topic, notes)
         self.world.update(tick)
+        if tick > self._other_until:
+            self._other_format = ""
         return tuple(notes)
+
+    def _note_format(self, data: bytes, frame: DecodedFrame | None, tick: int) -> None:
+        """Remember a frame of another release, whose sender cannot read this robot's frames."""
+        if len(data) > HEADER and (data[2] != VERSION or frame is not None):
+            name = "a robot" if frame is None else self._config.roster[frame.sender].name
+            self._other_format = f"{name} sends frames of format {data[2]}, and this robot of format {COMPACT}"
+            self._other_until = tick + self._config.lost_after
+
+    def explained(self, hold: Hold) -> Hold:
+        """Add to a stop for lack of frames that a neighbour runs another release."""
+        if not self._other_format or hold.reason not in _UNHEARD:
+            return hold
+        return replace(hold, text=f"{hold.text}; {self._other_format}: install one release on all robots")
 
     def _read(
         self, frame: DecodedFrame, neighbours: Neighbours, tick: int, topic: str, notes: list[tuple[int, Raw]]
@@ -122,7 +146,9 @@ class Transceiver:
         # Steps of one, because messages alternate by sequence number; but the clock may have been set since the start.
         self.sequence = (tick if tick - self.sequence > self._rate else self.sequence) + 1
         links, tail, (x, y, z) = neighbours.links, shield.tail, shield.setpoint
-        state = (self._own, self.sequence, tick + 1, (x, y, z), shield.velocity, links.bitmap, decision.pushing)
+        if tail is not None and not shield.announcement:  # receivers allow for rounding, except in an announced stop
+            tail, (x, y, z) = in_mm(tail), in_mm(shield.setpoint)
+        state = (self._own, self.sequence, tick + 1, (x, y, z), in_mm(shield.velocity), links.bitmap, decision.pushing)
         beacon = Frame(*state, (), links.anchor, shield.announcement)
         own = (*neighbours.lease.echo(beacon.tick), *admission.notes(tick), *note(COME, self._requests.payload))
         own = (*own, *self.world.urgent(admission.out))
@@ -133,9 +159,7 @@ class Transceiver:
         behaviour, spare = note(topic, decision.note), self.world.spare(tick)
         if self._views is not None and not spare and shield.admitted and body.off is None and not body.away:
             spare = self._views.note(min(neighbours.places.distance[: neighbours.places.count]))
-        return self._security.seal(
-            build(beacon, own, behaviour, neighbours, self._relay, self._components, self._room, spare)
-        )
+        return self._security.seal(build(beacon, own, behaviour, neighbours, self._components, self._room, spare))
 
     def stop(self, hold: Hold | None) -> Hold | None:
         """Return why the robot must stop, given a stop for lack of frames, whose cause may not be the radio."""

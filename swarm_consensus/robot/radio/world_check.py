@@ -21,7 +21,7 @@ from swarm_consensus.robot.fingerprint import LONGEST_NAME, FingerprintNote
 from swarm_consensus.safety.reasons import Hold, Reason
 
 TOPIC: Final = "world"
-_MARK: Final = b"\xa4note\xa5world"  # how that note begins in a packet
+_MARK: Final = b"\xa5world"  # how that topic appears in a packet
 _REPAIR: Final = "give all robots the same file"
 _decoder: Final = msgspec.msgpack.Decoder(FingerprintNote)
 
@@ -98,7 +98,7 @@ class WorldCheck:
 
     def _suspect(self, frame: DecodedFrame, tick: int) -> None:
         report = _report_in(frame, self._digest)
-        if report is not None:
+        if report is not None and report.digest != self._digest:
             self._unverified = self._difference(self._unverified, report, -1, tick)
 
     def _difference(self, known: _Difference | None, report: FingerprintNote, sender: int, tick: int) -> _Difference:

@@ -11,7 +11,17 @@ from msgspec import Raw
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.adversaries import Adversary, Constant, Divider, Oscillating, Ramp, Silent, TwoFaced
-from swarm_consensus.network.frame import Frame, FrameError, Message, Values, decode, encode, messages_of, packed
+from swarm_consensus.network.frame import (
+    COMPACT,
+    Frame,
+    FrameError,
+    Message,
+    Values,
+    decode,
+    encode,
+    messages_of,
+    packed,
+)
 from swarm_consensus.network.seal import inside, with_other
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import proof_of
@@ -81,7 +91,7 @@ class Liars(Device):
         if lies is None:
             return data
         messages = tuple([packed(self._lied(message, lies, frame, receiver)) for message in messages_of(frame)])
-        lied, prove = encode(msgspec.structs.replace(frame, messages=messages)), self._prove[frame.sender]
+        lied, prove = encode(msgspec.structs.replace(frame, messages=messages), COMPACT), self._prove[frame.sender]
         return lied if prove is None else with_other(data, lied, prove)  # authenticated with the sender's own key
 
     def _lied(self, message: Message, lies: dict[int, Adversary], frame: Frame, receiver: int) -> Message:

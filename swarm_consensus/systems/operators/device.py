@@ -19,7 +19,7 @@ from swarm_consensus.agreement.claim import Held
 from swarm_consensus.agreement.machines import JOBS
 from swarm_consensus.agreement.trigger import JobRuling, pack_ruling
 from swarm_consensus.arrays import Array
-from swarm_consensus.network.frame import MTU, Frame, FrameError, decode, encode, notes_of
+from swarm_consensus.network.frame import COMPACT, MTU, Frame, FrameError, decode, encode, notes_of
 from swarm_consensus.network.seal import HEADER, Kind, Sealer, by_group, by_identity, inside, with_other
 from swarm_consensus.robot.devices import plain, voice
 from swarm_consensus.robot.radio.link_security import FrameVerifier
@@ -186,7 +186,7 @@ class _Radio:
         turn = self._rng.random() * 2 * np.pi
         place = (x + FAR * float(np.cos(turn)), y + FAR * float(np.sin(turn)), z)
         # the sequence number is ahead, so a receiver that accepts it rejects the genuine frames
-        return encode(replace(frame, tick=tick + 2, sequence=tick + 2, position=place, messages=()))
+        return encode(replace(frame, tick=tick + 2, sequence=tick + 2, position=place, messages=()), COMPACT)
 
 
 @dataclass(frozen=True, slots=True)

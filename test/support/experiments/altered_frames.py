@@ -19,7 +19,7 @@ import numpy as np
 from msgspec import msgpack
 
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.network.frame import HEADER, LONGEST, MAGIC, VERSION, FrameError, wrap
+from swarm_consensus.network.frame import HEADER, LONGEST, MAGIC, VERSION, FrameError, decode, encode, wrap
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import TickInput, TickOutput
 from swarm_consensus.run.sweep import judged_run
@@ -37,7 +37,7 @@ _FLOATS = (0.0, -1e308, 1e300, 5e-324, math.inf, -math.inf, math.nan, 0)
 
 def altered(rng: Rng, data: bytes) -> bytes:
     """Return a frame with some values replaced, or unchanged if it is malformed or would become too long."""
-    fields = _unpacked(data[HEADER:]) if data[:2] == MAGIC else None
+    fields = _unpacked(encode(decode(data))[HEADER:]) if data[:2] == MAGIC else None
     if fields is None or len(fields) <= MESSAGES:
         return data
     for _ in range(int(rng.integers(1, 4))):

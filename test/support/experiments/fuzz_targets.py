@@ -19,7 +19,7 @@ from swarm_consensus.agreement.byzantine.messages import DecisionState, Message
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.network import seal
 from swarm_consensus.network.bundle_file import BundleFile
-from swarm_consensus.network.frame import Frame, FrameError, Note, encode, read
+from swarm_consensus.network.frame import COMPACT, Frame, FrameError, Note, encode, read
 from swarm_consensus.network.gossip import FileOffer, Pace, Transfer, Want, identifier, pack, unpack
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.manifest import BundleFault, sign
@@ -138,7 +138,7 @@ def seeds(name: str) -> list[bytes]:
     """Return valid inputs of a target."""
     own = Frame(1, 5, 5, (0.0, 1.0, 2.0), (0.0, 0.0, 0.0), b"\x03", False)
     if name == "frame":
-        return [encode(own)]
+        return [encode(own), encode(own, COMPACT)]
     if name == "sealed":
         proofs = {"identity": seal.by_identity(KEY, b"x"), "group": seal.by_group(SECRET, b"x")}
         sealers = [Sealer(1, 1, kind, proofs[kind]) for kind in ("identity", "group")]  # type: ignore[arg-type]

@@ -12,7 +12,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.graph.families import cycle, grid, path, random_geometric, star, twin_cliques
-from swarm_consensus.network.decoded_frame import DecodedFrame
+from swarm_consensus.network.decoded_frame import DecodedFrame, wants_note
 from swarm_consensus.network.frame import Frame, LinkClaim, decode, encode, pack_ids, read
 from swarm_consensus.robot.peers.link_state import LinkState
 
@@ -24,7 +24,7 @@ def hear(robot: LinkState, frame: Frame) -> list[LinkClaim]:
     """Receive a frame, and return those of its link advertisements that are new."""
     heard = DecodedFrame(read(encode(frame)))
     robot.note_frame(heard)
-    return robot.take_in(frame.tick, heard.claims)
+    return robot.take_in(heard)
 
 
 class Network:
@@ -51,7 +51,7 @@ class Network:
     def _speak(self, own: int, robot: LinkState) -> None:
         held = pack_ids(np.flatnonzero(self.links[own]).tolist())
         robot.look(self.tick, held, sorted(self.dead))
-        frame = decode(encode(said(own, self.tick, held, robot.claims())))
+        frame = decode(encode(said(own, self.tick, held, (*wants_note([], robot.wants()), *robot.claims()))))
         for other in np.flatnonzero(self.links[own]):
             if self._rng.random() >= self._loss:
                 self._air[self.tick + 1 + int(self._rng.integers(0, self._delay + 1))].append((int(other), frame))

@@ -1,0 +1,74 @@
+"""Mean bytes of the frames of signed Jackals with a log, while they move, by fleet size and content.
+
+The robots drive side by side, 5 m apart: in a row with a radio range of 80 m, or in a square with one of 15 m. The
+first 4 s hold the start-up and the first election, and are not counted.
+"""
+
+from __future__ import annotations
+
+import argparse
+import math
+from collections import Counter
+from typing import Any
+
+from msgspec.structs import replace
+from rich.console import Console
+from rich.table import Table
+
+import swarm_consensus as sc
+from swarm_consensus.network.frame import COMPACT, Note, decode, encode, message_in
+from swarm_consensus.network.seal import inside
+
+PARTS = ("seal", "beacon", "trails", "claims", "wants", "echo", "mesh", "other")
+SETTLED, COUNTED = 80, 80  # ticks
+
+
+def world(count: int, layout: str, loss: float) -> dict[str, Any]:
+    rows = count if layout == "row" else math.ceil(math.sqrt(count))
+    starts = {f"r{robot}": [5.0 * (robot // rows), 5.0 * (robot % rows)] for robot in range(count)}
+    return {
+        "file_version": 1,
+        "name": "frame_size",
+        "bounds_m": [[-20, -20], [150, 5 * rows + 20]],
+        "radio": {"range_m": 80 if layout == "row" else 15, "loss": loss},
+        "security": {"seal": "identity"},
+        "agreement": {"voters": list(starts)[:: max(count // 5, 1)][: 5 if count > 4 else 3]},
+        "robots": [{"name": name, "vehicle": "jackal", "position_m": start} for name, start in starts.items()],
+        "mission": {"behaviour": "go_to", "goals_m": {name: [x + 70.3, y + 7.7] for name, (x, y) in starts.items()}},
+        "duration_s": 10,
+    }
+
+
+def parts_of(packet: bytes) -> Counter[str]:
+    """Return the bytes of a packet by content."""
+    frame = decode(inside(packet))
+    beacon = len(encode(replace(frame, messages=()), COMPACT))
+    parts = Counter(seal=len(packet) - len(inside(packet)), beacon=beacon)
+    for raw in frame.messages:
+        message = message_in(raw)
+        name = message.topic if isinstance(message, Note) else str(message and message.__struct_config__.tag)
+        parts[name if name in PARTS else "other"] += len(encode(replace(frame, messages=(raw,)), COMPACT)) - beacon
+    return parts
+
+
+def main() -> None:
+    """Run the benchmark and print its results."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--robots", type=int, nargs="+", default=[4, 12, 100])
+    parser.add_argument("--layouts", nargs="+", choices=["row", "square"], default=["row", "square"])
+    parser.add_argument("--loss", type=float, default=0.0)
+    options = parser.parse_args()
+    table = Table("layout", "robots", "mean", *PARTS, title="Bytes per frame; the target is a mean of 200", box=None)
+    for layout in options.layouts:
+        for count in options.robots:
+            engine = sc.Simulation(world(count, layout, options.loss))._loop
+            ticks = [[output.frame for output in engine.step()] for _ in range(SETTLED + COUNTED)]
+            packets = [packet for tick in ticks[SETTLED:] for packet in tick]
+            total = sum(map(parts_of, packets), Counter[str]())
+            means = [sum(map(len, packets)), *[total[part] for part in PARTS]]
+            table.add_row(layout, str(count), *[f"{size / len(packets):.0f}" for size in means])
+    Console(width=120).print(table)
+
+
+if __name__ == "__main__":
+    main()

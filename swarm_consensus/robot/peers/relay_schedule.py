@@ -1,0 +1,99 @@
+"""Relaying on demand: which robots' states, or link advertisements, a frame repeats.
+
+Each frame lists the robots of which its sender wants news. A neighbour that has news sends it, and repeats it until the
+request ends. Among many neighbours each answers only in its own ticks, and pauses when it overhears an answer. A fleet
+within one hop thus relays almost nothing, and a larger one shares the work. No safety guarantee depends on a relay.
+
+Time is counted in this robot's frames.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from librt.vecs import vec
+from mypy_extensions import i64
+
+from swarm_consensus.safety.known_places import ROWS
+
+TOLD: Final = 6  # prompt transmissions of one item; with two, a path of 20 robots at 30 % packet loss never converges
+_AGAIN: Final = 20  # frames between further ones, for a robot that has just started
+_KEPT: Final = 4  # frames for which a request counts
+_FEW: Final = 3  # neighbours up to which a robot answers at once
+_TURNS: Final = 12  # frames between a robot's turns for one item, at most
+_LONG_AGO: Final = -(2**30)
+
+
+class RelaySchedule:
+    """The requests of one robot's neighbours for one kind of item. Items are indexed by the robot they describe."""
+
+    def __init__(self, own: int) -> None:
+        self._own: i64 = own
+        self._now: i64 = 0
+        self._requests: dict[int, int] = {}  # bitmaps by neighbour
+        self._heard: vec[i64] = vec[i64]([_LONG_AGO] * ROWS)  # when each neighbour's last frame came
+        self._asked: vec[i64] = vec[i64]([_LONG_AGO] * ROWS)  # and its last request
+        self._learnt: vec[i64] = vec[i64]([_LONG_AGO] * ROWS)  # when each item came
+        self._source: vec[i64] = vec[i64]([0] * ROWS)  # from which neighbour
+        self._told: vec[i64] = vec[i64]([0] * ROWS)  # how often it was sent
+        self._due: vec[i64] = vec[i64]([0] * ROWS)  # when it may be sent again
+        self.wanted = 0  # bitmap of the items that a neighbour wanted at the last `choose`
+
+    def hear(self, neighbour: int, request: int) -> None:
+        """Note a neighbour's frame, with the bitmap of the items that it wants, or -1 if it does not say."""
+        self._heard[neighbour] = self._now
+        if request >= 0:
+            self._requests[neighbour], self._asked[neighbour] = request, self._now
+        elif self._now - self._asked[neighbour] >= _KEPT or neighbour not in self._requests:
+            self._requests[neighbour] = 0
+
+    @property
+    def is_sparse(self) -> bool:
+        """Whether the neighbours are so few that taking turns would only cost time."""
+        return len(self._requests) <= _FEW
+
+    def learn(self, robot: i64, source: i64) -> None:
+        """Note a newer item."""
+        self._learnt[robot], self._source[robot], self._told[robot], self._due[robot] = self._now, source, 0, 0
+
+    def overhear(self, robot: i64) -> None:
+        """Note that a neighbour has relayed the same item, which may have ended the requests for it."""
+        if not self.is_sparse:
+            self._due[robot] = max(self._due[robot], self._now + 2)
+
+    def age(self, robot: i64) -> i64:
+        """Return the frames since an item came."""
+        return self._now - self._learnt[robot]
+
+    def is_neighbour(self, robot: i64) -> bool:
+        """Return whether a robot was received directly in the last few frames."""
+        return self._now - self._heard[robot] < _KEPT
+
+    def choose(self, most: int, is_news: Callable[[int], bool]) -> list[int]:
+        """Return at most `most` items for this frame, among those for which `is_news`. Call it once per frame."""
+        once = twice = 0
+        for neighbour, request in list(self._requests.items()):
+            if not self.is_neighbour(neighbour):
+                del self._requests[neighbour]
+            elif request:
+                once, twice = once | request, twice | once & request
+        is_sparse, self.wanted = self.is_sparse, once
+        turns: i64 = 1 if is_sparse else min(len(self._requests) - 1, _TURNS)
+        due: list[tuple[int, int, int]] = []
+        for robot in range(min(once.bit_length(), ROWS)):
+            if self._due[robot] > self._now or not self._has_turn(robot, turns) or not once >> robot & 1:
+                continue
+            is_for_source = not twice >> robot & 1 and self._requests.get(self._source[robot], 0) >> robot & 1
+            if robot != self._own and not (is_for_source and self.age(robot) < _AGAIN) and is_news(robot):
+                due.append((self._told[robot], self._learnt[robot], robot))
+        chosen = [item[2] for item in sorted(due)[:most]]
+        for robot in chosen:
+            self._told[robot] += 1
+            self._due[robot] = self._now + (_AGAIN if self._told[robot] >= TOLD else 1 if is_sparse else 3)
+        self._now += 1
+        return chosen
+
+    def _has_turn(self, robot: i64, turns: i64) -> bool:
+        """Return whether this robot may send an item now. Neighbours that share a turn for one item differ for most."""
+        return (self._now + (self._own + 1) * (robot * 73 + 19) % 257) % turns == 0
