@@ -1,7 +1,7 @@
 """Packets on the network, and the time to rejoin it, for real nodes in network namespaces. It needs root and iproute2.
 
-Each robot is a signed Jackal with a replicated log, at 20 Hz: a node and a driver process. Every packet that a robot
-puts on the switch is counted, from its IP header on. Start-up lasts until 5 s after all robots move.
+Each robot is a signed Jackal with a replicated log: a node and a driver process. Every packet that a robot
+puts on the switch is counted, from its IP header on. Start-up lasts until 15 s after all robots move.
 """
 
 from __future__ import annotations
@@ -22,15 +22,16 @@ AWAY_S = 25.0  # longer than its lease
 LIMITS_S = {"dds": 5.0, "on_board": 5.0, "udp": 1.0}
 
 
-def traffic(link: str, count: int) -> bool:
+def traffic(link: str, count: int, rate: int) -> bool:
     """Print a row of traffic; return whether it meets its target."""
-    with TemporaryDirectory() as folder, wired(Path(folder), count, LINKS[link]) as fleet:
+    with TemporaryDirectory() as folder, wired(Path(folder), count, LINKS[link], rate) as fleet:
         for name in fleet.names:
             fleet.start(name)
         fleet.moves()
-        time.sleep(5.0)
-        began = time.time()
+        time.sleep(15.0)
+        began, cpu = time.time(), fleet.cpu_seconds()
         time.sleep(IDLE_S)
+        cpu = fleet.cpu_seconds() - cpu
     start = [each.size for each in fleet.captured if each.at < began and not each.frame]
     idle = [each for each in fleet.captured if began <= each.at < began + IDLE_S]
     frames, others = [each for each in idle if each.frame], [each.size for each in idle if not each.frame]
@@ -39,10 +40,13 @@ def traffic(link: str, count: int) -> bool:
         f"{link:9} start-up {len(start):6} packets {sum(start) / 1e6:6.3f} MB; per robot and second:"
         f" {len(frames) * share:5.2f} frames,"
         f" {len(others) * share:5.2f} other packets of {sum(others) * share:5.0f} bytes;"
-        f" frame {mean(each.frame for each in frames):.0f} bytes, IP packet {mean(each.size for each in frames):.0f}",
+        f" frame {mean(each.frame for each in frames):.0f} bytes, IP packet {mean(each.size for each in frames):.0f};"
+        f" CPU {cpu * share:.1%}",
         flush=True,
     )
-    return link != "udp" or len(others) * share + RATE <= 21.0
+    if len(frames) * share < 0.95 * rate:
+        print("note: the nodes missed ticks; use a quiet computer, or a lower --rate")
+    return link != "udp" or len(others) * share <= 1.0
 
 
 def recovery(link: str) -> bool:
@@ -76,10 +80,11 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Print the traffic and the delays of each link. The exit status is 1 if one misses its target."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--robots", type=int, choices=range(2, 13), default=8, metavar="N", help="default: 8")
+    parser.add_argument("--rate", type=int, choices=(10, 20), default=RATE, help="for the traffic, Hz (default: 20)")
     parser.add_argument("--links", nargs="+", choices=LINKS, default=list(LINKS), help="default: all")
     parser.add_argument("--only", choices=("traffic", "recovery"), help="default: both")
     given = parser.parse_args(arguments)
-    passed = [traffic(link, given.robots) for link in given.links if given.only != "recovery"]
+    passed = [traffic(link, given.robots, given.rate) for link in given.links if given.only != "recovery"]
     passed += [recovery(link) for link in given.links if given.only != "traffic"]
     return int(not all(passed))
 

@@ -19,7 +19,7 @@ from tempfile import NamedTemporaryFile
 from swarm_consensus.errors import SwarmError
 
 VISITOR, LOCAL_VISITOR = (Path(__file__).with_name(name) for name in ("visitor.xml", "visitor_local.xml"))
-AIR = Path(__file__).with_name("air.xml")
+AIR, RADIO = (Path(__file__).with_name(name) for name in ("air.xml", "radio.xml"))
 _RANGE = "ROS_AUTOMATIC_DISCOVERY_RANGE"
 _PROFILES = ("FASTRTPS_DEFAULT_PROFILES_FILE", "FASTDDS_DEFAULT_PROFILES_FILE")  # up to Jazzy; from Kilted
 _UNICAST = ("ROS_STATIC_PEERS", "ROS_DISCOVERY_SERVER")
@@ -146,7 +146,8 @@ def on_board(is_on_board: bool = True, environ: MutableMapping[str, str] = os.en
 def radio_variables(environ: Mapping[str, str] = os.environ) -> dict[str, str]:
     """Return the environment of the radio's own process. It has no shared memory, which it would leak if killed."""
     wide = {_RANGE: "SUBNET"} if environ.get(_RANGE) == "LOCALHOST" else {}
-    return {"FASTDDS_BUILTIN_TRANSPORTS": "UDPv4", **environ, **wide, "ROS_LOCALHOST_ONLY": ""}
+    profile = {name: str(RADIO) for name in _PROFILES if environ.get(name) == str(AIR)}
+    return {"FASTDDS_BUILTIN_TRANSPORTS": "UDPv4", **environ, **wide, **profile, "ROS_LOCALHOST_ONLY": ""}
 
 
 def multicast_warning(environ: Mapping[str, str] = os.environ) -> str:

@@ -80,6 +80,15 @@ def test_robot_launch_remaps_radio_and_vehicle_topics() -> None:
     assert set(robot.expanded_remapping_rules) == {("odom", "/gps/odom"), ("tx", "/swarm/air"), ("rx", "/swarm/air")}
 
 
+@pytest.mark.parametrize(("given", "stays"), [({}, False), ({"link": "udp"}, True), ({"on_board": "true"}, True)])
+def test_on_board_keeps_all_launched_nodes_on_the_computer(
+    given: dict[str, str], stays: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("ROS_AUTOMATIC_DISCOVERY_RANGE", "SUBNET")
+    launched = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", base="turtlebot3", **given)
+    assert [bool(each.additional_env) for each in launched] == [stays, stays]
+
+
 def test_launch_argument_overrides_params_file(tmp_path: Path) -> None:
     (tmp_path / "mine.yaml").write_text("/**:\n  ros__parameters: {seal: group, keys: /etc/swarm/keys}\n")
     given = {"scenario": str(SWAP), "robot": "rover_west", "params_file": str(tmp_path / "mine.yaml")}

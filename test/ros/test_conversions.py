@@ -265,6 +265,7 @@ LEASES = st.builds(
         altitude=st.none() | FINITE,
         speed=st.none() | FINITE,
         reception=st.none() | st.floats(0.0, 1.0),
+        link_fault=st.sampled_from([None, "", "no network"]),
         recorder_fault=st.sampled_from([None, "", "the disk is too slow"]),
         vehicle=st.none() | st.builds(VehicleState, st.sampled_from(LifeState), st.sampled_from(Fix), BOUNDS, BOUNDS),
         reports=st.tuples(LOGS, DECISIONS, BUNDLES, LEASES).map(lambda parts: sum(parts, ())),
@@ -299,6 +300,7 @@ def test_a_status_keeps_every_bit_and_name(status: Status) -> None:
         assert bits(getattr(found, name)) == bits(getattr(status, name)), name
     for name in ("mode", "held", "lost", "active", "dropped", "lambda2", "reports", "orders", "reception", "vehicle"):
         assert getattr(found, name) == getattr(status, name)
+    assert found.link_fault == status.link_fault
     assert (found.altitude, found.speed, found.recorder_fault) == (status.altitude, status.speed, status.recorder_fault)
     assert [(each.name, bits(each.value), each.spread) for each in found.values] == [
         (each.name, bits(each.value), each.spread) for each in status.values

@@ -28,6 +28,8 @@ OWN_TOPICS = (("tx", "rx"),)  # of a robot; on hardware both are remapped to `AI
 POLL_S = 0.01  # between two reads of a socket; an executor cannot wait for one
 REVIEW_S = 0.25  # between two reads of the interfaces
 SILENT_S = 2.0  # without a packet from another node, after which the link has a fault
+FORGOTTEN_S = 15.0  # of silence; soon after, Fast DDS's lease of 20 s expires, possibly at only one end
+WARN_S = 10.0  # between two warnings of a ground station, which has no status
 RESTART_S = 2.0  # at least, between two starts of the DDS process
 
 
@@ -90,10 +92,11 @@ class RadioLink:
             if self._is_udp:
                 repair = "end the program that has it, or use another ROS_DOMAIN_ID on all computers"
                 raise SwarmError(f"link is udp, but port {port} cannot be used: {error.strerror}; {repair}") from error
+        steady = Clock(clock_type=ClockType.STEADY_TIME)
+        self._polling = node.create_timer(POLL_S if self._is_udp else REVIEW_S, self.poll, clock=steady)
+        node.create_timer(REVIEW_S, self.review, clock=steady)
         if self._settings.on_board and not self._is_udp:
             self._start_process()
-        for period, callback in ((POLL_S, self.poll), (REVIEW_S, self.review)):
-            node.create_timer(period, callback, clock=Clock(clock_type=ClockType.STEADY_TIME))
         node.context.on_shutdown(self.close)
 
     def send(self, packet: bytes | None) -> None:
@@ -139,7 +142,8 @@ class RadioLink:
         # A further interface, such as a service cable, is no reason to interrupt a link that works.
         is_cut = bool(self._announced - self._interfaces) or now - self._heard >= 0.5 * SILENT_S
         has_ended = self._process is not None and self._process.process.poll() is not None
-        is_due = has_ended or (is_cut and self._interfaces - self._announced)
+        is_forgotten = self._started < self._heard < now - FORGOTTEN_S  # all discover a new participant afresh
+        is_due = has_ended or is_forgotten or (is_cut and self._interfaces - self._announced)
         if not self._is_udp and is_due and now - self._started >= RESTART_S:
             with suppress(OSError):  # out of memory: the next review tries again
                 self._start_process()
@@ -147,6 +151,7 @@ class RadioLink:
     def _start_process(self) -> None:
         old, self._process = self._process, DdsProcess(self._node, *self._topics[0])
         self._announced, self._started = self._interfaces, self._steady()
+        self._polling.timer_period_ns = round(POLL_S * 1e9)
         if old is not None:
             old.close(wait=0.0)
         while self._subscriptions:
@@ -162,7 +167,7 @@ class RadioLink:
             return f"{self._other} uses link:={'dds' if self._is_udp else 'udp'}, not {own}; give all the same link"
         if self._is_udp and self._udp is not None and self._udp.fault and self._interfaces:
             return self._udp.fault
-        if now - self._heard < SILENT_S:
+        if now - self._heard < SILENT_S and (self._interfaces or not self._settings.interface):
             return ""
         if not self._interfaces:
             return f"no network: {self._settings.interface or 'every interface'} is down or has no IPv4 address"
@@ -187,4 +192,6 @@ def station_radio(
     """Connect a ground station to the topics of the `simulated` robots, or to real robots if there are none."""
     if simulated:
         return RadioLink(node, on_packet, None, [(f"/{each}/rx", f"/{each}/tx") for each in simulated])
-    return RadioLink(node, on_packet, settings)
+    link, steady = RadioLink(node, on_packet, settings), Clock(clock_type=ClockType.STEADY_TIME)
+    node.create_timer(WARN_S, lambda: link.fault and node.get_logger().warning(link.fault), clock=steady)
+    return link

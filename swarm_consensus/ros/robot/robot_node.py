@@ -429,10 +429,10 @@ class RobotNode(Node):
         status.refused += link.dropped
         status.dropped += sum(count for _, count in link.dropped)
         fault = status.link_fault or ""
-        if fault and fault != self._link_fault:
-            self.get_logger().warning(fault, throttle_duration_sec=1.0)
+        if fault and without_numbers(fault) != without_numbers(self._link_fault):
+            self.get_logger().warning(fault)
         elif self._link_fault and not fault:
-            self.get_logger().info("the link carries frames again", throttle_duration_sec=1.0)
+            self.get_logger().info("the link carries frames again")
         self._link_fault = fault
 
     def _log_recorder(self, trouble: str) -> None:

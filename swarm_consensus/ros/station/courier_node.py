@@ -14,7 +14,7 @@ from rclpy.node import Node
 
 from swarm_consensus.network.link_settings import LinkSettings
 from swarm_consensus.ros.executor import visit
-from swarm_consensus.ros.link.radio_link import RadioLink
+from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.station.fleet.courier import AGAIN_S, Courier
 
 
@@ -24,7 +24,7 @@ class CourierNode(Node):
     def __init__(self, courier: Courier, wait: float, end: Callable[[], None], link: LinkSettings | None) -> None:
         super().__init__("fleet", start_parameter_services=False, enable_rosout=False)
         self._courier, self._until, self._end = courier, time.monotonic() + wait, end
-        self._radio = RadioLink(self, lambda packet: courier.take(packet, time.time()), link)
+        self._radio = station_radio(self, lambda packet: courier.take(packet, time.time()), link)
         self.create_timer(AGAIN_S, self._send)
 
     def _send(self) -> None:

@@ -13,6 +13,7 @@ import pytest
 from rich.console import Console
 
 from swarm_consensus.network.frame import Frame, encode
+from swarm_consensus.network.stagger import phase
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import LifeState, Odometry, Status, TickInput
@@ -195,6 +196,16 @@ def test_radio_is_measured_from_sequence_numbers_and_ticks() -> None:
     assert found["b"].lost == 5  # the sixth lost frame precedes the first one received
     assert found["b"].late == pytest.approx(0.02)
     assert found["b"].oldest == pytest.approx(0.12)  # two periods plus the latency
+
+
+def test_staggering_adds_to_the_age_but_not_to_the_latency() -> None:
+    meter = RadioMeter(own=0, names=NAMES, rate=20, staggered=True)
+    arrived = (200 + phase(1, 200)) / 20 + 0.002
+    meter.take(frame(1, 200, 201), arrived)
+    found = meter.measured(arrived, {1})["b"]
+    assert found.late == pytest.approx(0.002)
+    assert found.oldest == pytest.approx(arrived - 10.0, abs=1e-3)
+    assert found.oldest > 0.005
 
 
 @pytest.mark.parametrize("ahead", [-0.2, 0.0, 0.06])

@@ -16,7 +16,9 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
+from fcntl import ioctl
 from pathlib import Path
+from struct import unpack
 from typing import Any, NamedTuple
 
 from dds.lab import Lab
@@ -38,7 +40,7 @@ class Captured(NamedTuple):
     frame: int  # bytes of the signed frame in it; 0 for any other packet
 
 
-def world(count: int) -> dict[str, Any]:
+def world(count: int, rate: int) -> dict[str, Any]:
     """Signed Jackals with a log, side by side, on a long drive."""
     places = {f"r{number}": 2.5 * number for number in range(count)}
     return {
@@ -46,7 +48,7 @@ def world(count: int) -> dict[str, Any]:
         "name": "site",
         "bounds_m": [[-10, -10], [400, 40]],
         "radio": {"range_m": 30},
-        "control": {"starts": "file", "rate_hz": RATE},
+        "control": {"starts": "file", "rate_hz": rate},
         "robots": [
             {"name": name, "vehicle": "jackal", "position_m": [0, y], "heading_rad": 0} for name, y in places.items()
         ],
@@ -72,13 +74,13 @@ def frame_size(packet: bytes) -> int:
 class WiredFleet:
     """A fleet that was made with some launch `arguments`, on a switch with a desk."""
 
-    def __init__(self, lab: Lab, folder: Path, count: int, arguments: Sequence[str]) -> None:
+    def __init__(self, lab: Lab, folder: Path, count: int, arguments: Sequence[str], rate: int) -> None:
         self.lab, self.folder, self.arguments = lab, folder, arguments
         self.names = [f"r{number}" for number in range(count)]
         self.world = str(folder / "fleet/ground-station/world.yaml")
         self.captured: list[Captured] = []
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
-        (folder / "site.yaml").write_text(json.dumps(world(count)))
+        (folder / "site.yaml").write_text(json.dumps(world(count, rate)))
         assert self.swarm("fleet", "make", str(folder / "site.yaml"), *arguments, "--out", str(folder / "fleet")) == 0
         with lab.inside("switch"):
             self._tap = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3))  # all protocols
@@ -93,7 +95,10 @@ class WiredFleet:
             with suppress(OSError):
                 packet, (port, _, kind, *_) = self._tap.recvfrom(2**16)
                 if kind != socket.PACKET_OUTGOING and port in self.names:
-                    self.captured.append(Captured(time.time(), port, len(packet) - ETHERNET, frame_size(packet)))
+                    seconds, micro = unpack("ll", ioctl(self._tap, 0x8906, bytes(16)))  # SIOCGSTAMP: its arrival
+                    self.captured.append(
+                        Captured(seconds + 1e-6 * micro, port, len(packet) - ETHERNET, frame_size(packet))
+                    )
 
     def _start(self, machine: str, name: str, words: Sequence[str], **variables: str) -> subprocess.Popen[bytes]:
         shared = self.folder / f"{machine}.shm"  # shared memory would bypass the network
@@ -117,7 +122,7 @@ class WiredFleet:
         self._start(name, f"{name}_base", [str(SCRIPTS / "base.py"), name, *place], **reach)
         words = [str(SCRIPTS / "watched_node.py"), "--ros-args", "-r", f"__ns:=/{name}"]
         words += ["-r", "tx:=/swarm/air", "-r", "rx:=/swarm/air"]
-        for each in (f"scenario:={home}/world.yaml", f"keys:={home}/keys", *arguments):
+        for each in (f"scenario:={home}/world.yaml", f"keys:={home}/keys", "record:=false", *arguments):
             words += ["-p", each]
         self._start(name, name, words, WATCH=str(self.folder / f"{name}.watch"))
 
@@ -125,7 +130,7 @@ class WiredFleet:
         """Return a node's notes that have a key: ``heard`` for ticks, ``status`` for reports."""
         path = self.folder / f"{name}.watch"
         lines = path.read_text().split("\n")[:-1] if path.exists() else []
-        return [entry for entry in map(json.loads, lines) if key in entry and entry["at"] > since]
+        return [entry for entry in (json.loads(line) for line in lines if key in line) if entry["at"] > since]
 
     def status(self, name: str) -> dict[str, Any]:
         return (self.watched(name, "status") or [{"status": "", "stopped": True, "refused": {}}])[-1]
@@ -156,6 +161,13 @@ class WiredFleet:
         self.until(lambda: max(firsts()) < math.inf)
         return max(firsts()) - since
 
+    def cpu_seconds(self) -> float:
+        """Return the CPU time so far of all nodes and their child processes."""
+        nodes = [Path(f"/proc/{self.processes[name].pid}/task") for name in self.names]
+        children = [child for node in nodes for each in node.glob("*/children") for child in each.read_text().split()]
+        tasks = [*nodes, *(Path(f"/proc/{child}/task") for child in children)]
+        return sum(int(each.read_text().split()[0]) for task in tasks for each in task.glob("*/schedstat")) / 1e9
+
     def least_distance(self) -> float:
         """Return the smallest distance between the centres of two robots so far, in m."""
         rows = [
@@ -173,10 +185,10 @@ class WiredFleet:
 
 
 @contextmanager
-def wired(folder: Path, count: int, arguments: Sequence[str]) -> Iterator[WiredFleet]:
+def wired(folder: Path, count: int, arguments: Sequence[str], rate: int = RATE) -> Iterator[WiredFleet]:
     """Yield a fleet whose nodes have not been started. Robot k has the address 10.77.0.(k + 1). Raises `LabError`."""
     with (
         closing(Lab([*(f"r{number}" for number in range(count)), DESK])) as lab,
-        closing(WiredFleet(lab, folder, count, arguments)) as fleet,
+        closing(WiredFleet(lab, folder, count, arguments, rate)) as fleet,
     ):
         yield fleet
