@@ -76,7 +76,7 @@ class Follower:
         Many learners take turns, unless the leader is waiting: it probes, or has used half of its window.
         """
         state = self._state
-        replies = REPLIES if agreed > self._index_answered else IDLE_REPLIES
+        replies = REPLIES if agreed != self._index_answered else IDLE_REPLIES
         turns = math.ceil(len(state.members.current.learners) / replies) or 1
         is_probe = self._round_answered == 0 or bool(message.entries and agreed <= self._index_answered)
         is_filling = 2 * (agreed - self._index_answered) >= state.settings.window
