@@ -21,7 +21,7 @@ TOLD: Final = 6  # prompt transmissions of one item; with two, a path of 20 robo
 _AGAIN: Final = 20  # frames between further ones, for a robot that has just started
 _KEPT: Final = 4  # frames for which a request counts
 _FEW: Final = 3  # neighbours up to which a robot answers at once
-_TURNS: Final = 12  # frames between a robot's turns for one item, at most
+_TURNS: Final = 5  # frames between a robot's turns for one item, at most
 _LONG_AGO: Final = -(2**30)
 
 
