@@ -16,7 +16,9 @@ from pathlib import Path
 import rclpy
 from geometry_msgs.msg import TwistStamped
 from nav_msgs.msg import Odometry
+from rclpy.experimental import EventsExecutor
 from rclpy.node import Node
+from rclpy.task import Future
 
 RATE = 20
 SILENCE_S = 0.25
@@ -66,8 +68,10 @@ def main() -> None:
     rclpy.init()
     node = Base(robot, float(x), float(y), Path(track))
     end, parent = time.monotonic() + LONGEST_S, os.getppid()
-    while time.monotonic() < end and os.getppid() == parent:
-        rclpy.spin_once(node, timeout_sec=0.5)
+    executor = EventsExecutor()  # takes a third of the default one's CPU time
+    executor.add_node(node)
+    while rclpy.ok() and time.monotonic() < end and os.getppid() == parent:
+        executor.spin_until_future_complete(Future(), timeout_sec=0.25)
 
 
 if __name__ == "__main__":

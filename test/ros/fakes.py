@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from copy import deepcopy
-from types import SimpleNamespace
 from typing import Any
 
 import numpy as np
@@ -72,9 +71,8 @@ class FakeNode:
         self.listeners[topic] = (lambda message: heard(as_bytes(message))) if raw else heard
         return topic
 
-    def create_timer(self, _: float, look: Callable[[], None], **__: Any) -> Any:
+    def create_timer(self, _: float, look: Callable[[], None], **__: Any) -> None:
         self.timers.append(look)
-        return SimpleNamespace()
 
     def destroy_subscription(self, topic: str) -> None:
         self.listeners.pop(topic)

@@ -25,7 +25,7 @@ from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 
 AIR = "/swarm/air"
 OWN_TOPICS = (("tx", "rx"),)  # of a robot; on hardware both are remapped to `AIR`
-POLL_S = 0.01  # between two reads of a socket; an executor cannot wait for one
+POLL_S = 0.01  # between two calls of `RadioLink.poll` at a ground station
 REVIEW_S = 0.25  # between two reads of the interfaces
 SILENT_S = 2.0  # without a packet from another node, after which the link has a fault
 FORGOTTEN_S = 15.0  # of silence; soon after, Fast DDS's lease of 20 s expires, possibly at only one end
@@ -92,9 +92,7 @@ class RadioLink:
             if self._is_udp:
                 repair = "end the program that has it, or use another ROS_DOMAIN_ID on all computers"
                 raise SwarmError(f"link is udp, but port {port} cannot be used: {error.strerror}; {repair}") from error
-        steady = Clock(clock_type=ClockType.STEADY_TIME)
-        self._polling = node.create_timer(POLL_S if self._is_udp else REVIEW_S, self.poll, clock=steady)
-        node.create_timer(REVIEW_S, self.review, clock=steady)
+        node.create_timer(REVIEW_S, self.review, clock=Clock(clock_type=ClockType.STEADY_TIME))
         if self._settings.on_board and not self._is_udp:
             self._start_process()
         node.context.on_shutdown(self.close)
@@ -113,7 +111,7 @@ class RadioLink:
                 publisher.publish(frame_to_ros(packet))
 
     def poll(self) -> None:
-        """Pass on the packets that wait in a socket."""
+        """Pass on the packets that wait in a socket. The owner must call this often: an executor cannot wait for one."""
         for packet in () if self._process is None else self._process.receive():
             self._deliver(packet)
         for packet, source in () if self._udp is None else self._udp.receive():
@@ -151,7 +149,6 @@ class RadioLink:
     def _start_process(self) -> None:
         old, self._process = self._process, DdsProcess(self._node, *self._topics[0])
         self._announced, self._started = self._interfaces, self._steady()
-        self._polling.timer_period_ns = round(POLL_S * 1e9)
         if old is not None:
             old.close(wait=0.0)
         while self._subscriptions:
@@ -193,5 +190,6 @@ def station_radio(
     if simulated:
         return RadioLink(node, on_packet, None, [(f"/{each}/rx", f"/{each}/tx") for each in simulated])
     link, steady = RadioLink(node, on_packet, settings), Clock(clock_type=ClockType.STEADY_TIME)
+    node.create_timer(POLL_S, link.poll, clock=steady)
     node.create_timer(WARN_S, lambda: link.fault and node.get_logger().warning(link.fault), clock=steady)
     return link

@@ -383,11 +383,11 @@ class FromClock:
             self._frames.append(frame)  # malformed: the agent counts it
 
     def _look(self) -> None:
+        self._link.poll()
         tick = tick_at(self._clock.now().nanoseconds, self._rate)
         if tick <= self.tick:  # still the same period, or simulated time has not started
             return
         self.tick = tick
-        self._link.poll()
         now = self._steady()
         odometry = self._odometry if now - self._measured < DEADMAN_S else None
         fault = self._fault if odometry is None and now - self._faulty < DEADMAN_S else ""
