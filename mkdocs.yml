@@ -63,6 +63,7 @@ nav:
       - tutorials/gazebo.md
   - How-to:
       - fleet.md
+      - network.md
       - how-to/scanner.md
       - how-to/explore.md
       - how-to/external.md

@@ -87,6 +87,9 @@ class Replay:
     def create_subscription(self, _: type, topic: str, callback: Callable[..., None], *__: Any, **___: Any) -> None:
         self._callbacks[topic] = callback
 
+    def create_publisher(self, *_: Any) -> None:
+        pass
+
     def create_timer(self, _: float, callback: Callable[..., None]) -> None:
         self._callbacks["timer"] = callback
 
