@@ -111,7 +111,7 @@ class RadioLink:
                 publisher.publish(frame_to_ros(packet))
 
     def poll(self) -> None:
-        """Pass on the packets that wait in a socket. The owner must call this often: an executor cannot wait for one."""
+        """Pass on the packets that wait in a socket. Call this often: an executor cannot wait for one."""
         for packet in () if self._process is None else self._process.receive():
             self._deliver(packet)
         for packet, source in () if self._udp is None else self._udp.receive():
