@@ -3,6 +3,8 @@
 On the site, the robots start on a square grid. Each drives 20 m east and changes rows with its neighbour, so that their
 paths cross. The same run is made with free airtime, and at 6 Mbit/s with the headers of each link. Exit status 1 if a
 guarantee fails, a robot's airtime share exceeds one half, or the mission takes over 1.2 times as long.
+
+``--only capture`` compares the simulator's packet size with that of four real nodes. It needs root and iproute2.
 """
 
 from __future__ import annotations
@@ -10,9 +12,14 @@ from __future__ import annotations
 import argparse
 import math
 import sys
+import time
 from functools import lru_cache
+from pathlib import Path
+from statistics import mean
+from tempfile import TemporaryDirectory
 from typing import Any
 
+import _support  # noqa: F401
 import nacl.bindings
 from rich.console import Console
 from rich.table import Table
@@ -20,6 +27,9 @@ from rich.table import Table
 from swarm_consensus import Simulation
 from swarm_consensus.evaluation.airtime import CROWDED
 from swarm_consensus.evaluation.verdict import Verdict
+from swarm_consensus.run.experiment import make_engine, resolve
+from swarm_consensus.run.memory import TickLoop
+from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Radio
 
 LINKS = {"dds": Radio(1.0).header_bytes, "udp": 28}  # header bytes
@@ -100,15 +110,37 @@ def largest(rate: float, headers: int, rate_hz: int) -> str:
     return f"{fits} or more" if fits == MOST else str(fits)
 
 
+def capture(link: str) -> bool:
+    """Print the mean IP packet of a frame while driving, simulated and captured; return whether within 10 %."""
+    from experiments import links  # noqa: PLC0415 - needs ROS 2
+
+    content = links.world(4)
+    options = Options(content | {"radio": content["radio"] | {"rate_mbit_s": 6, "header_bytes": LINKS[link]}})
+    loop = TickLoop(make_engine(options, resolve(options)))
+    sizes = [[len(output.frame) for output in loop.step()] for _ in range(4 * links.RATE)][2 * links.RATE :]
+    predicted = mean(map(mean, sizes)) + LINKS[link]  # from the same ticks as `swarm check`
+    with TemporaryDirectory() as folder, links.wired(Path(folder), 4, links.LINKS[link]) as fleet:
+        for name in fleet.names:
+            fleet.start(name)
+        fleet.moves()
+        began = time.time() + 3.0
+        time.sleep(15.0)
+    captured = mean(each.size for each in fleet.captured if each.frame and each.at > began)
+    print(f"{link}: predicted {predicted:.0f} bytes, captured {captured:.0f}, {predicted / captured - 1:+.1%}")
+    return abs(predicted / captured - 1) <= 0.1
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--only", choices=("site", "fleet"))
+    parser.add_argument("--only", choices=("site", "fleet", "capture"))
     parser.add_argument("--robots", type=int, default=MOST)
     parser.add_argument("--spacing", type=float, default=10.0, help="m")
     parser.add_argument("--range", type=float, default=30.0, help="m")
     parser.add_argument("--rate-hz", type=int, default=20)
     parser.add_argument("--seeds", type=int, default=1)
     args = parser.parse_args()
+    if args.only == "capture":
+        return 0 if min(map(capture, LINKS)) else 1
     # Every receiver verifies the same bytes. Doing that once gives the same runs in half the time.
     nacl.bindings.crypto_sign_open = lru_cache(maxsize=1024)(nacl.bindings.crypto_sign_open)
     holds = args.only == "fleet" or site(args)
