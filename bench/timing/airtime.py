@@ -27,8 +27,8 @@ from rich.table import Table
 from swarm_consensus import Simulation
 from swarm_consensus.evaluation.airtime import CROWDED
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.run.experiment import make_engine, resolve
-from swarm_consensus.run.memory import TickLoop
+from swarm_consensus.run.airtime import forecast
+from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Radio
 
@@ -90,21 +90,18 @@ def site(args: argparse.Namespace) -> bool:
             failed = [each.name for each in verdict.expectations if each.name in GUARANTEES and not each.held]
             holds &= not failed and share <= CROWDED and seconds / free <= SLOWER
             figures = f"{share:.3f}", f"{peak:.3f}", f"{collided:.1%}", ", ".join(failed) or "held"
+            print(f"seed {seed}, {link}: done", file=sys.stderr)  # a run takes minutes
             table.add_row(str(seed), link, *figures, f"{seconds:.1f}", f"{seconds / free:.2f}")
     Console().print(table)
     return holds
 
 
 def largest(rate: float, headers: int, rate_hz: int) -> str:
-    """Return the largest fleet in mutual range whose share is at most one half while it drives, from 2 to 4 s."""
+    """Return the largest fleet in mutual range for which ``swarm check`` predicts at most one half."""
     radio = {"range_m": 300, "rate_mbit_s": rate, "header_bytes": headers}
-    fits, too_many, robots = 2, MOST + 1, min(round(5 * rate), 50)
+    fits, too_many, robots = 2, MOST + 1, min(round(6 * rate), MOST)
     while too_many - fits > 1:
-        with Simulation(world(robots, 10.0, radio, rate_hz, 4)) as simulation:
-            for _ in range(2 * rate_hz):
-                simulation.step()
-            start = simulation.verdict().metrics["airtime_share"]
-            share = 2.0 * simulation.run().metrics["airtime_share"] - start
+        share = forecast(resolve(Options(world(robots, 10.0, radio, rate_hz, 90)))).start
         fits, too_many = (robots, too_many) if share <= CROWDED else (fits, robots)
         robots = min(max(int(robots * CROWDED / share), fits + 1), too_many - 1)
     return f"{fits} or more" if fits == MOST else str(fits)
@@ -116,9 +113,7 @@ def capture(link: str) -> bool:
 
     content = links.world(4)
     options = Options(content | {"radio": content["radio"] | {"rate_mbit_s": 6, "header_bytes": LINKS[link]}})
-    loop = TickLoop(make_engine(options, resolve(options)))
-    sizes = [[len(output.frame) for output in loop.step()] for _ in range(4 * links.RATE)][2 * links.RATE :]
-    predicted = mean(map(mean, sizes)) + LINKS[link]  # from the same ticks as `swarm check`
+    predicted = forecast(resolve(options)).size + LINKS[link]
     with TemporaryDirectory() as folder, links.wired(Path(folder), 4, links.LINKS[link]) as fleet:
         for name in fleet.names:
             fleet.start(name)

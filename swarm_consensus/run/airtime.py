@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import closing
+from typing import NamedTuple
 
 import numpy as np
 
@@ -14,35 +15,46 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.simulation.radio import wifi_of
 
-_SECONDS = 4  # simulated; the first half, in which robots find each other and elect a leader, does not count
+_SECONDS = 4  # simulated; the first, in which robots find each other, does not count
+_WINDOWS = 6  # the median of their means leaves out the burst of traffic when a log elects its leader
 
 
-def predict_airtime(scenario: Scenario) -> tuple[str, str]:
-    """Return the prediction as a sentence, and a warning or ''. The scenario must have ``radio.rate_mbit_s``."""
-    wifi, rate, mission = wifi_of(scenario), scenario.control.rate_hz, scenario.mission
+class AirtimeForecast(NamedTuple):
+    """The steady traffic of a world's first seconds."""
+
+    start: float  # airtime share of the busiest robot
+    together: float  # the share if all robots are in range of each other
+    size: float  # bytes of the mean frame
+
+
+def forecast(scenario: Scenario) -> AirtimeForecast:
+    """Simulate the start of a scenario that has ``radio.rate_mbit_s``. Raise `InputError` if that is not possible."""
+    wifi, rate = wifi_of(scenario), scenario.control.rate_hz
     assert wifi is not None
-    try:
-        engine = make_engine(Options(scenario, physics="kinematic"), scenario)
-    except InputError as error:  # a world for hardware needs no start positions
-        return f"airtime: not predicted, because {error.problems[0]}", ""
-    sizes: list[int] = []
-    shares = []
+    engine, ticks = make_engine(Options(scenario, physics="kinematic"), scenario), []
     with closing(engine.world):
         loop = TickLoop(engine)
         for tick in range(_SECONDS * rate):
-            outputs = loop.step()
-            if 2 * tick >= _SECONDS * rate and engine.airtime is not None:
-                sizes += [len(output.frame) for output in outputs if output and output.frame]
-                shares.append(engine.airtime)
-    if not sizes:
-        return f"airtime: not predicted, because no robot sends in the first {_SECONDS} s", ""
-    start = float(np.mean(shares, axis=0).max())
-    together = max(start, len(engine.robots) * rate * float(wifi.airtime(np.array(sizes)).mean()))
+            sizes = np.array([len(output.frame) for output in loop.step() if output and output.frame])
+            if tick >= rate and len(sizes) and engine.airtime is not None:
+                ticks.append([sizes.mean(), wifi.airtime(sizes).mean(), *engine.airtime])
+    if len(ticks) < _WINDOWS:
+        raise InputError([f"no robot sends in the first {_SECONDS} s"])
+    size, each, *shares = np.median([part.mean(axis=0) for part in np.array_split(ticks, _WINDOWS)], axis=0).tolist()
+    return AirtimeForecast(max(shares), max(*shares, len(engine.robots) * rate * each), size)
+
+
+def predict_airtime(scenario: Scenario) -> tuple[str, str]:
+    """Return the `forecast` as a sentence, and a warning or ''."""
+    try:
+        start, together, size = forecast(scenario)
+    except InputError as error:  # a world for hardware needs no start positions
+        return f"airtime: not predicted, because {error.problems[0]}", ""
     prediction = (
         f"airtime: {start:.0%} at the busiest robot at the start, {together:.0%} if all robots are in range of each "
-        f"other (frames of {np.mean(sizes):.0f} bytes, {rate} per second)"
+        f"other (frames of {size:.0f} bytes, {scenario.control.rate_hz} per second)"
     )
-    gathers = mission.behaviour == "rendezvous" or mission.goal_m is not None
+    gathers = scenario.mission.behaviour == "rendezvous" or scenario.mission.goal_m is not None
     share, when = (together, "once the robots have gathered") if gathers else (start, "at the start")
     warning = (
         f"radio.rate_mbit_s is {scenario.radio.rate_mbit_s:g}, so frames need {share:.0%} of the airtime {when}, and "
