@@ -126,6 +126,7 @@ def capture(link: str) -> bool:
 
 
 def main() -> int:
+    """Print the tables, and return the exit status."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", choices=("site", "fleet", "capture"))
     parser.add_argument("--robots", type=int, default=MOST)
