@@ -31,6 +31,7 @@ LONGEST = MTU - SEAL  # bytes; the largest frame accepted, header included
 ROOM = 1500 - HEADERS - SEAL  # bytes; the largest frame sent, so that it fits one packet at an MTU of 1500
 SMALLEST_NETWORK, LARGEST_NETWORK = 1280, MTU + HEADERS  # range of network MTUs for `room_in`, bytes
 FARTHEST = 1e7  # m per axis; a larger coordinate is invalid
+ROUNDING = 0.001  # m, bound on the error of a point that was sent in whole millimetres
 FASTEST = 1e4  # m/s per axis
 _HEADER = struct.Struct(">2sBH")
 HEADER = _HEADER.size  # bytes before the payload

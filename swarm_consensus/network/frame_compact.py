@@ -16,7 +16,6 @@ from msgspec import Raw
 
 from swarm_consensus.arrays import Vector
 
-ROUNDING: Final = 0.001  # m, bound on the error of a point in whole millimetres
 _TOPICS: Final = ("echo", "wants", "members", "here", "bounds", "come", "plan", "view", "sight")
 _PREFIXES: Final[list[bytes]] = [  # how messages begin in format 1; the index is the code, so only append
     b"\x92\xa9sightings",
@@ -146,7 +145,7 @@ def _rounded(length: float) -> float:
 
 
 def in_mm(point: Vector) -> Vector:
-    """Round a point to whole millimetres, which moves it by less than `ROUNDING`."""
+    """Round a point to whole millimetres, which moves it by less than `network.frame.ROUNDING`."""
     return _rounded(point[0]), _rounded(point[1]), _rounded(point[2])
 
 

@@ -17,8 +17,7 @@ from mypy_extensions import i64
 
 from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.network.decoded_frame import DecodedFrame
-from swarm_consensus.network.frame import ROBOTS, Anchor, LinkClaim, Trail, unpack_ids
-from swarm_consensus.network.frame_compact import ROUNDING
+from swarm_consensus.network.frame import ROBOTS, ROUNDING, Anchor, LinkClaim, Trail, unpack_ids
 from swarm_consensus.safety.config import Peer, SafetyConfig, start_tolerance
 from swarm_consensus.safety.cylinder import Gap
 from swarm_consensus.safety.error_bounds import ErrorBound, ErrorBounds

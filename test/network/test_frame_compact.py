@@ -17,6 +17,7 @@ from swarm_consensus.network.frame import (
     FARTHEST,
     LONGEST,
     MAGIC,
+    ROUNDING,
     Frame,
     FrameError,
     LinkClaim,
@@ -34,7 +35,7 @@ from swarm_consensus.network.frame import (
     read,
     wrap,
 )
-from swarm_consensus.network.frame_compact import ROUNDING, in_mm
+from swarm_consensus.network.frame_compact import in_mm
 
 METRES = st.floats(-FARTHEST, FARTHEST) | st.integers(-(10**6), 10**6).map(lambda mm: mm / 1000)
 POINTS = st.tuples(METRES, METRES, METRES)

@@ -38,8 +38,9 @@ def test_offered_messages_are_included_while_they_fit(sizes: list[int]) -> None:
             assert speech.left == before
     data = speech.frame()
     assert list(decode(data).messages) == said
+    assert len(data) <= ROOM - speech.left
     # only the bytes reserved for the header of a long list may remain unused
-    assert ROOM - len(data) - speech.left == (0 if len(said) > 15 else 2)
+    assert ROOM - len(encode(decode(data))) - speech.left == (0 if len(said) > 15 else 2)  # counted in format 1
 
 
 def test_offered_message_does_not_use_reserved_bytes() -> None:

@@ -76,7 +76,9 @@ def test_every_time_field_is_classified_as_scaled_or_fixed() -> None:
         for _, name in fields(inspect.type_info(form_of(dict.fromkeys(DECLARED, True))))
         if name.endswith(("_s", "_s2")) and "_m_" not in name
     }
-    rates = {name for name in times if name.endswith(("_1_s", "_1_s2", "_w_s", "_bytes_s", "_rad_s", "per_s"))}
+    rates = {
+        name for name in times if name.endswith(("_1_s", "_1_s2", "_w_s", "_bytes_s", "_mbit_s", "_rad_s", "per_s"))
+    }
     assert times - rates == TIMES | ENDS.keys() | STEADY | {"times_s"}  # of a pedestrian, by a rule of its own
 
 

@@ -37,8 +37,9 @@ _FLOATS = (0.0, -1e308, 1e300, 5e-324, math.inf, -math.inf, math.nan, 0)
 
 def altered(rng: Rng, data: bytes) -> bytes:
     """Return a frame with some values replaced, or unchanged if it is malformed or would become too long."""
-    fields = _unpacked(encode(decode(data))[HEADER:]) if data[:2] == MAGIC else None
-    if fields is None or len(fields) <= MESSAGES:
+    try:
+        fields = msgpack.decode(encode(decode(data))[HEADER:])  # of format 1, which has a field for each value
+    except FrameError:
         return data
     for _ in range(int(rng.integers(1, 4))):
         place = MESSAGES if fields[MESSAGES] and rng.random() < 0.85 else int(rng.choice(OTHERS))
