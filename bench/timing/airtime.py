@@ -111,7 +111,7 @@ def capture(link: str) -> bool:
     """Print the mean IP packet of a frame while driving, simulated and captured; return whether within 10 %."""
     from experiments import links  # noqa: PLC0415 - needs ROS 2
 
-    content = links.world(4)
+    content = links.world(4, links.RATE)
     options = Options(content | {"radio": content["radio"] | {"rate_mbit_s": 6, "header_bytes": LINKS[link]}})
     predicted = forecast(resolve(options)).size + LINKS[link]
     with TemporaryDirectory() as folder, links.wired(Path(folder), 4, links.LINKS[link]) as fleet:
