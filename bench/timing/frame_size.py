@@ -1,7 +1,7 @@
 """Mean bytes of the frames of signed Jackals with a log, while they move, by fleet size and content.
 
 The robots drive side by side, 5 m apart: in a row with a radio range of 80 m, or in a square with one of 15 m. The
-first 4 s hold the start-up and the first election, and are not counted.
+first 6 s hold the start-up and the formation of the log, and have their own column.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from swarm_consensus.network.frame import COMPACT, Note, decode, encode, message
 from swarm_consensus.network.seal import inside
 
 PARTS = ("seal", "beacon", "trails", "claims", "wants", "echo", "mesh", "other")
-SETTLED, COUNTED = 80, 80  # ticks
+SETTLED, COUNTED = 120, 120  # ticks
 
 
 def world(count: int, layout: str, loss: float) -> dict[str, Any]:
@@ -35,7 +35,7 @@ def world(count: int, layout: str, loss: float) -> dict[str, Any]:
         "agreement": {"voters": list(starts)[:: max(count // 5, 1)][: 5 if count > 4 else 3]},
         "robots": [{"name": name, "vehicle": "jackal", "position_m": start} for name, start in starts.items()],
         "mission": {"behaviour": "go_to", "goals_m": {name: [x + 70.3, y + 7.7] for name, (x, y) in starts.items()}},
-        "duration_s": 10,
+        "duration_s": 13,
     }
 
 
@@ -58,7 +58,7 @@ def main() -> None:
     parser.add_argument("--layouts", nargs="+", choices=["row", "square"], default=["row", "square"])
     parser.add_argument("--loss", type=float, default=0.0)
     options = parser.parse_args()
-    table = Table("layout", "robots", "mean", *PARTS, title="Bytes per frame; the target is a mean of 200", box=None)
+    table = Table("layout", "robots", "start-up", "mean", *PARTS, title="Bytes per frame; target 200", box=None)
     for layout in options.layouts:
         for count in options.robots:
             engine = sc.Simulation(world(count, layout, options.loss))._loop
@@ -66,7 +66,8 @@ def main() -> None:
             packets = [packet for tick in ticks[SETTLED:] for packet in tick]
             total = sum(map(parts_of, packets), Counter[str]())
             means = [sum(map(len, packets)), *[total[part] for part in PARTS]]
-            table.add_row(layout, str(count), *[f"{size / len(packets):.0f}" for size in means])
+            start = sum(len(packet) for tick in ticks[:SETTLED] for packet in tick) / (SETTLED * count)
+            table.add_row(layout, str(count), f"{start:.0f}", *[f"{size / len(packets):.0f}" for size in means])
     Console(width=120).print(table)
 
 
