@@ -14,6 +14,7 @@ import pytest
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.network import key_files
+from swarm_consensus.network.link_settings import LinkSettings
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.devices import EXECUTOR
 from swarm_consensus.robot.messages import Odometry, TickInput
@@ -129,7 +130,9 @@ def test_robot_parameter_overrides_the_namespace() -> None:
 
 
 def test_every_field_has_a_parameter_type() -> None:
-    assert [*PARAMETERS, "disk"] == list(RobotParameters.__dataclass_fields__)
+    *own, network, disk = RobotParameters.__dataclass_fields__
+    assert (network, disk) == ("network", "disk")
+    assert [*PARAMETERS] == [*own, *LinkSettings.__dataclass_fields__]
 
 
 def test_unknown_robot_is_refused_with_the_nearest_name() -> None:
