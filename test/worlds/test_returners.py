@@ -12,6 +12,7 @@ from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.robot.admission.roll_call import RollCall
 from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.peers.state_relay import StateRelay
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -57,6 +58,8 @@ def test_restarted_robot_collides_if_it_knows_only_the_live_robots(monkeypatch: 
         self.unknown = tuple(robot for robot in self.unknown if robot not in self.lost)
 
     monkeypatch.setattr(Neighbours, "_note_known", living_only)
+    is_news = StateRelay._is_news
+    monkeypatch.setattr(StateRelay, "_is_news", lambda self, each: each in self._peers.heard and is_news(self, each))
     monkeypatch.setattr(RollCall, "_may_go", lambda self, dead, tick: self._knows_all or bool(dead))  # or it would wait
     assert contacts(ran(0)) > 0
 

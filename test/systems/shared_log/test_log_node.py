@@ -50,6 +50,8 @@ from swarm_consensus.network.mesh import Mesh
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.identity import Person
+from swarm_consensus.robot.peers.relay_schedule import RelaySchedule
+from swarm_consensus.robot.peers.state_relay import RELAYED
 from swarm_consensus.robot.radio import transceiver
 from swarm_consensus.systems.jobs.worker import JobClient, JobConfig
 from swarm_consensus.systems.operators.commands import Commands, bring
@@ -594,6 +596,14 @@ def test_without_a_log_the_frames_of_others_that_have_one_are_passed_over(
 def test_in_a_full_frame_sightings_give_way_or_the_log_would_stand_still(
     orders: Callable[..., object], at: Callable[..., object], monkeypatch: pytest.MonkeyPatch, gives_way: bool
 ) -> None:
+    choose = RelaySchedule.choose
+
+    def all_are_wanted(self, most, is_news):
+        """Relay as many states as a frame may, as a robot in the middle of a chain does."""
+        chosen = choose(self, most, is_news)
+        return list(filter(is_news, set(range(5)) - {self._own}))[:most] if most == RELAYED else chosen
+
+    monkeypatch.setattr(RelaySchedule, "choose", all_are_wanted)
     bare = fly([Agent(orders(index=i, count=5, radio_range=30.0)) for i in range(5)], at, 150)  # type: ignore[arg-type]
     full = [
         frame for frames in bare for frame in frames if not any(isinstance(m, LinkClaims) for m in messages_of(frame))
