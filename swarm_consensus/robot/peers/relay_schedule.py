@@ -1,6 +1,6 @@
 """Relaying on demand: which robots' states, or link advertisements, a frame repeats.
 
-Each frame lists the robots of which its sender wants news. A neighbour that has news sends it, and repeats it until the
+A frame lists the robots of which its sender wants news. A neighbour that has news sends it, and repeats it until the
 request ends. Among many neighbours each answers only in its own ticks, and pauses when it overhears an answer. A fleet
 within one hop thus relays almost nothing, and a larger one shares the work. No safety guarantee depends on a relay.
 
@@ -17,7 +17,7 @@ from mypy_extensions import i64
 
 from swarm_consensus.safety.known_places import ROWS
 
-TOLD: Final = 6  # prompt transmissions of one item; with two, a path of 20 robots at 30 % packet loss never converges
+TOLD: Final = 6  # transmissions of one item in quick succession, for a request that does not end
 _AGAIN: Final = 20  # frames between further ones, for a robot that has just started
 _KEPT: Final = 4  # frames for which a request counts
 _FEW: Final = 3  # neighbours up to which a robot answers at once
@@ -95,5 +95,5 @@ class RelaySchedule:
         return chosen
 
     def _has_turn(self, robot: i64, turns: i64) -> bool:
-        """Return whether this robot may send an item now. Neighbours that share a turn for one item differ for most."""
+        """Return whether this robot may send an item now. The offset is a hash of both, which spreads the answers."""
         return (self._now + (self._own + 1) * (robot * 73 + 19) % 257) % turns == 0

@@ -102,7 +102,7 @@ class Transceiver:
 
     def _note_format(self, data: bytes, frame: DecodedFrame | None, tick: int) -> None:
         """Remember a frame of another release, whose sender cannot read this robot's frames."""
-        if len(data) > HEADER and (data[2] != VERSION or frame is not None):
+        if len(data) > HEADER and (data[2] != VERSION or frame is not None):  # a refused frame of format 1 is noise
             name = "a robot" if frame is None else self._config.roster[frame.sender].name
             self._other_format = f"{name} sends frames of format {data[2]}, and this robot of format {COMPACT}"
             self._other_until = tick + self._config.lost_after
