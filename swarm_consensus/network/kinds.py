@@ -10,6 +10,7 @@ SEALED = b"SS"  # an authenticated frame
 SEVERAL = b"SB"  # a batch of one tick's frames, between processes on one machine
 ORDER = b"SO"  # an operator's signed order, from a ground station
 RULING = b"SJ"  # an executor's reply about a job
+TASK = b"ST"  # an executor's reply about the action of a task, or a detector's find
 DOCK = b"SD"  # a reply from a dock that arbitrates its own access
 NOTICE = b"SF"  # a change of the fleet, signed by the fleet key
 REPORTS = b"SR"  # calls of ground stations, and the reports that answer them

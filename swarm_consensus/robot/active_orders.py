@@ -39,6 +39,7 @@ class ActiveOrders:
         self.is_directed = False  # an operator has ordered a goal or a behaviour
         self.has_goal = False  # the task's goal is an ordered one, including its altitude
         self.altitude: float | None = None  # m, ordered for multirotors; it applies with the next `change`
+        self.is_finished = False  # the mission has no work left, so a drone that has an autopilot returns and lands
         # written by the life cycle, for systems:
         self.cruises = False  # the robot neither is on the ground, nor takes off, returns or lands
         self.descends = False  # the robot descends or stays down, overriding its behaviour

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, TypeVar
 
 from mypy_extensions import mypyc_attr
@@ -13,7 +13,7 @@ from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.messages import STOP, LifeState, Motors, Odometry, TickInput, TickOutput
 from swarm_consensus.robot.parts import Parts
-from swarm_consensus.robot.plugins.component import Switch, SystemComponent
+from swarm_consensus.robot.plugins.component import Subscriber, Switch, SystemComponent
 from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.robot.status import status_of
 from swarm_consensus.robot.stops import first_stop, no_odometry
@@ -194,6 +194,14 @@ class Agent:
     def switches(self) -> Mapping[str, Switch]:
         """Return the on/off services of its systems, by name. Call them between two ticks."""
         return self.parts.systems.switches()
+
+    def subscriptions(self) -> Mapping[str, Subscriber]:
+        """Return the handlers of its systems' text topics, by name. Call them between two ticks."""
+        return self.parts.systems.subscriptions()
+
+    def publications(self) -> Mapping[str, Sequence[str]]:
+        """Return the texts that its systems publish after the last tick, by topic."""
+        return self.parts.systems.publications()
 
     def close(self) -> None:
         """Release storage at shutdown, once all writes are durable. Raises `StorageError` if one is lost."""

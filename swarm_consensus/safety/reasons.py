@@ -16,6 +16,7 @@ class Reason(str, Enum):
     ORDERED_DOWN = "ordered_down"  # by ``land`` or ``home``
     ORDERS_UNKNOWN = "orders_unknown"  # after a restart, until the log has answered
     LOW_BATTERY = "low_battery"
+    FINISHED = "finished"  # a drone returns and lands because its mission has no work left
     NO_ODOMETRY = "no_odometry"
     NO_SCAN = "no_scan"  # a scanner's last scan is stale or unusable
     GNSS = "gnss"  # the autopilot reports a glitch or has lost its fix

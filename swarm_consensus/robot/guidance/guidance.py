@@ -347,6 +347,9 @@ class MotionGuidance:
             active = self._perception.noted(active, original)
             if pose is not None and self._perception.is_working and not preferred.arrived:
                 tracking.gaze.update(requested, step.result, pose.heading)
+            override = self.arbiter.override
+            if pose is not None and override is not None and override.heading is not None and self._dims == 3:
+                tracking.gaze.face(override.heading, pose.heading)
             active = (*active, _STRAYED) if tracking.body.strayed else active
             near_cylinder, decision.is_moving = bool(self._neighbours.uncertain), step.result.feasible
             decision.pushing = deadlock.after_filter(

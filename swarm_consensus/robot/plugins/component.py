@@ -24,9 +24,10 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.reasons import Hold
 
-__all__ = ["Closed", "Override", "Priority", "Switch", "SystemComponent", "VelocityConstraint"]
+__all__ = ["Closed", "Override", "Priority", "Subscriber", "Switch", "SystemComponent", "VelocityConstraint"]
 
 Switch: TypeAlias = Callable[[bool], tuple[bool, str]]  # a std_srvs/SetBool service: returns success and a message
+Subscriber: TypeAlias = Callable[[str], None]  # receives the text of a std_msgs/String
 
 
 class Priority(IntEnum):
@@ -50,6 +51,7 @@ class Override(msgspec.Struct, frozen=True):
     yields: bool = True  # right of way may change the velocity
     command: VelocityCommand | None = None  # passes through the filter instead, unless right of way changes that
     cause: Hold | None = None  # for the status
+    heading: float | None = None  # rad, counter-clockwise from east, that a multirotor turns to face
 
 
 # Not in a compiled module, which would refuse numpy arrays and numpy numbers.
@@ -147,6 +149,14 @@ class SystemComponent:
 
     def switches(self) -> Mapping[str, Switch]:
         """Return the on/off services that the robot's node offers for this component, by name."""
+        return {}
+
+    def subscriptions(self) -> Mapping[str, Subscriber]:
+        """Return handlers for text topics in the robot's namespace, by name. They are called between two ticks."""
+        return {}
+
+    def publications(self) -> Mapping[str, Sequence[str]]:
+        """Return this tick's texts for topics in the robot's namespace. Name every topic in every tick."""
         return {}
 
     def status(self) -> Mapping[str, Any]:

@@ -14,7 +14,7 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import Demultiplexer
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.plugins.component import Override, Priority, Switch, SystemComponent
+from swarm_consensus.robot.plugins.component import Override, Priority, Subscriber, Switch, SystemComponent
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.filter import Closed
@@ -141,6 +141,12 @@ class Components:
 
     def switches(self) -> dict[str, Switch]:
         return {name: switch for part in self._all for name, switch in part.switches().items()}
+
+    def subscriptions(self) -> dict[str, Subscriber]:
+        return {name: handler for part in self._all for name, handler in part.subscriptions().items()}
+
+    def publications(self) -> dict[str, Sequence[str]]:
+        return {name: texts for part in self._all for name, texts in part.publications().items()}
 
     def status(self) -> dict[str, Any]:
         """Return fields of `Status`. Values that several components report for one field are concatenated."""

@@ -325,7 +325,8 @@ class SortieControl:
         if tick % self._rate == 0 and charge is not None and config.battery_reserve is not None:
             way = 0.0 if self._pad is None else self._site.way_to(context.reference, self._pad)
             self._endurance.update(tick * config.period, charge, way, context.neighbours.here.z)
-        inputs.forced = Descent.HOME if self._endurance.must_return else Descent.NONE
+        returns = self._endurance.must_return or self._active_orders.is_finished
+        inputs.forced = Descent.HOME if returns else Descent.NONE
         drained = charge is not None and config.battery_reserve is not None and charge <= config.battery_reserve
         must_land = inputs.unfit is not None and inputs.unfit.reason in (Reason.MISPLACED, Reason.LEFT)
         must_land = must_land or self._failsafe > _FAILSAFE_S * self._rate
@@ -366,6 +367,8 @@ class SortieControl:
             self.cause = Hold(Reason.NO_QUORUM, f"{what}: cut off from the swarm")
         elif self._failsafe > _FAILSAFE_S * self._rate:
             self.cause = Hold(Reason.VEHICLE, f"{what}: the vehicle does not follow commands")
+        elif active_orders.is_finished and descent is Descent.HOME and not self._endurance.must_return:
+            self.cause = Hold(Reason.FINISHED, f"{what}: its work is done")
         else:
             self.cause = self._inputs.unfit or Hold(Reason.LOW_BATTERY, f"{what}: low battery")
         landing = Landing(self._config, self._geofence, self._site, descent, (x, y, z), self.ground, self.top)

@@ -119,6 +119,7 @@ class Gaze:
         self._mount: float = scanner.heading if scanner else 0.0
         self._gain: float = min(model.gain, 1.0 / (period + model.silence))
         self._rate: float = min(model.yaw_rate, _OVERLAP * view * scanner.rate) if scanner else 0.0
+        self._fastest: float = 0.5 * model.yaw_rate
         self._faces_course: bool = (
             model.dims == 3 and sum([each.field_of_view for each in model.scanners]) < math.pi * 1.9
         )
@@ -145,6 +146,11 @@ class Gaze:
         off = _wrapped(direction - heading - self._mount)
         self._target, self._turn = None, min(max(self._gain * off, -self._rate), self._rate)
         return abs(off) < self._inside
+
+    def face(self, direction: float, heading: float) -> None:
+        """Turn a multirotor towards a direction, rad, unless `update` has chosen a turn for its scanner."""
+        if self._turn is None:
+            self._turn = min(max(self._gain * _wrapped(direction - heading), -self._fastest), self._fastest)
 
     def turned(self, command: VelocityCommand) -> VelocityCommand:
         """Return the command with the yaw rate of this tick's `update`, if that has chosen one."""

@@ -1,0 +1,276 @@
+"""The task board: a deterministic state machine of the open tasks, their holders and the latest outcomes.
+
+The work that remains of a task is a list of *parts*, each an interval of its progress. A task with stops has one part.
+A survey is divided when a robot bids for the end of another robot's part. A robot holds at most one part, under a lease
+(`agreement.lease`) and with a fencing token. Progress counts only with the current token, so a robot that has lost a
+part cannot advance or finish it. A part whose holder may have a load on board is never given to another robot.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from hashlib import blake2b
+from typing import Literal, TypeAlias
+
+import msgspec
+
+from swarm_consensus.systems.tasks.commands import Bid, Cancel, Expire, Fail, Find, Place, Submit, Update, read
+from swarm_consensus.systems.tasks.task import Task
+
+OPEN = 1000  # most open tasks
+KEPT = 100  # outcomes that are retained; older ones remain as counts
+FILED = 4096  # tasks of world files that are remembered, so that a restart does not submit them again
+PARTS = 256  # most parts of a survey
+ATTEMPTS = 4  # times that robots may be blocked without any progress before a task fails
+MARGIN = 20  # tenths of a second by which a bid must beat a robot that is approaching
+Ending: TypeAlias = Literal["done", "failed", "cancelled"]
+
+
+class Part(msgspec.Struct, array_like=True, omit_defaults=True):
+    """The progress from `start` up to `end` that remains, and the lease on it."""
+
+    start: int
+    end: int
+    robot: str = ""  # the holder; '' if the part is free
+    token: int = 0
+    renewed: int = 0  # tick of the holder's clock at which it proposed the latest renewal
+    place: Place = (0, 0)  # cm, of the holder then
+    cost: int = 0  # the bid to beat; 0 once the holder has begun
+    is_loaded: bool = False
+    stranded: str = ""  # why a loaded holder does not go on
+    attempts: int = 0  # that ended blocked since the last progress
+
+
+class OpenTask(msgspec.Struct, array_like=True):
+    number: int  # unique in this log
+    task: Task
+    parts: list[Part]
+    ended_before: int  # tasks that had ended at its submission: a measure of age that needs no clock
+    why: str = ""  # a part has failed
+
+    @property
+    def state(self) -> Literal["waiting", "active", "stranded"]:
+        if any(part.stranded for part in self.parts):
+            return "stranded"
+        return "active" if any(part.robot for part in self.parts) else "waiting"
+
+    @property
+    def share_done(self) -> float:
+        return 1.0 - sum([part.end - part.start for part in self.parts]) / self.task.extent
+
+
+class Outcome(msgspec.Struct, array_like=True, frozen=True):
+    number: int
+    name: str
+    ending: Ending
+    robot: str = ""  # that finished it or made the find, or that still has its load
+    place: Place | None = None  # cm, of the find or of that load
+    why: str = ""
+
+
+class _State(msgspec.Struct, array_like=True):
+    submitted: int
+    token: int
+    counts: dict[str, int]
+    open: list[OpenTask]
+    outcomes: list[Outcome]
+    filed: list[bytes]
+
+
+_state_decoder = msgspec.msgpack.Decoder(_State)
+
+
+def _digest(name: str) -> bytes:
+    return blake2b(name.encode(), digest_size=6).digest()
+
+
+class TaskBoard:
+    """The result of a command is the reason why it was refused, in UTF-8; empty if it was not.
+
+    Attributes
+    ----------
+    open, named
+        The open tasks in the order of submission, by number and by name.
+    held
+        Each robot's task and part, by its name.
+    outcomes
+        The latest, oldest first.
+    counts
+        The number of tasks with each ending since the log began.
+    on_change
+        Called with the log index, a task's name, what has happened to it, and the `Outcome` if it has ended.
+    """
+
+    def __init__(self) -> None:
+        self.on_change: Callable[[int, str, str, Outcome | None], None] = lambda *_: None
+        self._index = 0
+        self._take(_State(0, 0, {"done": 0, "failed": 0, "cancelled": 0}, [], [], []))
+
+    def _take(self, state: _State) -> None:
+        self.submitted, self._token, self.counts, self.outcomes = (
+            state.submitted,
+            state.token,
+            state.counts,
+            state.outcomes,
+        )
+        self.open = {each.number: each for each in state.open}
+        self.named = {each.task.name: each for each in state.open}
+        self.held = {part.robot: (each, part) for each in state.open for part in each.parts if part.robot}
+        self._filed = dict.fromkeys(state.filed)
+
+    def apply(self, index: int, command: bytes) -> bytes:
+        self._index, why = index, ""
+        match found := read(command):
+            case Submit():
+                why = "; ".join(filter(None, [self.add(index, task, found.from_file) for task in found.tasks]))
+            case Cancel():
+                why = self.cancel(index, found.name)
+            case Update():
+                self._update(found)
+            case Expire():
+                self._expire(found)
+            case Fail() if found.task in self.open:
+                entry = self.open[found.task]
+                if not found.token or any(part.token == found.token for part in entry.parts):
+                    self._abandon(entry, "failed", found.why)
+            case Find() if found.task in self.open and self.open[found.task].task.kind == "search":
+                self._end(self.open[found.task], "done", found.robot, found.place)
+        return why.encode()
+
+    # Submissions. An operator's signed order calls these too.
+
+    def objection(self, task: Task) -> str:
+        """Return why the board would refuse a task now, or ''."""
+        if bool(task.stops) == (task.area is not None):
+            return f"task {task.name!r} must have either stops or an area"
+        if task.name in self.named or any(each.name == task.name for each in self.outcomes):
+            return f"the name {task.name!r} is that of an open or recent task; choose another"
+        if len(self.open) >= OPEN:
+            return f"{OPEN} tasks are open, which is the limit; cancel some, or wait until they are done"
+        return ""
+
+    def is_filed(self, name: str) -> bool:
+        """Return whether a task of the world file has been submitted."""
+        return _digest(name) in self._filed
+
+    def add(self, index: int, task: Task, from_file: bool = False) -> str:
+        """Add a task in the log entry `index`; return why it is refused, or ''."""
+        if from_file and len(self.open) < OPEN:
+            if self.is_filed(task.name):
+                return ""
+            self._filed[_digest(task.name)] = None
+            if len(self._filed) > FILED:
+                del self._filed[next(iter(self._filed))]
+        if why := self.objection(task):
+            return why
+        self.submitted += 1
+        entry = OpenTask(self.submitted, task, [Part(0, task.extent)], sum(self.counts.values()))
+        self.open[entry.number] = self.named[task.name] = entry
+        self.on_change(index, task.name, "submitted", None)
+        return ""
+
+    def cancel(self, index: int, name: str) -> str:
+        """Cancel a task in the log entry `index`; return why that is refused, or ''."""
+        if name not in self.named:
+            return f"no open task is named {name!r}; `swarm task list` shows them"
+        self._index = index
+        self._abandon(self.named[name], "cancelled", "")
+        return ""
+
+    # Leases
+
+    def _update(self, update: Update) -> None:
+        if update.robot in self.held:
+            entry, part = self.held[update.robot]
+            if update.token == part.token:
+                self._advance(entry, part, update)
+        if update.robot and update.robot not in self.held:
+            any(self._award(bid, update) for bid in update.bids)
+
+    def _advance(self, entry: OpenTask, part: Part, update: Update) -> None:
+        if update.progress > part.start:
+            part.start, part.attempts = update.progress, 0
+        part.renewed, part.place, part.stranded = max(part.renewed, update.proposed), update.place, ""
+        part.cost = min(part.cost, update.cost) if update.phase == "approaching" else 0
+        part.is_loaded = entry.task.carries(part.start) or (update.phase == "loaded" and entry.task.area is None)
+        if part.start >= part.end:
+            self._remove(entry, part)
+        elif update.phase == "blocked" and part.is_loaded:
+            self._strand(entry, part, update.why or "it is blocked")
+        elif update.phase == "blocked" and part.attempts + 1 >= ATTEMPTS:
+            entry.why = f"{ATTEMPTS} attempts made no progress; {update.robot}: {update.why}"
+            self._remove(entry, part)
+        elif update.phase in ("blocked", "releasing") and not part.is_loaded:
+            self._free(entry, part, update.phase == "blocked")
+
+    def _award(self, bid: Bid, update: Update) -> bool:
+        """Give a robot the part that it bids for, if that is free, the end of another's, or worth a change of hands."""
+        entry = self.open.get(bid.task)
+        part = entry and next((each for each in entry.parts if each.start <= bid.start < each.end), None)
+        if entry is None or part is None:
+            return False
+        start, end = part.start, part.end
+        if entry.task.area is not None and len(entry.parts) + 2 <= PARTS and bid.start < bid.end:
+            start, end = bid.start, min(bid.end, end)
+        if start == part.start and part.robot:
+            if entry.task.area is not None or bid.cost + MARGIN >= part.cost:
+                return False
+            del self.held[part.robot]
+        self._token += 1
+        taken = Part(start, end, update.robot, self._token, update.proposed, update.place, bid.cost)
+        taken.attempts = part.attempts
+        at, rest, part.end = entry.parts.index(part), Part(end, part.end), start
+        entry.parts[at : at + 1] = [each for each in (part, taken, rest) if each.start < each.end]
+        self.held[update.robot] = entry, taken
+        return True
+
+    def _expire(self, expiry: Expire) -> None:
+        for entry, part in list(self.held.values()):
+            if (part.token, part.renewed) != (expiry.token, expiry.renewed):
+                continue
+            if part.is_loaded:
+                self._strand(entry, part, "it does not answer")
+            else:
+                self._free(entry, part, False)
+
+    def _strand(self, entry: OpenTask, part: Part, why: str) -> None:
+        part.stranded = why
+        self.on_change(self._index, entry.task.name, "stranded", None)
+
+    def _free(self, entry: OpenTask, part: Part, was_blocked: bool) -> None:
+        del self.held[part.robot]
+        entry.parts[entry.parts.index(part)] = Part(part.start, part.end, attempts=part.attempts + was_blocked)
+
+    # Endings
+
+    def _remove(self, entry: OpenTask, part: Part) -> None:
+        del self.held[part.robot]
+        entry.parts.remove(part)
+        if not entry.parts:
+            why = entry.why or ("nothing was found" if entry.task.kind == "search" else "")
+            self._end(entry, "failed" if entry.why else "done", part.robot, None, why)
+
+    def _abandon(self, entry: OpenTask, ending: Ending, why: str) -> None:
+        """End a task early, and record where its load is."""
+        carrier = next((part for part in entry.parts if part.is_loaded), None)
+        if carrier is None:
+            self._end(entry, ending, "", None, why)
+        else:
+            why = f"{why}{'; ' * bool(why)}{carrier.robot} may still have the load"
+            self._end(entry, ending, carrier.robot, carrier.place, why)
+
+    def _end(self, entry: OpenTask, ending: Ending, robot: str, place: Place | None, why: str = "") -> None:
+        for part in entry.parts:
+            self.held.pop(part.robot, None)
+        del self.open[entry.number], self.named[entry.task.name]
+        outcome = Outcome(entry.number, entry.task.name, ending, robot, place, why)
+        self.outcomes = [*self.outcomes, outcome][-KEPT:]
+        self.counts[ending] += 1
+        self.on_change(self._index, outcome.name, ending, outcome)
+
+    def snapshot(self) -> bytes:
+        entries, filed = list(self.open.values()), list(self._filed)
+        return msgspec.msgpack.encode(_State(self.submitted, self._token, self.counts, entries, self.outcomes, filed))
+
+    def restore(self, state: bytes) -> None:
+        self._take(_state_decoder.decode(state))

@@ -1,0 +1,91 @@
+"""The commands of the task board, as robots propose them to the log. Robots are named, so a roster may change."""
+
+from __future__ import annotations
+
+from typing import Annotated, Literal, TypeAlias
+
+import msgspec
+from msgspec import Meta
+
+from swarm_consensus.agreement.raft.messages import Count
+from swarm_consensus.errors import try_decode
+from swarm_consensus.systems.tasks.task import Centimetres, Name, Task
+
+TASKS = "tasks"  # name of the state machine
+REASON = 160  # most characters of a reason
+Place: TypeAlias = tuple[Centimetres, Centimetres]
+Why: TypeAlias = Annotated[str, Meta(max_length=REASON)]
+
+
+class Submit(msgspec.Struct, array_like=True, frozen=True, tag=0, omit_defaults=True):
+    """Adds tasks. One of the world file is added only once, however often the fleet restarts."""
+
+    tasks: tuple[Task, ...]
+    from_file: bool = False
+
+
+class Cancel(msgspec.Struct, array_like=True, frozen=True, tag=1):
+    name: Name
+
+
+class Bid(msgspec.Struct, array_like=True, frozen=True):
+    """Asks for the part of a task from the progress `start` up to `end`."""
+
+    task: Count  # its number
+    start: Count
+    end: Count
+    cost: Count  # tenths of a second until the robot can begin
+
+
+class Update(msgspec.Struct, array_like=True, frozen=True, tag=2, omit_defaults=True):
+    """A robot's whole state, which renews its lease. If it then holds nothing, it gets the first bid that is possible.
+
+    All that concerns a task is ignored unless `token` is still the fencing token of the robot's part.
+    """
+
+    robot: Name
+    proposed: Count  # tick of the robot's clock
+    place: Place
+    token: Count = 0
+    progress: Count = 0  # stops served, or the position along the lanes
+    # approaching: a better bid may take the task; loaded: no other robot ever may; blocked: it finds no way on
+    phase: Literal["approaching", "working", "loaded", "releasing", "blocked"] = "working"
+    cost: Count = 0  # as in `Bid`, while it is approaching
+    bids: Annotated[tuple[Bid, ...], Meta(max_length=8)] = ()
+    why: Why = ""  # it is blocked
+
+
+class Expire(msgspec.Struct, array_like=True, frozen=True, tag=3):
+    """Ends a lease, unless it was renewed since the leader saw `renewed`."""
+
+    token: Count
+    renewed: Count
+
+
+class Fail(msgspec.Struct, array_like=True, frozen=True, tag=4, omit_defaults=True):
+    """Ends a task that cannot be done. With a `token`, only its holder can."""
+
+    task: Count
+    why: Why
+    token: Count = 0
+
+
+class Find(msgspec.Struct, array_like=True, frozen=True, tag=5):
+    """Ends a search. The first one in the log names the finder and the place."""
+
+    task: Count
+    robot: Name
+    place: Place
+
+
+Command: TypeAlias = Submit | Cancel | Update | Expire | Fail | Find
+_decoder: msgspec.msgpack.Decoder[Command] = msgspec.msgpack.Decoder(Command)
+
+
+def pack(command: Command) -> bytes:
+    return msgspec.msgpack.encode(command)
+
+
+def read(data: bytes) -> Command | None:
+    """Decode a command; return None if it is malformed."""
+    return try_decode(_decoder, data)

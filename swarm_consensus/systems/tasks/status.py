@@ -1,0 +1,54 @@
+"""The status key ``tasks``: what one robot works on, and its view of the task board."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Literal, TypeAlias
+
+import msgspec
+
+from swarm_consensus.errors import try_decode
+from swarm_consensus.robot.messages import StatusReport
+from swarm_consensus.systems.tasks.board import Outcome
+from swarm_consensus.systems.tasks.task import Task
+
+# travelling: to a stop or a lane; staying: for ``stay_s``; acting: it waits for the executor; waiting: for the log
+Activity: TypeAlias = Literal["idle", "travelling", "staying", "acting", "surveying", "waiting", "charging", "paused"]
+
+
+@dataclass(frozen=True, slots=True)
+class TaskStatus(StatusReport):
+    activity: Activity
+    task: Task | None = None  # the one that it holds
+    number: int = 0  # of that task
+    progress: int = 0  # stops served, or the position along the lanes
+    end: int = 0  # the progress at which its part ends
+    is_loaded: bool = False
+    triggers: int = 0  # camera triggers since the robot started
+    # The board as this robot knows it
+    open: int = 0
+    done: int = 0
+    failed: int = 0
+    cancelled: int = 0
+    outcomes: tuple[Outcome, ...] = ()  # the latest few, oldest first
+    stranded: tuple[str, ...] = ()  # a sentence for each of the first few stranded loads
+
+    def entries(self) -> dict[str, str]:
+        name = "" if self.task is None else self.task.name
+        return {"task": name, "task_activity": self.activity, "tasks": msgspec.json.encode(self).decode()}
+
+    def recorded(self) -> dict[str, str]:
+        return {"task": "" if self.task is None else self.task.name, "task_activity": self.activity}
+
+    def warnings(self) -> tuple[str, ...]:
+        failed = [f"task {each.name} has failed: {each.why}" for each in self.outcomes if each.ending == "failed"]
+        return (*self.stranded, *failed)
+
+
+_decoder = msgspec.json.Decoder(TaskStatus)
+
+
+def read(entries: Mapping[str, str]) -> Iterator[TaskStatus]:
+    if "tasks" in entries and (status := try_decode(_decoder, entries["tasks"].encode())) is not None:
+        yield status

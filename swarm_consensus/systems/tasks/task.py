@@ -1,0 +1,121 @@
+"""A task as the log stores it: in whole centimetres, so that it is short and equal on every robot."""
+
+from __future__ import annotations
+
+from typing import Annotated, TypeAlias
+
+import msgspec
+import numpy as np
+import shapely
+from msgspec import Meta
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.errors import try_decode
+from swarm_consensus.systems.tasks.schema import Search, Stop, Survey, TaskSpec
+
+NAME = 64  # most characters of a task's, an action's or a robot's name
+STOPS = 32  # most stops of a task
+EXTENT = 60_000  # the progress of a survey runs from 0 to this, in proportion to the length of its lanes
+LOAD, UNLOAD = "load", "unload"
+Name: TypeAlias = Annotated[str, Meta(max_length=NAME)]
+Centimetres: TypeAlias = Annotated[int, Meta(ge=-(10**9), le=10**9)]
+Size: TypeAlias = Annotated[int, Meta(ge=0, le=10**9)]
+# x and y of the first corner, then the step to each further one
+Ring: TypeAlias = Annotated[tuple[Centimetres, ...], Meta(min_length=6, max_length=1000)]
+
+
+def centimetres(metres: float) -> int:
+    return round(100.0 * metres)
+
+
+class TaskStop(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
+    x: Centimetres
+    y: Centimetres
+    action: Name = ""
+    stay_ms: Size = 0
+    z: Centimetres | None = None
+
+    def place(self, altitude: float = 0.0) -> Array:
+        """Return the position, (3,) m; at `altitude` if the stop has none."""
+        return np.array([self.x / 100.0, self.y / 100.0, altitude if self.z is None else self.z / 100.0])
+
+
+class Area(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
+    """The area of a survey or a search. The submitter fixes the angle, so that all robots derive the same lanes."""
+
+    rings: Annotated[tuple[Ring, ...], Meta(min_length=1, max_length=64)]  # the outline, then the holes
+    swath_cm: Annotated[int, Meta(ge=5, le=100_000)]
+    angle_urad: Annotated[int, Meta(ge=0, le=3_141_593)]
+    altitude_cm: Size = 0  # 0: each drone's start altitude
+    trigger_cm: Size = 0  # 0: no camera triggers
+    is_search: bool = False
+
+    @property
+    def corners(self) -> list[Array]:
+        """The corners of the outline and of each hole, (k, 2) m."""
+        return [np.reshape(ring[: len(ring) // 2 * 2], (-1, 2)).cumsum(axis=0) / 100.0 for ring in self.rings]
+
+    @property
+    def shape(self) -> shapely.Geometry:
+        """The outline without the holes, m. Every ring must be a simple polygon."""
+        outline, *holes = map(shapely.Polygon, self.corners)
+        return outline.difference(shapely.union_all(holes)) if holes else outline
+
+
+class Task(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
+    name: Name
+    stops: Annotated[tuple[TaskStop, ...], Meta(max_length=STOPS)] = ()
+    priority: Annotated[int, Meta(ge=-100, le=100)] = 0
+    robots: Annotated[tuple[Name, ...], Meta(max_length=64)] = ()
+    area: Area | None = None
+
+    @property
+    def kind(self) -> str:
+        """``stops``, ``survey`` or ``search``."""
+        return "stops" if self.area is None else "search" if self.area.is_search else "survey"
+
+    @property
+    def extent(self) -> int:
+        """The progress at which the task is done."""
+        return len(self.stops) if self.area is None else EXTENT
+
+    def carries(self, served: int) -> bool:
+        """Return whether a robot has a load on board once it has served this many stops."""
+        actions = [stop.action for stop in self.stops[:served] if stop.action in (LOAD, UNLOAD)]
+        return actions[-1:] == [LOAD]
+
+
+_decoder = msgspec.msgpack.Decoder(Task)
+
+
+def pack_task(task: Task) -> bytes:
+    return msgspec.msgpack.encode(task)
+
+
+def read_task(data: bytes) -> Task | None:
+    """Decode a task; return None if it is malformed."""
+    return try_decode(_decoder, data)
+
+
+def task_of(spec: TaskSpec, angle: float = 0.0) -> Task:
+    """Convert a valid submission. `angle`, rad, is that of the lanes if it has none."""
+    survey = spec.survey or spec.search
+    area = None if survey is None else _area_of(survey, angle)
+    return Task(spec.name, tuple(map(_stop_of, spec.stops)), spec.priority, tuple(spec.robots), area)
+
+
+def _stop_of(stop: Stop) -> TaskStop:
+    x, y, *z = map(centimetres, stop.at_m)
+    return TaskStop(x, y, stop.action, round(1000.0 * stop.stay_s), *z)
+
+
+def _area_of(survey: Survey, angle: float) -> Area:
+    rings = [np.rint(100.0 * np.array(ring)[:, :2]).astype(int) for ring in (survey.polygon_m, *survey.holes_m)]
+    return Area(
+        rings=tuple([tuple(np.diff(ring, axis=0, prepend=0).ravel().tolist()) for ring in rings]),
+        swath_cm=centimetres(survey.swath_m),
+        angle_urad=round(1e6 * ((angle if survey.angle_rad is None else survey.angle_rad) % np.pi)),
+        altitude_cm=centimetres(survey.altitude_m or 0.0),
+        trigger_cm=centimetres(survey.trigger_m or 0.0),
+        is_search=isinstance(survey, Search),
+    )
