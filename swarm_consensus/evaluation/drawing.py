@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 Plot: TypeAlias = "Callable[[Axes], object]"
 
 _LEFT, _BELOW, _EDGE = 0.68, 0.42, 0.12  # inches: margins for the axis labels, and on the other two sides
-_LETTER, _ROW = 0.066, 0.17  # inches: typical width of a character, and height of a legend row
+LETTER, _ROW = 0.066, 0.17  # inches: typical width of a character, and height of a legend row
 _LOG_RANGE = 1e-6  # relative to the largest value: a logarithmic axis clips smaller values, which are mostly round-off
 _HOVER = "hover:"  # prefix of the SVG id of a line that has a tooltip
 _STYLE: Any = {
@@ -100,7 +100,7 @@ def _legend(figure: Figure, axes: Axes) -> None:
     width, height = figure.get_size_inches()
     top = _EDGE
     if labels:
-        columns = max(1, int((width - _LEFT) / (0.42 + _LETTER * max(map(len, labels)))))
+        columns = max(1, int((width - _LEFT) / (0.42 + LETTER * max(map(len, labels)))))
         top += _ROW * math.ceil(len(labels) / columns)
         spacing: Any = {"borderaxespad": 0.0, "columnspacing": 1.0, "handletextpad": 0.5, "labelspacing": 0.4}
         corner = (_LEFT / width, 1.0)
@@ -144,7 +144,7 @@ def label_points(axes: Axes, names: Sequence[str], points: Array) -> None:
     axes.set(xlim=bounds[:, 0], ylim=bounds[:, 1])
     size = np.divide(axes.bbox.size, axes.figure.dpi) - (0.0, _ROW)  # inches; the legend takes a row
     inch = float((np.ptp(bounds, axis=0) / size).max())  # in data units
-    sizes = inch * np.array([(_LETTER * len(name), 0.13) for name in names])
+    sizes = inch * np.array([(LETTER * len(name), 0.13) for name in names])
     centres, ends = place_labels(points, sizes, bounds, 0.055 * inch)
     for name, (x, y) in zip(names, centres, strict=True):
         axes.text(x, y, name, fontsize=7.5, ha="center", va="center", zorder=4)
@@ -182,12 +182,18 @@ def log_plot(axes: Axes, time: Any, values: Any, colour: str, bounds: Sequence[f
 
 def bars(axes: Axes, label: str, values: dict[str, float], colours: Sequence[str]) -> Any:
     """Draw a horizontal bar for each name, resize the figure to fit, and return the bars."""
-    figure: Any = axes.figure
-    figure.set_figheight(_EDGE + _BELOW + 0.21 * max(1, len(values)))
-    longest = max(map(len, values), default=0)
-    figure.subplots_adjust(left=min(0.6, (0.2 + _LETTER * longest) / figure.get_figwidth()))
     drawn = axes.barh(range(len(values)), [*values.values()], color=colours)
-    axes.set_yticks(range(len(values)), [*values])
-    axes.set(xlabel=label, ylim=(max(1, len(values)) - 0.5, -0.5), xmargin=0.15)
-    axes.yaxis.grid(visible=False)
+    rows_of(axes, [*values], 0.21)
+    axes.set(xlabel=label, xmargin=0.15)
     return drawn
+
+
+def rows_of(axes: Axes, names: Sequence[str], height: float, spare: int = 0) -> None:
+    """Give each name a row of a height in inches, from the top. The figure fits them and `spare` rows of a legend."""
+    figure: Any = axes.figure
+    figure.set_figheight(_EDGE + _BELOW + spare * _ROW + height * max(1, len(names)))
+    longest = max(map(len, names), default=0)
+    figure.subplots_adjust(left=min(0.6, (0.2 + LETTER * longest) / figure.get_figwidth()))
+    axes.set_yticks(range(len(names)), names)
+    axes.set_ylim(max(1, len(names)) - 0.5, -0.5)
+    axes.yaxis.grid(visible=False)

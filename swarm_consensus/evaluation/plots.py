@@ -34,12 +34,7 @@ _UNMAPPED: dict[str, Any] = {"fc": f"{RED}30", "ec": RED, "linewidth": 0.6}
 def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     """Draw the map with the paths, the goals and the final radio links."""
     axes.fill(*fence_corners(scenario.bounds_m).T, facecolor="none", edgecolor=GREY, linestyle="--")
-    for obstacle in scenario.obstacles:
-        face, hatch = ("none", "//") if obstacle.keep_out else (_WALL, None)
-        looks = {"fc": face, "ec": GREY, "hatch": hatch} if obstacle.known else _UNMAPPED
-        axes.fill(*np.array([corner[:2] for corner in obstacle.polygon_m]).T, **looks)
-    if not all(obstacle.known for obstacle in scenario.obstacles):
-        axes.fill([], [], **_UNMAPPED, label="unmapped obstacle")
+    obstacles(axes, scenario)
     if scenario.pedestrians:
         routes = [point for each in scenario.pedestrians for point in (*each.path_m, (np.nan, np.nan))]
         axes.plot(*np.array(routes).T, color=PALETTE[4], linestyle=":", label="pedestrian")
@@ -66,6 +61,16 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
         ends = site_paths(series)[-1, :, :2]
         on_site = ~np.isnan(ends[:, 0])
         label_points(axes, series["names"][on_site].tolist(), ends[on_site])
+
+
+def obstacles(axes: Axes, scenario: Scenario) -> None:
+    """Draw the walls, the unmapped obstacles and, hatched, the keep-out zones."""
+    for obstacle in scenario.obstacles:
+        face, hatch = ("none", "//") if obstacle.keep_out else (_WALL, None)
+        looks = {"fc": face, "ec": GREY, "hatch": hatch} if obstacle.known else _UNMAPPED
+        axes.fill(*np.array([corner[:2] for corner in obstacle.polygon_m]).T, **looks)
+    if not all(obstacle.known for obstacle in scenario.obstacles):
+        axes.fill([], [], **_UNMAPPED, label="unmapped obstacle")
 
 
 def _failed(series: Series) -> Any:

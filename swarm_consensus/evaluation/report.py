@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 from msgspec import structs
@@ -344,8 +344,9 @@ def _systems(folder: Path, scenario: Scenario, series: plots.Series) -> str:
     return "".join(f'<h3>{heading}</h3><div class="grid">{_panels(drawn)}</div>' for heading, drawn in found if drawn)
 
 
-def _panels(drawn: Sequence[tuple[str, Plot]]) -> str:
-    return "".join(_figure(name, svg(draw)) for name, draw in drawn)
+def _panels(drawn: Sequence[tuple[Any, ...]]) -> str:
+    """Return the figures of captions and plots. One that also has a width and height, in inches, fills a row."""
+    return "".join(_figure(name, svg(draw, *size), wide=bool(size)) for name, draw, *size in drawn)
 
 
 def _touching(scenario: Scenario) -> list[tuple[float, str]]:
