@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import numpy as np
 import pytest
 from test_checks import box, drone, group, rover, scenario
 
@@ -12,6 +13,8 @@ from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import start_gap
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.simulation.device import Now
+from swarm_consensus.systems.operators.commands import read_request
 from swarm_consensus.systems.operators.device import GroundStations
 
 WALL = [box(2, -5, 2.3, 5)]  # from fence to fence
@@ -141,8 +144,13 @@ def test_an_operators_requests_are_numbered_by_their_times() -> None:
     """If a higher number came first, the other request would be rejected as a replay."""
     orders = [{"at_s": at, "operator": "ada", "order": "halt", "heard_by": ["a"]} for at in (9, 5)]
     trust = {"agreement": {}, "operators": [{"name": "ada", "role": "administrator"}], "commands": orders}
-    stations = GroundStations(scenario(**trust))._stations
-    assert [(each._from, each._number) for each in stations] == [(100, 1), (180, 2)]
+    stations, first = GroundStations(scenario(**trust)), {}
+    for tick in range(200):
+        heard: list[list[bytes]] = [[], []]
+        stations.speak(Now(tick, tick / 20, np.zeros((2, 3)), np.ones(2, dtype=bool)), heard)
+        for packet in heard[0]:
+            first.setdefault(read_request(packet[2:]).number, tick)
+    assert first == {1: 100, 2: 180}
 
 
 @pytest.mark.slow

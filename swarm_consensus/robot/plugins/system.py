@@ -144,7 +144,7 @@ class System:
         """Return tables to show with a verdict that has these metrics."""
         return ()
 
-    # Only shipped systems are asked the next two: their callers do not load users' code.
+    # Only shipped systems are asked the next four: their callers do not load users' code.
 
     def read_status(self, entries: Mapping[str, str]) -> Iterable[Any]:
         """Return the system's reports among the keys and values of a status message."""
@@ -153,6 +153,14 @@ class System:
     def log_layout(self, scenario: Any) -> Any:
         """Return a `LogLayout` if the system divides the robots among several logs, or None."""
         return None
+
+    def describe_entry(self, machine: str, data: bytes) -> str:
+        """Describe a command for a state machine, for ``swarm log``; '' if it does not concern the system."""
+        return ""
+
+    def order_data(self, scenario: Any, command: Any) -> bytes:
+        """Return the data of a scripted order that the operators delegate to this system."""
+        return b""
 
     # The robot, the simulator and the verdict call the three methods below. They guard the ones above against failures.
 

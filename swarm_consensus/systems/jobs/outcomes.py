@@ -7,9 +7,7 @@ from pathlib import Path
 from rich.markup import escape
 from rich.table import Table
 
-from swarm_consensus.agreement.machines import JOBS, Machines
-from swarm_consensus.agreement.raft.messages import COMMAND
-from swarm_consensus.agreement.sessions import Sessions
+from swarm_consensus.agreement.machines import JOBS
 from swarm_consensus.agreement.trigger import JobState, Triggers, second_of
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
@@ -52,17 +50,7 @@ def jobs_of(log: SharedLog, scenario: Scenario, where: str | Path) -> dict[str, 
 def job_states(log: SharedLog, names: list[str]) -> dict[str, JobState]:
     """Replay the committed entries, and return the state of each job."""
     triggers = Triggers(names)
-    # the most up-to-date log, by Raft's election rule, has all committed entries
-    robot = max(log.saved, key=lambda name: (_last_term(log, name), log.last(name)))
-    machines = log.layout.reached(robot, {JOBS: triggers})
-    sessions, snapshot = Sessions(Machines(machines)), log.saved[robot].snapshot
-    sessions.restore(snapshot.state)
-    for index, entry in enumerate(log.saved[robot].entries, snapshot.index + 1):
-        holders = [other for other in log.saved if log.entry(other, index) == entry]
-        if not log.is_committed(index, holders):
-            break
-        if entry.kind == COMMAND:
-            sessions.apply(index, entry.data)
+    log.replay({JOBS: triggers})
     return triggers.jobs
 
 
@@ -84,8 +72,3 @@ def _due(job: JobOrders) -> str:
     if job.when is not None:
         return f"while {job.when.quantity} is above {job.when.above:g}"
     return job.schedule if job.schedule is not None else f"every {job.every_s} s"
-
-
-def _last_term(log: SharedLog, robot: str) -> int:
-    saved = log.saved[robot]
-    return saved.entries[-1].term if saved.entries else saved.snapshot.term

@@ -39,9 +39,11 @@ _REQUIRED = {
     "fence": ("polygon_m",),
     "grant": ("who", "role"),
     "revoke": ("who",),
+    "task": ("task",),
+    "cancel": ("task",),
 }  # required fields by order
-_ARGUMENTS = ("goal_m", "points_m", "z_m", "behaviour", "robot", "slots_m", "polygon_m", "altitude_m", "who", "role")
 _OPTIONAL = {"behaviour": ("robot",), "fence": ("altitude_m",)}  # optional fields
+_ARGUMENTS = dict.fromkeys([field for fields in (*_REQUIRED.values(), *_OPTIONAL.values()) for field in fields])
 
 
 def _command_problems(scenario: Scenario) -> Iterator[str]:
@@ -82,6 +84,8 @@ def _argument_problems(path: str, command: CommandSpec, scenario: Scenario) -> I
     if any(len(point) != 2 for point in command.polygon_m):
         yield f"{path}.polygon_m has a corner that is not [x, y]"
     yield from unknown_problems(f"{path}.robot is", command.robot, names, "robot")
+    if command.task is not None:
+        yield from unknown_problems(f"{path}.task is", command.task, [each.name for each in scenario.tasks], "task")
     most = (scenario.agreement or Agreement()).message_bytes
     if size(command, names) > most:
         yield f"{path} takes {size(command, names)} bytes of the log, must be at most agreement.message_bytes, {most}"

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from hashlib import sha256
-from typing import Annotated
+from typing import Annotated, Protocol
 
 import msgspec
 from msgspec import Meta
@@ -32,6 +32,7 @@ from swarm_consensus.systems.operators.merkle_journal import ORIGIN, JournalChec
 from swarm_consensus.systems.operators.order_syntax import FleetLimits, OrderValidator, renumbered
 from swarm_consensus.systems.operators.roles import (
     ALWAYS,
+    DELEGATED,
     Order,
     OrderToSome,
     Request,
@@ -74,6 +75,32 @@ EARLIER = 60_000  # ms: a request signed this long before the log began belongs 
 UNPROVEN = "(unproven)"  # author shown for a bundle without a valid commander signature
 
 
+class OrderDelegate(Protocol):
+    """Carries out the `DELEGATED` orders in another state machine of the same log."""
+
+    def objection(self, order: Order) -> str:
+        """Return why the proposing robot finds an order impossible, or ''. Robots may differ in this."""
+
+    def title(self, order: Order) -> str:
+        """Return the action and its subject, for the journal."""
+
+    def carry_out(self, index: int, order: Order) -> str:
+        """Apply an authorised order in the log entry `index`; return why it is refused, or ''."""
+
+
+class NoDelegate:
+    """Denies every delegated order. Its objection is stored, so a replay with another world file denies it too."""
+
+    def objection(self, order: Order) -> str:
+        return f"this swarm takes no '{order.action}': its world file needs mission.behaviour: tasks"
+
+    def title(self, order: Order) -> str:
+        return order.action
+
+    def carry_out(self, index: int, order: Order) -> str:
+        return self.objection(order)
+
+
 class Brought(msgspec.Struct, array_like=True, frozen=True):
     """A request as a robot proposed it to the log, or only a report of that robot's clock."""
 
@@ -111,7 +138,7 @@ class JournalLine(msgspec.Struct, array_like=True, frozen=True):
     index: int  # of the log entry
     tick: int  # at which the robot received the request
     robot: int  # index of the proposing robot
-    number: int  # the author's request number
+    number: int  # the author's request number; 0: an event that nobody has requested, see `Commands.record`
     ruling: Ruling
 
 
@@ -236,6 +263,8 @@ class Commands:
     ) -> None:
         self.roles = Roles(founders, swarm, self._denial)
         self.roles.expired, self.roles.outdated = self._expired, self._outdated
+        self.delegate: OrderDelegate = NoDelegate()
+        self.roles.title = lambda order: self.delegate.title(order) if order.action in DELEGATED else order.action
         self.clocks = Clocks(count)
         self._count, self._rate = count, rate
         self.fleet: FleetLimits | None = None  # as last stated; None in a log that only older versions have written to
@@ -243,6 +272,7 @@ class Commands:
         self._brought = 0  # tick at which a robot first received it
         self._received = 0  # the same, or the tick of signing if that is earlier
         self._author = ""  # name of its author
+        self._index = 0  # of its log entry
         self._objection: Objection | None = None  # of the robot that proposed it
         self._began = NEVER  # earliest tick in the journal
         self.standing: dict[str, StandingOrder] = {}  # orders in force, by subject and addressees (`_key`)
@@ -291,6 +321,10 @@ class Commands:
     def _denial(self, order: Order) -> str:
         """Return why an authorised order is denied, or ''. A single robot's objection cannot deny a restraint."""
         objection, fence = self._objection, self.standing.get("fence")
+        if order.action in DELEGATED:
+            if isinstance(order, OrderToSome):
+                return f"'{order.action}' is for all robots"
+            return objection.why if objection else self.delegate.carry_out(self._index, order)
         why = self._superseded(order) or self._infeasible(order)
         if why or objection is None or order.action in RESTRAINTS:
             return why
@@ -409,7 +443,7 @@ class Commands:
         self._stated, self._brought, self._received = brought.tick // self._rate, brought.tick, brought.tick
         if request.number > REAL:  # a real station uses Unix time in ms, at or after signing
             self._received = min(brought.tick, (request.number + LATE) * self._rate // 1000)
-        self._author, self._objection = self.roles.called(request.author), brought.objection
+        self._index, self._author, self._objection = index, self.roles.called(request.author), brought.objection
         answer = self.roles.apply(index, brought.request)  # also consumes the number of a revoked author
         self._stated = None
         if outsider and not self._count_stranger(brought.tick):
@@ -456,6 +490,14 @@ class Commands:
         ruling = Ruling(index, who, BUNDLE, not why, why)
         self._write(JournalLine(index, announced.tick, announced.robot, manifest.number, ruling))
         return ""
+
+    def record(self, index: int, tick: int, who: str, what: str, why: str) -> None:
+        """Journal an event of the delegate's state machine. `tick` comes from the log; 0 if it does not tell."""
+        last = read_line(self.lines[-1]) if self.lines else None
+        tick = max(tick, 0 if last is None else last.tick)
+        self.lines.append(_encoder.encode(JournalLine(index, tick, 0, 0, Ruling(index, who, what, True, why))))
+        self.proposers.append(None)
+        self._roll()
 
     def _superseded(self, order: Order) -> str:
         """Return a denial if another operator has given a newer order with the same subject, or ''.

@@ -31,9 +31,9 @@ from swarm_consensus.simulation.device import Device, Now
 from swarm_consensus.systems.charging.dock_claims import CLAIM, pack_answer, read_note
 from swarm_consensus.systems.jobs.worker import read_effort
 from swarm_consensus.systems.operators.orders import RULING, packet_of, read_answer
-from swarm_consensus.systems.operators.roles import Ruling, sign
+from swarm_consensus.systems.operators.roles import DELEGATED, Body, Ruling, sign
 from swarm_consensus.systems.operators.schema import Attacker, CommandSpec
-from swarm_consensus.systems.operators.scripted import body_of, expiries
+from swarm_consensus.systems.operators.scripted import scripted_body
 
 MEMORY = 2000  # packets that each attacker stores
 FAR = 4.0  # m, position error of a forged beacon
@@ -199,65 +199,89 @@ class StationReply:
 
 
 class GroundStations(Device):
-    """One ground station for each scripted command of a scenario."""
+    """One ground station for each scripted command of a scenario, and for each order that a program sends.
+
+    A request is numbered when it is first sent, and a later one replaces it. A delegated order must not be replaced: it
+    waits for the operator's earlier ones to the same robots, and is signed again if another request has overtaken it.
+    """
 
     def __init__(self, scenario: Scenario) -> None:
+        self._scenario, self._numbers = scenario, Counter[str]()
         self._replies: tuple[StationReply, ...] = ()
-        numbers: Counter[str] = Counter()
-        self._stations = []
+        self._stations: list[SimulatedStation] = []  # without a final ruling
         for place, command in sorted(enumerate(scenario.commands), key=lambda pair: pair[1].at_s):
-            numbers[command.operator] += 1  # numbered in time order, as the operator would
-            self._stations.append(_Station(scenario, place, command, numbers[command.operator]))
+            self.send(command, scripted_body(command, scenario), place)
+
+    def send(self, command: CommandSpec, body: Body, place: int | None = None) -> SimulatedStation:
+        """Add a station that sends `body` as `command` says. `place` is the index of a scripted command."""
+        self._stations.append(SimulatedStation(self._scenario, place, command, body))
+        return self._stations[-1]
 
     def speak(self, now: Now, heard: list[list[bytes]]) -> None:
         """Append the requests to the packets that each robot receives."""
-        for station in self._stations:
-            if station.speaks(now.tick):
-                for robot in station.reach:
-                    if now.alive[robot]:
-                        heard[robot].append(station.packet)
+        busy = set()
+        for station in [each for each in self._stations if each.is_due(now.tick)]:
+            operator = station.command.operator
+            if station.command.order in DELEGATED:
+                if (operator, station.reach) in busy:
+                    continue
+                busy.add((operator, station.reach))
+            if not station.number:
+                self._numbers[operator] += 1
+                station.sign(self._numbers[operator], now.tick)
+            for robot in station.reach if station.speaks(now.tick) else ():
+                if now.alive[robot]:
+                    heard[robot].append(station.packet)
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
         """Collect the robots' replies."""
         self._replies = tuple([reply for station in self._stations for reply in station.listen(now.tick, frames)])
+        self._stations = [station for station in self._stations if station.ruling is None]
 
     def seen(self) -> Mapping[str, Any]:
         """Return this tick's replies."""
         return {"observations": self._replies}
 
 
-class _Station:
-    def __init__(self, scenario: Scenario, place: int, command: CommandSpec, number: int) -> None:
-        rate, names, swarm = scenario.control.rate_hz, robot_names(scenario), swarm_of(scenario)
-        key = simulated_key(swarm, "operator", command.operator)
-        self.reach = [
-            i for i, name in enumerate(names) if any(name in members(each, names) for each in command.heard_by)
-        ]
-        self.packet = packet_of(sign(key, number, body_of(command, names, swarm, expiries(scenario)), swarm))
-        self._place, self._author, self._number = place, key.public.raw, number
+class SimulatedStation:
+    """Repeats one request. `ruling` is the log's, once a robot has sent it."""
+
+    def __init__(self, scenario: Scenario, place: int | None, command: CommandSpec, body: Body) -> None:
+        rate, names = scenario.control.rate_hz, robot_names(scenario)
+        hearing = {name for label in command.heard_by for name in members(label, names)}
+        self.reach = tuple([robot for robot, name in enumerate(names) if name in hearing])
+        self.command, self.number, self.packet = command, 0, b""
+        self.ruling: Ruling | None = None
+        self._scenario, self._place, self._body = scenario, place, body
         self._from, self._again = round(command.at_s * rate), max(1, round(AGAIN_S * rate))
         self._until = None if command.until_s is None else round(command.until_s * rate)
-        self._answered = False
-        self._verifier: FrameVerifier = verifier_of(scenario)
+
+    def sign(self, number: int, tick: int) -> None:
+        """Sign the request, which is sent from this tick on."""
+        swarm = swarm_of(self._scenario)
+        key = simulated_key(swarm, "operator", self.command.operator)
+        self.packet, self.number = packet_of(sign(key, number, self._body, swarm)), number
+        self._author, self._from = key.public.raw, tick
+        self._verifier: FrameVerifier = verifier_of(self._scenario)
+
+    def is_due(self, tick: int) -> bool:
+        return tick >= self._from and (self._until is None or tick < self._until)
 
     def speaks(self, tick: int) -> bool:
-        """Return whether the station transmits in this tick."""
-        return self._listens(tick) and (tick - self._from) % self._again == 0
-
-    def _listens(self, tick: int) -> bool:
-        return not self._answered and tick >= self._from and (self._until is None or tick < self._until)
+        return (tick - self._from) % self._again == 0
 
     def listen(self, tick: int, packets: Sequence[bytes | None]) -> list[StationReply]:
-        """Return the replies to this station's request in the frames of the robots in range."""
-        if not self._listens(tick):
-            return []
-        found = []
-        for robot in self.reach:
+        """Return the replies to a scripted request in the frames of the robots in range."""
+        found, asked = [], self.number
+        for robot in self.reach if asked and self.is_due(tick) else ():
             packet = packets[robot]
             frame = None if packet is None else self._verifier.frame(packet)
-            for note in [] if frame is None else notes_of(frame, RULING):
-                answer = read_answer(note)
-                if answer is not None and (answer[0].author, answer[0].number) == (self._author, self._number):
-                    found.append(StationReply(self._place, robot, answer[1]))
-                    self._answered = self._answered or answer[1].index > 0
+            for answer, ruling in filter(None, map(read_answer, [] if frame is None else notes_of(frame, RULING))):
+                if (answer.author, answer.number) != (self._author, asked):
+                    continue
+                found += [] if self._place is None else [StationReply(self._place, robot, ruling)]
+                if ruling.index:
+                    self.ruling = ruling
+                elif answer.newest > asked and self.command.order in DELEGATED:
+                    self.number = 0
         return found

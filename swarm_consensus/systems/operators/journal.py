@@ -31,7 +31,7 @@ from swarm_consensus.systems.operators.audit_log import (
     read_segment,
     segment_name,
 )
-from swarm_consensus.systems.operators.commands import STRANGERS, Brought, JournalLine, read_line, read_request
+from swarm_consensus.systems.operators.commands import BUNDLE, STRANGERS, Brought, JournalLine, read_line, read_request
 from swarm_consensus.systems.operators.merkle_journal import Head
 from swarm_consensus.systems.operators.orders import COMMANDS
 from swarm_consensus.systems.shared_log.disk_copy import read_disk, read_journal
@@ -193,25 +193,25 @@ def journal_table(folder: Path) -> Table:
 def rulings_table(scenario: Scenario, journals: Mapping[str, Sequence[bytes]]) -> Table:
     """Return a table of requests and rulings, given the journal lines by robot name."""
     rate, names = scenario.control.rate_hz, robot_names(scenario)
-    longest: dict[int, JournalLine] = {}
-    holders: dict[int, list[str]] = {}
+    holders: dict[JournalLine, list[str]] = {}  # an entry has one ruling, and any number of events
     proposers: dict[int, str] = {}  # by entry; the roster may have changed since
     for robot, lines in journals.items():
         signed: dict[int, str] = {}
         for data in reversed(lines):
             if (head := read_head(data)) is not None:
                 signed = head.names
-            elif (line := read_line(data)) is not None and robot not in holders.get(line.index, ()):
-                longest.setdefault(line.index, line)
-                holders.setdefault(line.index, []).append(robot)
+            elif (line := read_line(data)) is not None and robot not in holders.get(line, ()):
+                holders.setdefault(line, []).append(robot)
                 proposers[line.index] = proposers.get(line.index) or signed.get(line.robot, "")
     title = f"Journal of {escape(scenario.name)}"
     table = Table("entry", "when", "who", "what", "by", "", "why", "kept by", title=title)
-    for index, line in sorted(longest.items()):
-        ruling, kept = line.ruling, holders[index]
+    for line in sorted(holders, key=lambda each: (each.index, not each.number, each.ruling.action)):
+        index, ruling, kept = line.index, line.ruling, holders[line]
         mark = "[green]allowed[/]" if ruling.allowed else "[bold red]denied[/]"
         by = escape(proposers[index]) or (names[line.robot] if line.robot < len(names) else str(line.robot))
         who = f"{escape(ruling.author)} no. {line.number}"
+        if not line.number and ruling.action != BUNDLE:
+            who, by, mark = escape(ruling.author), "", ""
         all_of = "all" if 1 < len(journals) == len(kept) else ", ".join(kept)
         table.add_row(
             str(index), f"{line.tick / rate:.2f} s", who, escape(ruling.action), by, mark, escape(ruling.why), all_of

@@ -142,7 +142,7 @@ class OrdersJudge(Judge):
         ruling, command = told.ruling, self._scenario.commands[told.command]
         self._answered.add(told.command)
         self._note_commit(ruling.index, time)  # a ruling implies a commit, even if no status shows it yet
-        self._note_ruling(time, msgspec.structs.replace(ruling, action=command.order))
+        self._note_ruling(time, ruling if command.task else msgspec.structs.replace(ruling, action=command.order))
         if not ruling.allowed:
             return
         index, committed = ruling.index, self._committed_at(ruling.index, time)

@@ -40,6 +40,7 @@ from swarm_consensus.systems.operators.commands import (
     RESTRAINTS,
     STATE_S,
     Commands,
+    NoDelegate,
     Objection,
     bring,
     read_request,
@@ -61,6 +62,7 @@ from swarm_consensus.systems.operators.order_syntax import (
 from swarm_consensus.systems.operators.proposer_turns import FEW, ProposerTurns
 from swarm_consensus.systems.operators.roles import (
     ALWAYS,
+    DELEGATED,
     Order,
     OrderToSome,
     Request,
@@ -81,6 +83,7 @@ CHECKS = 4  # signature verifications per tick, and one more for each further op
 AROUND = 64  # bytes that a log entry adds to a request: machine name, proposer, tick and session
 LONGEST = 160  # characters of a reason in a reply
 OBJECTION = 14  # bytes that an objection adds to a log entry, besides its reason
+SPARE = OBJECTION + 18  # bytes that a delegated order leaves free: only an objection can deny it for its content
 AGAIN_S = 3  # s after which a repeated request without a ruling is proposed again
 _MOTION = {"goal", "altitude", "behaviour"}  # subjects that a landing ends
 _TASK = {*_MOTION, "fence"}  # subjects that change the task
@@ -225,7 +228,7 @@ class OrderDesk:
     def take_request(self, packet: bytes, tick: int) -> None:
         """Handle an untrusted packet from a ground station."""
         request = read_request(packet[len(MAGIC) :])
-        if request is None or len(packet) - len(MAGIC) > self._largest:
+        if request is None or len(packet) - len(MAGIC) + SPARE * (_action(request) in DELEGATED) > self._largest:
             self.refused["garbage" if request is None else "oversized"] += 1
             return
         waits = self._waiting.get((request.author, request.number))
@@ -331,7 +334,8 @@ class OrderDesk:
         body = None if request is None or request.author not in self.machine.roles.people else body_of(request)
         if not isinstance(body, Order) or body.action in RESTRAINTS:
             return None
-        why, index, fence = self._feasibility(body), 0, self.machine.standing.get("fence")
+        check = self.machine.delegate.objection if body.action in DELEGATED else self._feasibility
+        why, index, fence = check(body), 0, self.machine.standing.get("fence")
         if not why and fence is not None and isinstance(args := args_of(fence.order), Fence):
             why, index = self._feasibility(body, args), fence.index
         why = why.encode()[: max(self._largest - len(data) - OBJECTION, 0)].decode(errors="ignore")
@@ -354,7 +358,9 @@ class OrderDesk:
         """Return the commands to propose, and the token of a freshness read to request, if one is due."""
         self._checks = []
         self.halts.review(self.behind)
-        if self.machine.asks_time and (self._stated is None or tick - self._stated >= self._every):
+        # A delegate adds to the journal without any request, and the journal rolls over only once a fleet is stated.
+        states_fleet = self.leads and self.machine.fleet is None and not isinstance(self.machine.delegate, NoDelegate)
+        if (self.machine.asks_time or states_fleet) and (self._stated is None or tick - self._stated >= self._every):
             self._stated = tick
             self._new.append((tick, b""))
         # Only a committed halt can be lifted. All robots know it, and would congest the log if all proposed it.

@@ -34,6 +34,8 @@ ACTIONS = {
     "resume": "operator",
     "land": "operator",
     "home": "operator",
+    "task": "operator",
+    "cancel": "operator",
     "arm": "commander",
     "disarm": "commander",
     "fence": "commander",
@@ -41,6 +43,7 @@ ACTIONS = {
     "grant": "administrator",
     "revoke": "administrator",
 }  # the lowest role that may perform each action
+DELEGATED = ("task", "cancel")  # another state machine carries these out, once; they never stand
 ALWAYS = "halt"  # always safe, so it is obeyed from any known operator, even with stale roles or an expired key
 PEOPLE = 256  # most keys with a role; at that number a grant to a new key needs a revocation first
 FORMER = 256  # revoked keys that are remembered
@@ -196,6 +199,7 @@ class Roles:
         )
         # given a request number, returns why the request does not belong to this log, or ''
         self.outdated: Callable[[int], str] = lambda _: ""
+        self.title: Callable[[Order], str] = lambda order: order.action  # names an order in its ruling
         self.standing: StandingOrder | None = None
         self.numbers: dict[bytes, int] = {}  # highest request number of each key
         self._former: dict[bytes, str] = {}  # names of revoked operators
@@ -214,15 +218,16 @@ class Roles:
             )
         action = body.action if isinstance(body, Order) else "grant" if isinstance(body, Grant) else "revoke"
         why = self._objection(request, action) or self._carry_out(index, request.author, body)
-        return _encoder.encode(Ruling(index, self.called(request.author), action, not why, why))
+        title = self.title(body) if isinstance(body, Order) else action
+        return _encoder.encode(Ruling(index, self.called(request.author), title, not why, why))
 
     def may(self, author: bytes, action: str) -> str:
         """Return why the applied roles do not permit a key an action, or ''."""
         person, least = self.people.get(author), ACTIONS.get(action)
         if person is None:
             return f"key {self.called(author)} has no role"
-        if least is None:
-            return f"action '{action}' does not exist{nearest(action, ACTIONS)}"
+        if least is None:  # stored logs have rulings from before the delegated actions existed
+            return f"action '{action}' does not exist{nearest(action, ACTIONS.keys() - DELEGATED)}"
         if not includes(person.role, least):
             return f"{person.name} is {person.role}, '{action}' takes {least}"
         return self.expired(person.name, person.expires) if person.expires and action != ALWAYS else ""
@@ -262,10 +267,10 @@ class Roles:
             return self._revoke(body)
         if body.action in ("grant", "revoke"):
             return f"'{body.action}' is no order to robots"
-        if nonsense := self._sense(body):
-            return nonsense
-        self.standing = StandingOrder(index, author, body)
-        return ""
+        why = self._sense(body)
+        if not why and body.action not in DELEGATED:
+            self.standing = StandingOrder(index, author, body)
+        return why
 
     def _grant(self, index: int, grant: Grant) -> str:
         if grant.role not in ROLES:

@@ -37,6 +37,8 @@ class CommandSpec(Strict, frozen=True):
         "fence",
         "grant",
         "revoke",
+        "task",
+        "cancel",
     ]
     heard_by: list[str]  # robots or groups in radio range of the ground station
     until_s: Positive | None = None  # when the station gives up; None: never
@@ -51,6 +53,7 @@ class CommandSpec(Strict, frozen=True):
     to: list[str] = []  # addressed robots or groups; empty: all
     points_m: list[Point] = []  # route: its waypoints
     z_m: Number | None = None  # altitude: that of multirotors
+    task: str | None = None  # task, cancel: the name of an entry of ``tasks``
 
 
 class Attacker(Strict, frozen=True):

@@ -6,11 +6,12 @@ from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.identities import simulated_key
-from swarm_consensus.scenario.roster import members
+from swarm_consensus.scenario.identities import simulated_key, swarm_of
+from swarm_consensus.scenario.roster import members, robot_names
+from swarm_consensus.scenario.systems import shipped_systems
 from swarm_consensus.systems.operators.order_syntax import Altitude, Behave, Fence, Form, Goto, Waypoints, order
 from swarm_consensus.systems.operators.orders import AROUND
-from swarm_consensus.systems.operators.roles import Body, Grant, Revoke, sign
+from swarm_consensus.systems.operators.roles import DELEGATED, Body, Grant, Order, Revoke, sign
 from swarm_consensus.systems.operators.schema import CommandSpec
 
 
@@ -24,6 +25,15 @@ def size(command: CommandSpec, names: Sequence[str]) -> int:
 def expiries(scenario: Scenario) -> dict[str, int]:
     """Return the expiry time, s, of each operator key that has one."""
     return {each.name: each.expires_s for each in scenario.operators if each.expires_s is not None}
+
+
+def scripted_body(command: CommandSpec, scenario: Scenario) -> Body:
+    """Return the request body of a command. The system that carries out a delegated order supplies its data."""
+    if command.order in DELEGATED:
+        return Order(
+            command.order, b"".join([each.order_data(scenario, command) for each in shipped_systems(scenario)])
+        )
+    return body_of(command, robot_names(scenario), swarm_of(scenario), expiries(scenario))
 
 
 def body_of(  # noqa: PLR0911 - one case for each order

@@ -44,7 +44,7 @@ class RecentRulings:
         """Return the report for this tick's status; nothing if the log has been quiet."""
         new, self._count = min(self._machine.count - self._count, MOST), self._machine.count
         for line in map(read_line, self._machine.lines[-new:] if new > 0 else ()):
-            if line is not None and line.ruling.action != BUNDLE:
+            if line is not None and line.number and line.ruling.action != BUNDLE:
                 self._recent.append((tick, line.ruling))
         while self._recent and abs(tick - self._recent[0][0]) > self._shown:
             self._recent.popleft()

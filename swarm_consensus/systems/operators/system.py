@@ -30,7 +30,7 @@ class OperatorsSystem(System):
     def devices(self, site: Any) -> Iterator[Any]:
         from swarm_consensus.systems.operators.device import Attackers, GroundStations
 
-        if site.scenario.commands:
+        if site.scenario.operators:
             yield GroundStations(site.scenario)
         if site.scenario.attackers:
             yield Attackers(site.scenario, site.robots, site.rngs["strangers"])

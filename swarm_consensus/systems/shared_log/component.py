@@ -131,7 +131,7 @@ class LogComponent(SystemComponent):
         own, trust = config.index, config.trust
         key = robot.secrets.key if robot.secrets is not None and trust is not None and trust.seal != "none" else None
         swarm = b"" if trust is None else trust.swarm
-        self.query_server = QueryServer(own, lambda: self.log_node.state, self.journal, key, swarm)
+        self.query_server = QueryServer(own, lambda: self.log_node.state, self.journal, key, swarm, self.machines)
 
     def _join(self, alone: int) -> None:
         """Start the replica. After `alone` ticks, a majority founds the log without the other voters."""

@@ -25,7 +25,7 @@ LARGEST = 4096  # maximum bytes of a page, signature included
 ROOM = LARGEST - HEADER - SIGNATURE - 160  # bytes of payload; the rest is envelope
 PURPOSE = b"swarm told"
 
-QueriedSection: TypeAlias = Literal["log", "state", "journal"]
+QueriedSection: TypeAlias = Literal["log", "state", "journal", "tasks"]  # the last is a state machine
 Seal: TypeAlias = Literal["identity", "group", "none", "simulated"]  # how a station authenticates the robots
 
 

@@ -31,7 +31,7 @@ AGAIN_S = 0.5  # retransmission timeout
 LAST = 2**53  # largest position in a request
 RESTARTS = 8  # restarts after which the log is considered to change too fast
 
-Wanted: TypeAlias = Literal["log", "journal"]
+Wanted: TypeAlias = Literal["log", "journal", "tasks"]
 
 
 class QueryClient:
@@ -42,7 +42,7 @@ class QueryClient:
     robot
         Robot index.
     wanted
-        The log with its snapshot, or the journal.
+        The log with its snapshot, the journal, or the present state of the named state machine.
     number
         First request number, random between 0 and 2^52 so that replies to other clients do not match.
     accept
@@ -63,10 +63,12 @@ class QueryClient:
         self.fault = ""  # why the query has failed, or ''
         self.known: Known | None = None  # state of the log in the latest page
         self.lines: list[bytes] = []  # of the journal
+        self.state = b""  # of the state machine
         self.refused: Counter[str] = Counter()  # rejected pages, by cause
         self.sent = 0  # requests, including retransmissions
         self._robot, self._number, self._accept, self._again = robot, number, accept, again
-        self._part: QueriedSection = "journal" if wanted == "journal" else "state"
+        self._first: QueriedSection = "state" if wanted == "log" else wanted
+        self._part = self._first
         self._place = 0
         self._last_sent: float | None = None  # when the current request was last sent
         self._alive: float | None = None  # time of the latest page, or of the first request
@@ -120,7 +122,7 @@ class QueryClient:
 
     def _fits(self, reply: LogPage) -> bool:
         """Return whether a page has the requested kind and position."""
-        if self._part == "state":
+        if self._part not in ("log", "journal"):
             return isinstance(reply.page, Chunk) and reply.page.offset == self._place
         return isinstance(reply.page, Entries if self._part == "log" else Lines)
 
@@ -144,6 +146,7 @@ class QueryClient:
     def _take_piece(self, piece: Chunk) -> None:
         snapshot = self._incoming.add(piece)
         if snapshot is not None:
+            self.state, self.done = snapshot.state, self._part != "state"
             self._snapshot, self._entries, self._committed = snapshot, [], snapshot.index
             self._ask("log", snapshot.index + 1, True)
             return
@@ -151,7 +154,7 @@ class QueryClient:
         if place == 0:  # a newer snapshot has replaced it
             self._restart()
         else:
-            self._ask("state", place, bool(piece.data))
+            self._ask(self._part, place, bool(piece.data))
 
     def _take_entries(self, page: Entries, known: Known) -> None:
         assert self._snapshot is not None
@@ -173,7 +176,7 @@ class QueryClient:
     def _ask(self, part: QueriedSection, place: int, progressed: bool) -> None:
         """Set the next request."""
         self._part, self._place = part, min(place, LAST)
-        where = {"log": "entry", "state": "byte", "journal": "line"}[part]
+        where = {"log": "entry", "journal": "line"}.get(part, "byte")
         if place > LAST:
             self.fault = f"it sent {where} {place - 1}, which is out of range"
         elif not self.done and not progressed:
@@ -182,6 +185,7 @@ class QueryClient:
     def _restart(self) -> None:
         self._restarts += 1
         if self._restarts > RESTARTS:
-            self.fault = f"its log was compacted {self._restarts} times while it was read; try again"
+            what = "its log was compacted" if self._first == "state" else "other readers renewed the copy"
+            self.fault = f"{what} {self._restarts} times while it was read; try again"
         self._snapshot, self._entries, self._incoming = None, [], Incoming()
-        self._ask("state", 0, True)
+        self._ask(self._first, 0, True)

@@ -7,13 +7,17 @@ bucket limits the reply rate across all clients; a client that gets no reply ret
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from types import MappingProxyType
 from typing import TypeVar
+
+from msgspec.structs import replace
 
 from swarm_consensus.agreement.raft.log import Log
 from swarm_consensus.agreement.raft.messages import Chunk, Entry
 from swarm_consensus.agreement.raft.replication import Outgoing
 from swarm_consensus.agreement.raft.state import State
+from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.network.frame import FrameError
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.systems.shared_log.queries import (
@@ -30,6 +34,7 @@ from swarm_consensus.systems.shared_log.queries import (
 
 ANSWERS_S = 40.0  # replies per second, for all clients together
 BURST = 8  # size of the token bucket
+COPY_S = 0.5  # for which the copy of a state machine is served to new readers
 
 Item = TypeVar("Item", Entry, bytes)
 
@@ -38,7 +43,7 @@ class QueryServer:
     """Answers queries to robot `own`.
 
     `state` returns the replica's state and `journal` the journal lines. `key` signs pages for `swarm`; it is None if
-    the swarm uses no authentication.
+    the swarm uses no authentication. `machines` are the state machines whose present state can be queried, by name.
     """
 
     def __init__(
@@ -48,6 +53,7 @@ class QueryServer:
         journal: Callable[[], Sequence[bytes]],
         key: PrivateKey | None,
         swarm: bytes,
+        machines: Mapping[str, Machine] = MappingProxyType({}),
     ) -> None:
         self.refused: Counter[str] = Counter()  # unanswered requests, by cause
         self._own, self._state, self._journal = own, state, journal
@@ -56,6 +62,8 @@ class QueryServer:
         self._counted: float | None = None  # s, time of the last refill
         self._going: Outgoing | None = None  # the serialised snapshot
         self._of: object = None  # the snapshot that it was made from
+        self._machines = machines
+        self._copies: dict[str, tuple[float, Outgoing]] = {}  # by state machine, with the time of the copy, s
 
     def answer(self, data: bytes, now: float) -> bytes | None:
         """Answer untrusted bytes at monotonic time `now`, s; return None and count the cause if there is no reply."""
@@ -66,7 +74,7 @@ class QueryServer:
             elif not self._take_token(now):
                 self.refused["crowded"] += 1
             else:
-                return pack_page(self._page(question), self._key, self._swarm)
+                return pack_page(self._page(question, now), self._key, self._swarm)
         except FrameError as error:
             self.refused[error.reason] += 1
         return None
@@ -80,25 +88,37 @@ class QueryServer:
         self._left -= 1.0
         return True
 
-    def _page(self, question: LogQuestion) -> LogPage:
+    def _page(self, question: LogQuestion, now: float) -> LogPage:
         state, place = self._state(), question.place
         log = state.log
         known = Known(state.term, state.leader, log.applied, log.commit, log.saved)
         if question.part == "journal":
             lines = self._journal()
             return LogPage(question.number, self._own, known, Lines(len(lines), _fitting(lines, place)))
-        if question.part == "state":
-            return LogPage(question.number, self._own, known, self._piece(state, place))
-        return LogPage(question.number, self._own, known, _entries(log, place))
+        if question.part == "log":
+            return LogPage(question.number, self._own, known, _entries(log, place))
+        going = self._snapshot(state) if question.part == "state" else self._copy(state, question, now)
+        own, data = self._own, going.data[place : place + ROOM]
+        chunk = Chunk(state.term, own, own, going.index, len(going.data), going.digest, place, data, 0)
+        return LogPage(question.number, own, known, chunk)
 
-    def _piece(self, state: State, offset: int) -> Chunk:
-        """Return a chunk of the latest snapshot, which is serialised only once."""
+    def _snapshot(self, state: State) -> Outgoing:
+        """Return the latest snapshot, which is serialised only once."""
         snapshot = state.log.snapshot
         if self._going is None or self._of is not snapshot:
             self._going, self._of = Outgoing(snapshot), snapshot
-        going, own = self._going, self._own
-        data = going.data[offset : offset + ROOM]
-        return Chunk(state.term, own, own, going.index, len(going.data), going.digest, offset, data, 0)
+        return self._going
+
+    def _copy(self, state: State, question: LogQuestion, now: float) -> Outgoing:
+        """Return a recent copy of a state machine. Only a new reader renews it; one under way then begins again."""
+        made, going = self._copies.get(question.part, (now, None))
+        if going is None or (question.place == 0 and now - made >= COPY_S):
+            if question.part not in self._machines:
+                raise FrameError("value")
+            data = self._machines[question.part].snapshot()
+            going = Outgoing(replace(state.log.snapshot, index=state.log.applied, state=data))
+            self._copies[question.part] = now, going
+        return going
 
 
 def _entries(log: Log, place: int) -> Entries:

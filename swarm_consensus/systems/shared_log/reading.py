@@ -22,9 +22,10 @@ from swarm_consensus.agreement.raft.identity import identity_text
 from swarm_consensus.agreement.raft.membership import Members, config_of
 from swarm_consensus.agreement.raft.messages import COMMAND, MEMBERS, Config, Entry, Saved
 from swarm_consensus.agreement.renumbering import NOBODY
-from swarm_consensus.agreement.sessions import Command, Open, Sessions
+from swarm_consensus.agreement.sessions import Command, Machine, Open, Sessions
 from swarm_consensus.errors import InputError, nearest, try_decode
 from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.scenario.registry import SHIPPED, shipped
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.shared_log.disk_copy import read_disk
 from swarm_consensus.systems.shared_log.layout import ONE, LogLayout, layout_of
@@ -95,6 +96,18 @@ class SharedLog:
         known = any(self.commits.get(robot, 0) >= index for robot in holders)
         return covered or known or len(self.voters.intersection(holders)) >= majority(len(self.voters))
 
+    def replay(self, machines: Mapping[str, Machine]) -> None:
+        """Bring state machines, by name, from their initial state to that of the last committed entry."""
+        # the most up-to-date log, by Raft's election rule, has all committed entries
+        robot = max(self.saved, key=lambda name: (_last_term(self.saved[name]), self.last(name)))
+        sessions, saved = Sessions(Machines(self.layout.reached(robot, machines))), self.saved[robot]
+        sessions.restore(saved.snapshot.state)
+        for index, entry in enumerate(saved.entries, saved.snapshot.index + 1):
+            if not self.is_committed(index, [other for other in self.saved if self.entry(other, index) == entry]):
+                break
+            if entry.kind == COMMAND:
+                sessions.apply(index, entry.data)
+
     def holders(self, index: int) -> list[tuple[Entry, list[str]]]:
         """Return the distinct entries at an index with their holders, the most frequent first."""
         found: dict[Entry, list[str]] = {}
@@ -108,6 +121,10 @@ class SharedLog:
 def identity_of(saved: Saved) -> int:
     """Return the identity of a stored log, or 0 if it has none."""
     return saved.identity or _config_of(saved).log
+
+
+def _last_term(saved: Saved) -> int:
+    return saved.entries[-1].term if saved.entries else saved.snapshot.term
 
 
 def _config_of(saved: Saved) -> Config:
@@ -216,9 +233,9 @@ def describe(entry: Entry, names: Sequence[str], rate: int, layout: LogLayout = 
         return f"{name_of(names, request.nonce % 256)} opens a session"
     found = unpack(request.data)
     machine, data = found or ("nobody", request.data)
-    return (
-        _describe_command(machine, data, names, rate) or layout.say(machine, data) or f"{len(data)} bytes for {machine}"
-    )
+    text = _describe_command(machine, data, names, rate) or layout.say(machine, data)
+    text = text or "".join([shipped(name).describe_entry(machine, data) for name in SHIPPED])
+    return text or f"{len(data)} bytes for {machine}"
 
 
 def _describe_command(machine: str, data: bytes, names: Sequence[str], rate: int) -> str:

@@ -75,6 +75,7 @@ class _State(msgspec.Struct, array_like=True):
     open: list[OpenTask]
     outcomes: list[Outcome]
     filed: list[bytes]
+    tick: int = 0
 
 
 _state_decoder = msgspec.msgpack.Decoder(_State)
@@ -97,6 +98,8 @@ class TaskBoard:
         The latest, oldest first.
     counts
         The number of tasks with each ending since the log began.
+    tick
+        Of the robot that proposed the latest update, as the time of events in the journal.
     on_change
         Called with the log index, a task's name, what has happened to it, and the `Outcome` if it has ended.
     """
@@ -116,7 +119,7 @@ class TaskBoard:
         self.open = {each.number: each for each in state.open}
         self.named = {each.task.name: each for each in state.open}
         self.held = {part.robot: (each, part) for each in state.open for part in each.parts if part.robot}
-        self._filed = dict.fromkeys(state.filed)
+        self._filed, self.tick = dict.fromkeys(state.filed), state.tick
 
     def apply(self, index: int, command: bytes) -> bytes:
         self._index, why = index, ""
@@ -180,6 +183,7 @@ class TaskBoard:
     # Leases
 
     def _update(self, update: Update) -> None:
+        self.tick = update.proposed
         if update.robot in self.held:
             entry, part = self.held[update.robot]
             if update.token == part.token:
@@ -190,7 +194,8 @@ class TaskBoard:
     def _advance(self, entry: OpenTask, part: Part, update: Update) -> None:
         if update.progress > part.start:
             part.start, part.attempts = update.progress, 0
-        part.renewed, part.place, part.stranded = max(part.renewed, update.proposed), update.place, ""
+        part.renewed, part.place = max(part.renewed, update.proposed), update.place
+        part.stranded = part.stranded if update.phase == "blocked" else ""
         part.cost = min(part.cost, update.cost) if update.phase == "approaching" else 0
         part.is_loaded = entry.task.carries(part.start) or (update.phase == "loaded" and entry.task.area is None)
         if part.start >= part.end:
@@ -234,8 +239,9 @@ class TaskBoard:
                 self._free(entry, part, False)
 
     def _strand(self, entry: OpenTask, part: Part, why: str) -> None:
-        part.stranded = why
-        self.on_change(self._index, entry.task.name, "stranded", None)
+        is_new, part.stranded = not part.stranded, why
+        if is_new:
+            self.on_change(self._index, entry.task.name, "stranded", None)
 
     def _free(self, entry: OpenTask, part: Part, was_blocked: bool) -> None:
         del self.held[part.robot]
@@ -270,7 +276,8 @@ class TaskBoard:
 
     def snapshot(self) -> bytes:
         entries, filed = list(self.open.values()), list(self._filed)
-        return msgspec.msgpack.encode(_State(self.submitted, self._token, self.counts, entries, self.outcomes, filed))
+        state = _State(self.submitted, self._token, self.counts, entries, self.outcomes, filed, self.tick)
+        return msgspec.msgpack.encode(state)
 
     def restore(self, state: bytes) -> None:
         self._take(_state_decoder.decode(state))

@@ -49,7 +49,8 @@ def test_each_role_includes_those_before_it_and_nothing_else() -> None:
     """The permissions are written out so that they can be checked against the documentation."""
     expected = {
         "viewer": {"look"},
-        "operator": {"look", "goto", "route", "altitude", "behaviour", "formation", "halt", "resume", "land", "home"},
+        "operator": {"look", "goto", "route", "altitude", "behaviour", "formation", "halt", "resume", "land", "home"}
+        | {"task", "cancel"},
         "commander": set(ACTIONS) - {"grant", "revoke"},
         "administrator": set(ACTIONS),
     }

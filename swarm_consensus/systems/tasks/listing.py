@@ -1,0 +1,134 @@
+"""The task board and its commands as people read them: ``swarm task list``, ``swarm log``, the console and Python."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Literal
+
+import msgspec
+from rich.table import Table
+from rich.text import Text
+
+from swarm_consensus.agreement.sessions import Machine
+from swarm_consensus.errors import InputError
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.identities import founders, swarm_of
+from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.systems.operators.commands import Commands, read_brought, read_request
+from swarm_consensus.systems.operators.orders import COMMANDS
+from swarm_consensus.systems.operators.roles import DELEGATED, Order, body_of
+from swarm_consensus.systems.shared_log.reading import read_log
+from swarm_consensus.systems.tasks.board import OpenTask, TaskBoard
+from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Expire, Fail, Find, Place, Submit, Update, read
+from swarm_consensus.systems.tasks.schema import Stop
+from swarm_consensus.systems.tasks.signed import SignedTasks, at, name_in
+
+
+class TaskRow(msgspec.Struct, frozen=True):
+    """One task. Of one that has ended, the log retains only the name, the state and the last three fields."""
+
+    name: str
+    # submitting, refused: only in `Simulation.tasks`, for a task that is not in the log
+    state: Literal["submitting", "refused", "waiting", "active", "stranded", "done", "failed", "cancelled"]
+    kind: str = ""  # stops, survey or search
+    priority: int = 0
+    owners: tuple[str, ...] = ()
+    share_done: float = 0.0
+    stops: list[Stop] = []
+    polygon_m: list[list[float]] = []
+    holes_m: list[list[list[float]]] = []
+    robot: str = ""  # that finished it, made the find, or has its load
+    place_m: tuple[float, float] | None = None  # of the find or the load
+    reason: str = ""
+
+
+def rows(board: TaskBoard) -> list[TaskRow]:
+    """Return the open tasks in the order of submission, then those that have ended, newest first."""
+    found = [_row(entry) for entry in board.open.values()]
+    for each in reversed(board.outcomes):
+        row = TaskRow(each.name, each.ending, share_done=float(each.ending == "done"))
+        found.append(_explained(row, each.robot, each.place, each.why))
+    return found
+
+
+def _row(entry: OpenTask) -> TaskRow:
+    task, part = entry.task, entry.parts[0]
+    owners = tuple([each.robot for each in entry.parts if each.robot])
+    stops = [Stop(s.place().tolist()[: 2 if s.z is None else 3], s.stay_ms / 1000.0, s.action) for s in task.stops]
+    outline, *holes = [[]] if task.area is None else [ring.tolist() for ring in task.area.corners]
+    row = TaskRow(task.name, entry.state, task.kind, task.priority, owners, entry.share_done, stops, outline, holes)
+    return _explained(row, part.robot, part.place, part.stranded) if part.stranded else row
+
+
+def _explained(row: TaskRow, robot: str, place: Place | None, why: str) -> TaskRow:
+    metres = None if place is None else (place[0] / 100.0, place[1] / 100.0)
+    return msgspec.structs.replace(row, robot=robot, place_m=metres, reason=why)
+
+
+def tasks_table(board: TaskBoard) -> Table:
+    counts = ", ".join([f"{len(board.open)} open", *(f"{count} {ending}" for ending, count in board.counts.items())])
+    table = Table("task", "kind", "state", "priority", "robots", "done", "places", "why", caption=counts)
+    for row in rows(board):
+        places = [_point(stop.at_m, stop.action) for stop in row.stops] + [_point(each) for each in row.polygon_m]
+        where = _point(row.place_m) if row.place_m else ", ".join(places[:4] + ["..."] * (len(places) > 4))
+        share = f"{row.share_done:.0%}" if row.kind else ""
+        robots, priority = ", ".join(row.owners) or row.robot, str(row.priority or "")
+        table.add_row(*map(Text, (row.name, row.kind, row.state, priority, robots, share, where, row.reason)))
+    return table
+
+
+def _point(point: Iterable[float], action: str = "") -> str:
+    return f"[{', '.join(f'{each:g}' for each in point)}] {action}".strip()
+
+
+def require_tasks(scenario: Scenario) -> None:
+    """Raise `InputError` unless the robots of a world take tasks."""
+    if scenario.mission.behaviour != TASKS:
+        raise InputError([f"the swarm '{scenario.name}' takes no tasks: its world needs mission.behaviour: tasks"])
+
+
+def board_from(state: bytes) -> TaskBoard:
+    """Return the board that a robot has sent in reply to the query ``tasks``."""
+    board = TaskBoard()
+    board.restore(state)
+    return board
+
+
+def read_board(folder: str | Path) -> TaskBoard:
+    """Replay the committed log of a run folder. Raises `InputError` if it is none, or its world takes no tasks."""
+    log, scenario, board = read_log(folder), load(Path(folder) / "world.yaml"), TaskBoard()
+    require_tasks(scenario)
+    machines: dict[str, Machine] = {TASKS: board}
+    if scenario.operators:
+        commands = Commands(founders(scenario), swarm_of(scenario), count=len(log.names), rate=log.rate)
+        machines[COMMANDS] = commands
+        SignedTasks(commands, board, lambda _: [])
+    log.replay(machines)
+    return board
+
+
+def describe(machine: str, data: bytes) -> str:  # noqa: PLR0911 - one case for each command
+    """Describe a command that concerns tasks; return '' for any other."""
+    brought = read_brought(data) if machine == COMMANDS else None
+    request = None if brought is None else read_request(brought.request)
+    match read(data) if machine == TASKS else request and body_of(request):
+        case Order() as order if order.action in DELEGATED:
+            return f"signed order: {order.action} {name_in(order)}"
+        case Submit(tasks, from_file):
+            return f"submit {', '.join(task.name for task in tasks)}{' from the world file' * from_file}"
+        case Cancel(name):
+            return f"cancel {name}"
+        case Update() as said:
+            held = f", {said.phase} with token {said.token}, progress {said.progress}" if said.token else ""
+            bids = ", ".join(f"no. {bid.task} ({bid.cost / 10.0:g} s)" for bid in said.bids)
+            return (
+                f"{said.robot} {at(said.place)}{held}{said.why and f': {said.why}'}{bids and f', bids for task {bids}'}"
+            )
+        case Expire(token):
+            return f"the lease with token {token} on a task is over"
+        case Fail(task, why):
+            return f"task no. {task} fails: {why}"
+        case Find(task, robot, place):
+            return f"{robot} reports a find {at(place)} for task no. {task}"
+    return ""

@@ -1,0 +1,72 @@
+"""Tasks where there are operators: submissions and cancellations are signed orders, and events go to the journal."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from swarm_consensus.systems.operators.commands import Commands
+from swarm_consensus.systems.operators.orders import AROUND, SPARE
+from swarm_consensus.systems.operators.roles import Order
+from swarm_consensus.systems.tasks.board import Outcome, TaskBoard
+from swarm_consensus.systems.tasks.commands import Place
+from swarm_consensus.systems.tasks.task import NAME, Task, pack_task, read_task
+
+OVERHEAD = AROUND + SPARE + 130  # bytes of a log entry besides the task; 130 are key, number, action and signature
+
+
+def submission(task: Task) -> Order:
+    return Order("task", pack_task(task))
+
+
+def cancellation(name: str) -> Order:
+    return Order("cancel", name.encode(errors="replace")[: 4 * NAME])
+
+
+def name_in(order: Order) -> str:
+    """Return the name of the task that an order submits or cancels; '' if it is malformed."""
+    if order.action == "cancel":
+        return order.data.decode(errors="replace")
+    task = read_task(order.data)
+    return "" if task is None else task.name
+
+
+def at(place: Place) -> str:
+    return f"at [{place[0] / 100.0:g}, {place[1] / 100.0:g}]"
+
+
+class SignedTasks:
+    """Makes itself the `OrderDelegate` of `commands`. `problems` returns why this robot finds a task impossible."""
+
+    def __init__(self, commands: Commands, board: TaskBoard, problems: Callable[[Task], list[str]]) -> None:
+        self._commands, self._board, self._problems = commands, board, problems
+        self._is_ordered = False  # an order is being carried out, and its ruling will be journalled
+        commands.delegate, board.on_change = self, self._journal
+
+    def objection(self, order: Order) -> str:
+        task = read_task(order.data) if order.action == "task" else None
+        return "" if task is None else "; ".join(self._problems(task))
+
+    def title(self, order: Order) -> str:
+        return f"{order.action} {name_in(order)[:NAME]}"
+
+    def carry_out(self, index: int, order: Order) -> str:
+        self._is_ordered = True
+        if order.action == "cancel":
+            why = self._board.cancel(index, name_in(order))
+        else:
+            task = read_task(order.data)
+            why = "the task cannot be read" if task is None else self._board.add(index, task)
+        self._is_ordered = False
+        return why
+
+    def _journal(self, index: int, name: str, event: str, outcome: Outcome | None) -> None:
+        robot, place, why = "", None, "from the world file"
+        if outcome is not None:
+            robot, place, why = outcome.robot, outcome.place, outcome.why
+            event = "found" if event == "done" and place is not None else event
+        elif event == "stranded":
+            part = self._board.named[name].parts[0]
+            robot, place, why = part.robot, part.place, part.stranded
+        if not self._is_ordered or place is not None:
+            why = "; ".join(filter(None, [why, place and at(place)]))
+            self._commands.record(index, self._board.tick, robot, f"{event} {name}", why)
