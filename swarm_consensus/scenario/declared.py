@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from swarm_consensus.systems.operators import schema as operators
     from swarm_consensus.systems.shared_log import schema as shared_log
     from swarm_consensus.systems.squads import schema as squads
+    from swarm_consensus.systems.tasks import schema as tasks
 
     Agreement: TypeAlias = shared_log.Agreement | None
     Attacker: TypeAlias = operators.Attacker
@@ -27,6 +28,7 @@ if TYPE_CHECKING:
     Operator: TypeAlias = operators.Operator
     Quantity: TypeAlias = estimates.Quantity
     Squads: TypeAlias = squads.Squads | None
+    Task: TypeAlias = tasks.TaskSpec
 else:
     Agreement = Attacker = Bundle = Choice = Claims = Command = Any
-    Decision = Dock = Lie = Operator = Quantity = Squads = Any
+    Decision = Dock = Lie = Operator = Quantity = Squads = Task = Any

@@ -98,10 +98,10 @@ def simulated_notice(scenario: Scenario, notice: Word | Addition) -> bytes:
 
 
 def devices_of(scenario: Scenario) -> list[str]:
-    """Return the names of the job executor and the docks that have a key."""
+    """Return the names of the executor of jobs and tasks, and of the docks that have a key."""
     has_jobs = scenario.agreement is not None and bool(scenario.agreement.jobs)
     docks = [dock_device(dock.name) for dock in scenario.docks] if scenario.claims is not None else []
-    return [EXECUTOR, *docks] if has_jobs else docks
+    return [EXECUTOR, *docks] if has_jobs or scenario.mission.behaviour == "tasks" else docks
 
 
 def voice_of(scenario: Scenario, name: str) -> Voice:

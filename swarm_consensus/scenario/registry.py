@@ -17,6 +17,7 @@ SHIPPED = {
     "decisions": "decisions expect.decided_alike expect.met_within_m",
     "files": "bundle expect.active_by_s",
     "external": "mission.behaviour=external external",  # before charging: an input takes precedence over docking
+    "tasks": "tasks mission.behaviour=tasks expect.tasks_done expect.makespan_s expect.covered_share",  # likewise
     "charging": "docks claims battery mission.points_m expect.run_dry expect.over_places expect.stale_charges "
     "expect.permit_back_s expect.claim_back_s expect.tours_done expect.patrol_within_s",
     "estimates": "quantities lies mission.agreed_goal expect.agreed_within expect.apart_by expect.mean_within "
@@ -24,7 +25,8 @@ SHIPPED = {
     "choices": "choices mission.agreed_speed mission.agreed_goal expect.chosen_within expect.chosen_after_s "
     "expect.flown_within_m_s expect.overloaded expect.mapped_within",
     "routes": "mission.routes_m mission.stay_s mission.repeat expect.visited_at_least",
-    "right_of_way": "obstacles vehicles.*.scanner mission.routes_m mission.behaviour=external external",
+    "right_of_way": "obstacles vehicles.*.scanner mission.routes_m mission.behaviour=external external "
+    "mission.behaviour=tasks",
     "shared_map": "vehicles.*.scanner shared_map expect.map_known_share expect.map_wrong_share",
 }
 

@@ -379,6 +379,9 @@ class Expect(Strict, frozen=True):
     claim_back_s: Positive | None = None  # time until a dock frees a crashed holder's slot
     tours_done: bool | None = None  # each robot with a tour has charged at each of its docks
     patrol_within_s: Positive | None = None  # maximum time between visits of a patrol point
+    tasks_done: Commits | None = None  # minimum number of tasks that are done, by ground truth
+    makespan_s: Positive | None = None  # time by which all tasks are done
+    covered_share: Share | None = None  # minimum share of each survey's area that is covered
     landed: bool | None = None  # at the end every multirotor is on the ground, with the motors of its autopilot off
     home_within_m: Positive | None = None  # at the end, maximum horizontal distance of a drone from its start
     flights_at_least: Commits | None = None  # minimum take-offs and landings of each multirotor
@@ -406,6 +409,7 @@ class Scenario(Strict, frozen=True):
     shared_map: SharedMap = SharedMap()  # used if a vehicle has a scanner
     armed: bool = True  # False: no robot moves before an `arm` order
     mission: Mission = Mission()
+    tasks: list[declared.Task] = []
     external: External = External()
     faults: list[Fault] = []
     notices: list[NoticeSpec] = []  # simulation only
@@ -432,7 +436,7 @@ class Scenario(Strict, frozen=True):
     # Robots with different `security` cannot read each other's frames, and the node's parameter `seal` overrides it.
     uncompared = (
         "file_version name description duration_s expect pedestrians faults gusts sortie lies commands attackers "
-        "mission external systems shared_map bundle battery security notices floor_plan"
+        "mission tasks external systems shared_map bundle battery security notices floor_plan"
     )
 
     def __post_init__(self) -> None:

@@ -39,6 +39,7 @@ READS = {  # fields that each behaviour reads; an unlisted behaviour accepts any
     "patrol": {"points_m"},
     "rendezvous": {"agreed_goal", "goal_m"},
     "seek": {"agreed_goal", "goal_m", "spread_s"},
+    "tasks": set(),
 }
 ANY = {"agreed_speed", "base"}  # fields that all behaviours read
 NEEDS = {  # required fields, with their meaning

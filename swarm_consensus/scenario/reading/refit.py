@@ -47,6 +47,7 @@ TIMES = {
     "from_s",
     "joins_s",
     "lease_s",
+    "makespan_s",
     "mute_s",
     "patrol_within_s",
     "permit_back_s",

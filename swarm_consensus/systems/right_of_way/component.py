@@ -360,7 +360,8 @@ class RightOfWay(SystemComponent):
         if aim is not None:
             return aim if self._docks(situation) else None
         goal, task = situation.goal, self._robot.active_orders.task
-        if goal is None or task.behaviour != "go_to" or self._robot.geofence.outside:
+        has_own = task.behaviour == "go_to" or (task.behaviour == "tasks" and task.stay is not None)
+        if goal is None or not has_own or self._robot.geofence.outside:
             return None
         if task.stay is None:
             place = float(goal[0]), float(goal[1])

@@ -8,7 +8,7 @@ part cannot advance or finish it. A part whose holder may have a load on board i
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from hashlib import blake2b
 from typing import Literal, TypeAlias
 
@@ -142,13 +142,13 @@ class TaskBoard:
 
     # Submissions. An operator's signed order calls these too.
 
-    def objection(self, task: Task) -> str:
-        """Return why the board would refuse a task now, or ''."""
+    def objection(self, task: Task, waiting: Sequence[Task] = ()) -> str:
+        """Return why the board would refuse a task after the `waiting` ones, or ''."""
         if bool(task.stops) == (task.area is not None):
             return f"task {task.name!r} must have either stops or an area"
-        if task.name in self.named or any(each.name == task.name for each in self.outcomes):
+        if task.name in self.named or task.name in [each.name for each in (*self.outcomes, *waiting)]:
             return f"the name {task.name!r} is that of an open or recent task; choose another"
-        if len(self.open) >= OPEN:
+        if len(self.open) + len(waiting) >= OPEN:
             return f"{OPEN} tasks are open, which is the limit; cancel some, or wait until they are done"
         return ""
 
@@ -186,7 +186,7 @@ class TaskBoard:
         self.tick = update.proposed
         if update.robot in self.held:
             entry, part = self.held[update.robot]
-            if update.token == part.token:
+            if update.token == part.token and update.proposed >= part.renewed:  # not one from before a restart
                 self._advance(entry, part, update)
         if update.robot and update.robot not in self.held:
             any(self._award(bid, update) for bid in update.bids)
@@ -194,18 +194,18 @@ class TaskBoard:
     def _advance(self, entry: OpenTask, part: Part, update: Update) -> None:
         if update.progress > part.start:
             part.start, part.attempts = update.progress, 0
-        part.renewed, part.place = max(part.renewed, update.proposed), update.place
-        part.stranded = part.stranded if update.phase == "blocked" else ""
+        part.renewed, part.place = update.proposed, update.place
+        part.stranded = part.stranded if update.phase == "stranded" else ""
         part.cost = min(part.cost, update.cost) if update.phase == "approaching" else 0
-        part.is_loaded = entry.task.carries(part.start) or (update.phase == "loaded" and entry.task.area is None)
+        part.is_loaded = entry.task.area is None and update.phase in ("loaded", "stranded")
         if part.start >= part.end:
             self._remove(entry, part)
-        elif update.phase == "blocked" and part.is_loaded:
+        elif update.phase == "stranded":
             self._strand(entry, part, update.why or "it is blocked")
         elif update.phase == "blocked" and part.attempts + 1 >= ATTEMPTS:
             entry.why = f"{ATTEMPTS} attempts made no progress; {update.robot}: {update.why}"
             self._remove(entry, part)
-        elif update.phase in ("blocked", "releasing") and not part.is_loaded:
+        elif update.phase in ("blocked", "releasing"):
             self._free(entry, part, update.phase == "blocked")
 
     def _award(self, bid: Bid, update: Update) -> bool:

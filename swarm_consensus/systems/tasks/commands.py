@@ -14,6 +14,8 @@ from swarm_consensus.systems.tasks.task import Centimetres, Name, Task
 TASKS = "tasks"  # name of the state machine
 REASON = 160  # most characters of a reason
 Place: TypeAlias = tuple[Centimetres, Centimetres]
+# While a robot is approaching, a better bid takes its task. While it is loaded or stranded, no other robot can get it.
+Phase: TypeAlias = Literal["approaching", "working", "releasing", "blocked", "loaded", "stranded"]
 Why: TypeAlias = Annotated[str, Meta(max_length=REASON)]
 
 
@@ -48,8 +50,7 @@ class Update(msgspec.Struct, array_like=True, frozen=True, tag=2, omit_defaults=
     place: Place
     token: Count = 0
     progress: Count = 0  # stops served, or the position along the lanes
-    # approaching: a better bid may take the task; loaded: no other robot ever may; blocked: it finds no way on
-    phase: Literal["approaching", "working", "loaded", "releasing", "blocked"] = "working"
+    phase: Phase = "working"
     cost: Count = 0  # as in `Bid`, while it is approaching
     bids: Annotated[tuple[Bid, ...], Meta(max_length=8)] = ()
     why: Why = ""  # it is blocked

@@ -8,7 +8,6 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
-from swarm_consensus.errors import try_decode
 from swarm_consensus.robot.messages import StatusReport
 from swarm_consensus.systems.tasks.board import Outcome
 from swarm_consensus.systems.tasks.task import Task
@@ -50,5 +49,5 @@ _decoder = msgspec.json.Decoder(TaskStatus)
 
 
 def read(entries: Mapping[str, str]) -> Iterator[TaskStatus]:
-    if "tasks" in entries and (status := try_decode(_decoder, entries["tasks"].encode())) is not None:
-        yield status
+    if "tasks" in entries:
+        yield _decoder.decode(entries["tasks"])

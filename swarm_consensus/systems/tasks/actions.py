@@ -1,0 +1,72 @@
+"""The messages between a robot and the executor of its actions.
+
+As with a job, the robot repeats its request until the executor replies. A request can also be repeated by another robot
+that has taken the task over. It then has the same `key`, and a higher `token`.
+"""
+
+from __future__ import annotations
+
+from typing import TypeAlias
+
+import msgspec
+
+from swarm_consensus.agreement.raft.messages import Count
+from swarm_consensus.errors import try_decode
+from swarm_consensus.network.kinds import TASK
+from swarm_consensus.systems.tasks.commands import Place, Why
+from swarm_consensus.systems.tasks.task import Name
+
+TOPIC = "action"  # of the note in a robot's frame
+
+
+class ActionRequest(msgspec.Struct, array_like=True, frozen=True):
+    """Asks the executor to run the action of a stop. The robot stands there until it gets the result."""
+
+    task: Name
+    number: Count  # of the task in the log
+    stop: Count  # index among its stops
+    action: Name
+    robot: Name
+    token: Count  # fencing token: higher for each further holder of the task
+    place_cm: Place
+
+    @property
+    def key(self) -> str:
+        """The same for every repetition of this action, and for no other action. Execute each key once."""
+        return f"{self.task}/{self.number}/{self.stop}"
+
+    @property
+    def place(self) -> tuple[float, float]:
+        """The position of the stop, m."""
+        return self.place_cm[0] / 100.0, self.place_cm[1] / 100.0
+
+
+class ActionResult(msgspec.Struct, array_like=True, frozen=True, tag=0):
+    key: str
+    token: Count
+    error: Why = ""  # '' if the action has succeeded; otherwise the task fails
+
+
+class Detection(msgspec.Struct, array_like=True, frozen=True, tag=1):
+    """A detector tells a robot that it has found what a search is for."""
+
+    task: Name
+    robot: Name
+    place: Place
+
+
+Reply: TypeAlias = ActionResult | Detection
+_request_decoder = msgspec.msgpack.Decoder(ActionRequest)
+_reply_decoder: msgspec.msgpack.Decoder[Reply] = msgspec.msgpack.Decoder(Reply)
+
+
+def read_request(payload: msgspec.Raw) -> ActionRequest | None:
+    return try_decode(_request_decoder, payload)
+
+
+def pack_reply(reply: Reply) -> bytes:
+    return TASK + msgspec.msgpack.encode(reply)
+
+
+def read_reply(packet: bytes) -> Reply | None:
+    return try_decode(_reply_decoder, packet[len(TASK) :])

@@ -1,0 +1,159 @@
+"""One robot's bids: it ranks the open tasks by priority, then by the time to reach them, and by its battery.
+
+Every robot decides for itself, and the order of the log settles conflicts. The work per round is one pass over the open
+tasks, and path lengths for the best few.
+"""
+
+from __future__ import annotations
+
+import heapq
+import math
+from itertools import pairwise
+
+import numpy as np
+
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.vehicle import pace
+from swarm_consensus.systems.charging.reserve import DETOUR
+from swarm_consensus.systems.tasks.board import MARGIN, OpenTask, Part, TaskBoard
+from swarm_consensus.systems.tasks.commands import Bid
+from swarm_consensus.systems.tasks.lanes import Lanes
+from swarm_consensus.systems.tasks.task import EXTENT, Task
+from swarm_consensus.systems.tasks.validation import TaskValidator
+
+CANDIDATES = 8  # tasks for which a round computes the path
+BIDS = 4  # in one update
+AGEING_S = 0.1  # by which a task gains on newer ones each time that another ends, so that none waits for ever
+EMPTY_S = 20.0  # that a bid costs more with an empty battery than with a full one
+STALE_S = 3.0  # by which the bid of an approaching robot may be out of date
+SHARE_S = 10.0  # least work that is worth taking over from another robot's part of a survey
+RETRY_S = 30.0  # for which a robot leaves a part to others after it was blocked there
+
+
+class Bidder:
+    def __init__(self, robot: RobotContext, board: TaskBoard, validator: TaskValidator) -> None:
+        config = robot.config
+        self._robot, self._board, self._validator, self._name = robot, board, validator, config.names[config.index]
+        self.speed = pace(config.vehicle, config.roster[config.index].speed, config.rate)
+        self._can_do: dict[int, bool] = {}  # by number, for the tasks that were candidates
+        self._lanes: dict[int, Lanes] = {}
+        self._avoided: dict[tuple[int, int], int] = {}  # by number and end of a part: tick until which it is left
+
+    def begin_anew(self) -> None:
+        """Forget the task numbers of a log that was set aside."""
+        self._can_do, self._lanes, self._avoided = {}, {}, {}
+
+    def lanes(self, entry: OpenTask) -> Lanes:
+        if entry.number not in self._lanes:
+            self._lanes = {number: each for number, each in self._lanes.items() if number in self._board.open}
+            self._lanes[entry.number] = self._validator.lanes(entry.task)
+        return self._lanes[entry.number]
+
+    def avoid(self, number: int, end: int, tick: int) -> None:
+        self._avoided = {key: until for key, until in self._avoided.items() if until > tick}
+        self._avoided[number, end] = tick + round(RETRY_S * self._robot.config.rate)
+
+    def has_work(self) -> bool:
+        """Return whether any open task may still fall to this robot."""
+        return any(self._suits(entry) and not entry.parts[0].is_loaded for entry in self._board.open.values())
+
+    def cost(self, distance: float, charge: float | None) -> int:
+        """Return the bid for a task that begins at a distance, m."""
+        return 1 + round(10.0 * (distance / self.speed + (0.0 if charge is None else EMPTY_S * (1.0 - charge))))
+
+    def bids(self, context: TickContext, spare: float) -> tuple[Bid, ...]:
+        """Return the best bids first. `spare` is the energy that the robot may use, J."""
+        board, (x, y, _), ranked = self._board, context.here.numbers, []
+        if len(self._can_do) > 2 * len(board.open):
+            self._can_do = {number: each for number, each in self._can_do.items() if number in board.open}
+        for entry in board.open.values():
+            task, part, distance = entry.task, entry.parts[0], 0.0
+            if task.area is None:
+                stop = task.stops[part.start]
+                distance = math.hypot(stop.x / 100.0 - x, stop.y / 100.0 - y)
+                if not self._is_available(entry, part, self.cost(distance, context.charge), context.tick):
+                    continue
+                if math.isfinite(spare) and self._energy(task, part.start, distance) > spare:
+                    continue
+            if self._suits(entry):
+                ranked.append((-task.priority, distance / self.speed + AGEING_S * entry.ended_before, entry.number))
+        found, has_built = [], False
+        for priority, _, number in heapq.nsmallest(CANDIDATES, ranked):
+            entry = board.open[number]
+            if number not in self._can_do:
+                if has_built and entry.task.area is not None:  # lanes take milliseconds, so one survey per round
+                    continue
+                has_built = has_built or entry.task.area is not None
+                self._can_do[number] = self._validator.can_do(self._name, entry.task)
+            bid = self._bid(entry, context) if self._can_do[number] else None
+            if bid is not None:
+                found.append((priority, bid.cost / 10.0 + AGEING_S * entry.ended_before, number, bid))
+        return tuple([bid for *_, bid in sorted(found)[:BIDS]])
+
+    def _suits(self, entry: OpenTask) -> bool:
+        return self._can_do.get(entry.number, True) and self._validator.may_do(self._name, entry.task)
+
+    def _is_available(self, entry: OpenTask, part: Part, cost: int, tick: int) -> bool:
+        """Return whether a part is free, or this robot can begin it much sooner than its holder."""
+        if part.robot == self._name or self._avoided.get((entry.number, part.end), 0) > tick:
+            return False
+        return not part.robot or cost + MARGIN + 10.0 * STALE_S < part.cost
+
+    def _energy(self, task: Task, served: int, approach: float) -> float:
+        """Estimate the energy for the rest of a task, J."""
+        battery, stops = self._robot.config.battery, task.stops[served:]
+        assert battery is not None
+        way = DETOUR * (approach + sum([math.hypot(a.x - b.x, a.y - b.y) for a, b in pairwise(stops)]) / 100.0)
+        return way * battery.motion + (way / self.speed + sum([each.stay_ms for each in stops]) / 1e3) * battery.idle
+
+    def _bid(self, entry: OpenTask, context: TickContext) -> Bid | None:
+        if entry.task.area is not None:
+            return self._share_of_survey(entry, context)
+        part, here = entry.parts[0], context.reference
+        place = entry.task.stops[part.start].place()
+        path = self._robot.planner.guidance.distance(place, here)  # backwards, so that one search serves all stops
+        cost = self.cost(path if math.isfinite(path) else math.dist(place[:2], here[:2]), context.charge)
+        return (
+            Bid(entry.number, part.start, part.end, cost)
+            if self._is_available(entry, part, cost, context.tick)
+            else None
+        )
+
+    def _share_of_survey(self, entry: OpenTask, context: TickContext) -> Bid | None:
+        """Bid for the most work: an equal share of a free part, or the end of a part that another robot holds."""
+        lanes, here, offers = self.lanes(entry), context.reference[:2], []
+        unit = lanes.length / EXTENT  # m
+        least = SHARE_S * self.speed / unit
+        idle = self._idle_robots(entry.task, context)
+        for part in entry.parts:
+            size = part.end - part.start
+            if part.robot == self._name or self._avoided.get((entry.number, part.end), 0) > context.tick:
+                continue
+            if part.robot:  # both then finish at the same time
+                away = math.dist(here, lanes.point(part.start + size // 2))
+                away -= math.dist(np.array(part.place) / 100.0, lanes.point(part.start))
+                start, end = lanes.cut(round(min(part.start + max(size + away / unit, size) / 2, part.end))), part.end
+                if min(end - start, start - part.start) < least:
+                    continue
+            else:
+                count = max(min(len(idle), int(size / least)), 1)
+                cuts = [part.start, *[lanes.cut(part.start + size * k // count) for k in range(1, count)], part.end]
+                start, end = cuts[idle.index(self._name) % count :][:2]
+                if not part.start <= start < end <= part.end:
+                    start, end = part.start, part.end
+            distance = math.dist(here, lanes.point(start))
+            offers.append((not part.robot, (end - start) * unit - distance, start, end, distance))
+        if not offers:
+            return None
+        *_, start, end, distance = max(offers)
+        return Bid(entry.number, start, end, self.cost(distance, context.charge))
+
+    def _idle_robots(self, task: Task, context: TickContext) -> list[str]:
+        """Return the robots that will probably bid for a task too, with this one, in the order of the roster."""
+        held, lost = self._board.held, context.neighbours.lost
+        return [
+            name
+            for index, name in enumerate(self._robot.config.names)
+            if name == self._name or (name not in held and index not in lost and self._validator.may_do(name, task))
+        ]

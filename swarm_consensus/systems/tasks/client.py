@@ -1,0 +1,144 @@
+"""Connects one robot to the task board: sends its updates and submissions, and does the leader's duties."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Sequence
+
+from swarm_consensus.agreement.host import LogClient
+from swarm_consensus.agreement.lease import Grantor, Holder, LeaseSettings
+from swarm_consensus.agreement.semaphore import PermitGrant, Place
+from swarm_consensus.errors import InputError
+from swarm_consensus.systems.tasks.board import OPEN, Part, TaskBoard
+from swarm_consensus.systems.tasks.commands import REASON, TASKS, Command, Expire, Fail, Submit, Update, pack
+from swarm_consensus.systems.tasks.task import Task, pack_task
+
+REFUSALS = 8  # that are retained
+_SKIPPED = 64  # tasks of the world file that are looked up in one tick
+
+
+def shortened(why: str) -> str:
+    """Cut a reason to what fits into a command."""
+    return why.encode(errors="replace")[:REASON].decode(errors="ignore")
+
+
+class TaskClient(LogClient):
+    """One command of each kind is in flight at a time, so that the renewal of a lease never waits behind a backlog.
+
+    Parameters
+    ----------
+    filed
+        The tasks of the world file, each with the tick from which it is due, in that order.
+    largest
+        Bytes of tasks in one command.
+    objection
+        Returns why no robot can do a task, or ''.
+    """
+
+    def __init__(
+        self,
+        board: TaskBoard,
+        lease: LeaseSettings,
+        filed: Sequence[tuple[int, Task]],
+        largest: int,
+        objection: Callable[[Task], str],
+    ) -> None:
+        self._board, self._lease, self._filed, self._largest, self._objection = board, lease, filed, largest, objection
+        self._grantor, self._holder = Grantor(lease), Holder(lease)
+        self._tick = -1
+        self.queued: deque[Command] = deque()  # of this robot's user; the first may be in flight
+        self.refusals: deque[str] = deque(maxlen=REFUSALS)  # of those commands, by the log
+        self.begin_anew()
+
+    def begin_anew(self) -> None:
+        self._in_flight: dict[str, bytes] = {}  # by kind
+        self._next_filed = self._checked = 0  # an index into `filed`, and the number of a task
+        self.is_current = False  # an update has been applied since the start, so the board is not an old one
+        self._updated = -1  # tick of the last update
+
+    def begin(self, tick: int, jump: int = 0) -> None:
+        if self._tick < 0:
+            self._holder = Holder(self._lease, tick)
+        self._tick = tick
+
+    def has_lease(self, part: Part) -> bool:
+        return self._holder.may_use(self._tick, part.renewed)
+
+    @property
+    def is_updating(self) -> bool:
+        return "update" in self._in_flight
+
+    @property
+    def is_renewal_due(self) -> bool:
+        return not 0 <= self._tick - self._updated < self._lease.renew_ticks
+
+    @property
+    def expects_tasks(self) -> bool:
+        """Whether a task is scheduled, or waits here to be submitted."""
+        return bool(self.queued) or self._next_filed < len(self._filed)
+
+    def update(self, update: Update) -> bool:
+        """Send the robot's state; return whether that was possible."""
+        is_sent = self._send("update", update)
+        self._updated = self._tick if is_sent else self._updated
+        return is_sent
+
+    def queue(self, command: Command) -> None:
+        """Propose a command until it is applied or the robot restarts. Raises `InputError` if too many wait."""
+        if len(self.queued) >= OPEN:
+            raise InputError(
+                [f"{OPEN} requests wait for the log, which is the limit; is a majority of voters running?"]
+            )
+        if command not in self.queued:
+            self.queued.append(command)
+
+    def act(self, leads: bool) -> None:
+        board = self._board
+        if self.queued:
+            self._send("queued", self.queued[0])
+        for _, task in self._filed[self._next_filed : self._next_filed + _SKIPPED]:
+            if not board.is_filed(task.name):
+                break
+            self._next_filed += 1
+        parts = [part for _, part in board.held.values() if not part.stranded] if leads else []
+        leases = Place(len(parts), [PermitGrant(0, part.token, part.renewed) for part in parts])
+        for overdue in self._grantor.overdue({TASKS: leases}, self._tick, leads)[:1]:
+            self._send("expiry", Expire(overdue.token, overdue.renewed))
+        if leads and self.is_current:
+            self._submit_filed()
+            self._check_next()
+
+    def _submit_filed(self) -> None:
+        if "filed" in self._in_flight:
+            return
+        tasks, size = [], 0
+        for due, task in self._filed[self._next_filed : self._next_filed + min(_SKIPPED, OPEN - len(self._board.open))]:
+            size += len(pack_task(task))
+            if due > self._tick or size > self._largest:
+                break
+            tasks.append(task)
+        if tasks:
+            self._send("filed", Submit(tuple(tasks), from_file=True))
+
+    def _check_next(self) -> None:
+        """Fail a task that has become impossible, as when the map or the roster was edited between two starts."""
+        if self._checked >= self._board.submitted or "failure" in self._in_flight:
+            return
+        entry = next((each for number, each in self._board.open.items() if number > self._checked), None)
+        why = "" if entry is None else self._objection(entry.task)
+        if entry is None or not why or self._send("failure", Fail(entry.number, shortened(why))):
+            self._checked = self._board.submitted if entry is None else entry.number
+
+    def _send(self, kind: str, command: Command) -> bool:
+        if kind in self._in_flight or not self.submit(data := pack(command)):
+            return False
+        self._in_flight[kind] = data
+        return True
+
+    def answered(self, command: bytes, result: bytes) -> None:
+        for kind in [kind for kind, data in self._in_flight.items() if data == command]:
+            del self._in_flight[kind]
+            self.is_current = True
+            if kind == "queued":
+                self.queued.popleft()
+                self.refusals += [result.decode(errors="replace")] if result else []

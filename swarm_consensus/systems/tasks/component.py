@@ -1,0 +1,194 @@
+"""Tasks on one robot: registers the board with the log, runs the worker, and exchanges messages with the executor."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Any
+
+import msgspec
+from msgspec import Raw
+
+from swarm_consensus.agreement.lease import LeaseSettings
+from swarm_consensus.arrays import Array
+from swarm_consensus.errors import InputError
+from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.network.decoded_frame import note
+from swarm_consensus.network.kinds import TASK, PacketHandler
+from swarm_consensus.robot.devices import EXECUTOR
+from swarm_consensus.robot.plugins.component import Override, SystemComponent
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.scenario import LARGEST, Scenario
+from swarm_consensus.systems.charging.component import ChargingComponent
+from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.systems.tasks.actions import TOPIC, ActionRequest, ActionResult, read_reply
+from swarm_consensus.systems.tasks.allocation import Bidder
+from swarm_consensus.systems.tasks.board import TaskBoard
+from swarm_consensus.systems.tasks.client import TaskClient, shortened
+from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Fail, Find, Submit
+from swarm_consensus.systems.tasks.execution import StopsExecution, SurveyExecution
+from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.task import NAME, Task, centimetres
+from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.systems.tasks.worker import TaskWorker
+
+AGAIN_S = 0.2  # between two requests for one action
+SHOWN = 3  # outcomes, and stranded loads, in the status
+_RENEWAL, _LEASE = 2, 8  # election timeouts between two renewals, and in a lease
+
+
+@dataclass(frozen=True)
+class TasksConfig:
+    """The same on all robots. The robots of one process share it."""
+
+    scenario: Scenario
+
+    @cached_property
+    def validator(self) -> TaskValidator:
+        return TaskValidator(self.scenario)
+
+    @cached_property
+    def filed(self) -> list[tuple[int, Task]]:
+        """The tasks of the world file, each with the tick from which it is due, in that order."""
+        specs, rate = sorted(self.scenario.tasks, key=lambda spec: spec.at_s), self.scenario.control.rate_hz
+        return [(round(spec.at_s * rate), self.validator.parse(spec)) for spec in specs]
+
+
+class TasksComponent(SystemComponent):
+    """The public methods may be called between two ticks. Those that can refuse raise `InputError`."""
+
+    def __init__(self, settings: TasksConfig, robot: RobotContext) -> None:
+        log, config = robot.components.find(LogComponent), robot.config
+        assert log is not None
+        self._robot, self._log, self._name = robot, log, config.names[config.index]
+        self.board, self.validator = TaskBoard(), settings.validator
+        self.needs_signature = bool(settings.scenario.operators)
+        raft = log.config.settings
+        lease = LeaseSettings(_LEASE * raft.election_ticks, _RENEWAL * raft.election_ticks, 0, raft.clock_drift)
+        self._client = TaskClient(self.board, lease, settings.filed, self.validator.largest, self._objection)
+        self.refusals = self._client.refusals
+        bidder = Bidder(robot, self.board, self.validator)
+        self._worker = TaskWorker(robot, self.board, self._client, bidder)
+        log.machines[TASKS], log.clients[TASKS] = self.board, self._client
+        log.anew.append(bidder.begin_anew)
+        self._context: TickContext | None = None
+        self._tick = 0
+        self._asked: tuple[ActionRequest | None, int] = None, 0  # the last request in a frame, and its tick
+        self._failed = 0  # token of the execution whose action has failed
+        self.triggers: Sequence[Any] = ()  # of the camera, in this tick
+        self._trigger_count = 0
+
+    def complete(self) -> None:
+        self._worker.charging = self._robot.components.find(ChargingComponent)
+        self.validator.workers  # noqa: B018 - a tick has no time to compute the free space
+
+    def _objection(self, task: Task) -> str:
+        knows_all = len(self._robot.config.roster) <= len(self.validator.names)  # an added robot may be able to do it
+        return "".join(self.validator.problems(task)[:1]) if knows_all else ""
+
+    # Requests of the user
+
+    def submit(self, task: Task) -> None:
+        """Submit a task from `validator.parse`."""
+        waiting = [each.tasks[0] for each in self._client.queued if isinstance(each, Submit)]
+        if why := self.board.objection(task, waiting):
+            raise InputError([why])
+        self._client.queue(Submit((task,)))
+
+    def cancel(self, name: str) -> None:
+        self._client.queue(Cancel(name[:NAME]))
+
+    def report_find(self, place: Sequence[float] | None = None) -> None:
+        """End the search that this robot works on, or else the oldest. `place` is [x, y], m; None: where it is."""
+        execution, context = self._worker.execution, self._context
+        searches = [number for number, entry in self.board.open.items() if entry.task.kind == "search"]
+        if not searches or context is None:
+            raise InputError([f"{self._name} knows of no open search, so there is nothing to find"])
+        x, y = context.here.numbers[:2] if place is None else place[:2]
+        if not (abs(x) <= LARGEST and abs(y) <= LARGEST):
+            raise InputError([f"the place of the find is [{x:g}, {y:g}], must be within {LARGEST:g} m of the origin"])
+        number = execution.number if execution is not None and execution.number in searches else searches[0]
+        self._find(Find(number, self._name, (centimetres(x), centimetres(y))))
+
+    def _find(self, find: Find) -> None:
+        if not any(isinstance(each, Find) and each.task == find.task for each in self._client.queued):
+            self._client.queued.append(find)
+
+    @property
+    def action(self) -> ActionRequest | None:
+        """The action that waits for its result."""
+        execution = self._worker.execution
+        return None if execution is None or execution.token == self._failed else execution.action
+
+    def finish_action(self, key: str, error: str = "") -> None:
+        """Take the result of the pending action; that of any other is ignored. An `error` fails the task."""
+        request, execution = self.action, self._worker.execution
+        if request is None or request.key != key or not isinstance(execution, StopsExecution):
+            return
+        if error:
+            self._failed = request.token
+            why = shortened(f"{request.action!r} has failed on {self._name}: {error}")
+            self._client.queued.append(Fail(request.number, why, request.token))
+        else:
+            execution.advance()
+
+    # The tick
+
+    def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
+        return {TASK: self._hear_executor}
+
+    def _hear_executor(self, packet: bytes) -> None:
+        signed = self._log.devices.heard(EXECUTOR, packet, self._tick // self._robot.config.rate)
+        reply = None if signed is None else read_reply(signed)
+        if isinstance(reply, ActionResult):
+            if self.action is not None and self.action.token == reply.token:
+                self.finish_action(reply.key, reply.error)
+        elif reply is not None and reply.robot == self._name and reply.task in self.board.named:
+            self._find(Find(self.board.named[reply.task].number, self._name, reply.place))
+
+    def begin(self, tick: int) -> None:
+        self._tick, self.triggers = tick, ()
+
+    def observe(self, context: TickContext) -> None:
+        worker, self._context = self._worker, context
+        worker.observe(context)
+        if isinstance(worker.execution, SurveyExecution) and worker.is_working:
+            self.triggers = worker.execution.follower.triggers
+            self._trigger_count += len(self.triggers)
+
+    def prefer(self, situation: Situation) -> Override | None:
+        execution = self._worker.steering
+        return None if execution is None else execution.override(situation)
+
+    def route(self) -> Array | None:
+        execution = self._worker.steering
+        return None if execution is None else execution.route()
+
+    def say(self, room: int) -> tuple[Raw, ...]:
+        request, (last, tick) = self.action, self._asked
+        if request is None or (request == last and 0 <= self._tick - tick < AGAIN_S * self._robot.config.rate):
+            return ()
+        self._asked = request, self._tick
+        return note(TOPIC, msgspec.msgpack.encode(request))
+
+    def status(self) -> Mapping[str, Any]:
+        board, execution = self.board, self._worker.execution
+        stranded = [
+            f"task {entry.task.name} is stranded on {part.robot} at [{part.place[0] / 100:g}, {part.place[1] / 100:g}]: "
+            f"{part.stranded}"
+            for entry, part in board.held.values()
+            if part.stranded
+        ]
+        own: tuple[Any, ...] = (None, 0, 0, 0, False)
+        if execution is not None:
+            own = execution.task, execution.number, execution.progress, execution.end, execution.is_loaded
+        counts = len(board.open), board.counts["done"], board.counts["failed"], board.counts["cancelled"]
+        shown = tuple(board.outcomes[-SHOWN:]), tuple(stranded[:SHOWN])
+        return {"reports": (TaskStatus(self._worker.activity, *own, self._trigger_count, *counts, *shown),)}
+
+    def leave(self) -> bool:
+        """Hand the task back, so that another robot need not wait for the lease to end. A load stays on board."""
+        self._worker.is_leaving, execution = True, self._worker.execution
+        return not self._client.queued and (execution is None or execution.is_loaded)

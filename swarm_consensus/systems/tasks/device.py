@@ -1,0 +1,99 @@
+"""The simulated executor of actions, and the simulated detector of searches. Requests and replies may be lost."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from swarm_consensus.network.frame import notes_of
+from swarm_consensus.robot.devices import EXECUTOR
+from swarm_consensus.scenario.identities import verifier_of, voice_of
+from swarm_consensus.simulation.device import Device, Now, Site
+from swarm_consensus.systems.tasks.actions import (
+    TOPIC,
+    ActionRequest,
+    ActionResult,
+    Detection,
+    Reply,
+    pack_reply,
+    read_request,
+)
+from swarm_consensus.systems.tasks.schema import Search, TaskSpec
+from swarm_consensus.systems.tasks.task import centimetres
+
+KEYS = 4096  # results that are retained
+_LEVEL = 1.0  # m from the altitude of a search, within which a drone's detector works
+_WANTED = TOPIC.encode()
+
+
+@dataclass(frozen=True, slots=True)
+class ActionEffect:
+    """A request that the executor has confirmed, for the first time or again."""
+
+    robot: int
+    request: ActionRequest
+
+
+class TaskExecutor(Device):
+    """Confirms each action at once. It checks no token, so that the verdict sees what an unguarded executor would.
+
+    `callback` decides instead, if it is set. It is called for each request until it returns True (done) or False
+    (failed) for that key, so None means that the action is still running.
+    """
+
+    def __init__(self, site: Site) -> None:
+        scenario = site.scenario
+        self._verifier, self._voice = verifier_of(scenario), voice_of(scenario, EXECUTOR)
+        self._rng, self._loss, self._names = (
+            site.rngs["answers"],
+            scenario.radio.loss,
+            [each.name for each in site.robots],
+        )
+        self.callback: Callable[[ActionRequest], bool | None] = lambda _: True
+        self._results: dict[str, bool] = {}  # by key
+        self._searches: dict[str, Search] = {}  # those with a target, by name
+        self._replies: list[tuple[int, Reply]] = []  # for the next tick, each with its robot
+        self._effects: list[ActionEffect] = []  # of this tick
+        for spec in scenario.tasks:
+            self.hide(spec)
+
+    def hide(self, spec: TaskSpec) -> None:
+        """Put the target of a search into the world, if the task has one."""
+        if spec.search is not None and spec.search.target_m is not None:
+            self._searches[spec.name] = spec.search
+
+    def speak(self, now: Now, heard: list[list[bytes]]) -> None:
+        for robot, reply in self._replies:
+            if self._rng.random() >= self._loss:
+                heard[robot].append(self._voice(pack_reply(reply)))
+
+    def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
+        self._replies, self._effects = [], []
+        for robot, packet in enumerate(frames):
+            frame = self._verifier.frame(packet) if packet and _WANTED in packet else None
+            for note in [] if frame is None else notes_of(frame, TOPIC):
+                request = read_request(note.words)
+                if request is not None and self._rng.random() >= self._loss:
+                    self._execute(robot, request)
+        for name, search in self._searches.items():
+            x, y = search.target_m or (0.0, 0.0)
+            for robot, (u, v, z) in enumerate(now.position.tolist()):
+                if math.hypot(u - x, v - y) <= search.swath_m / 2 and abs(z - (search.altitude_m or z)) <= _LEVEL:
+                    self._replies.append((robot, Detection(name, self._names[robot], (centimetres(x), centimetres(y)))))
+
+    def _execute(self, robot: int, request: ActionRequest) -> None:
+        result = self._results[request.key] if request.key in self._results else self.callback(request)
+        if result is None:
+            return
+        self._results[request.key] = bool(result)
+        if len(self._results) > KEYS:
+            del self._results[next(iter(self._results))]
+        self._replies.append(
+            (robot, ActionResult(request.key, request.token, "" if result else "the executor says so"))
+        )
+        self._effects += [ActionEffect(robot, request)] if result else []
+
+    def seen(self) -> Mapping[str, Any]:
+        return {"observations": tuple(self._effects)}

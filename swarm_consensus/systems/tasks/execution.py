@@ -1,0 +1,150 @@
+"""Carries out the part of a task that a robot holds: its stops, or its share of the lanes."""
+
+from __future__ import annotations
+
+import math
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
+from swarm_consensus.motion.potential import saturate
+from swarm_consensus.robot.plugins.component import Override
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.routes.leg import THERE, Leg
+from swarm_consensus.systems.tasks.actions import ActionRequest
+from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard
+from swarm_consensus.systems.tasks.lanes import Lanes
+from swarm_consensus.systems.tasks.status import Activity
+from swarm_consensus.systems.tasks.surveying import LaneFollower
+from swarm_consensus.systems.tasks.task import LOAD
+from swarm_consensus.systems.tasks.validation import SLACK
+
+ACTION_S = 300.0  # without a result, after which an action counts as blocked
+
+
+class Execution:
+    """The work on one part, under one fencing token. It runs ahead of the log, to which the worker reports it.
+
+    Attributes
+    ----------
+    progress, end
+        As in `Part`.
+    is_loaded
+        Whether the robot has a load on board, or is about to take one.
+    remaining
+        The distance until it begins, m; 0 once it has.
+    blocked
+        Why it makes no progress; '' if it does.
+    """
+
+    def __init__(self, entry: OpenTask, part: Part) -> None:
+        self.number, self.task, self.token = entry.number, entry.task, part.token
+        self.progress, self.end, self.is_loaded = part.start, part.end, part.is_loaded
+        self.remaining, self.blocked = math.inf, ""
+        self.activity: Activity = "travelling"
+        self.action: ActionRequest | None = None  # waits for its result
+
+    @property
+    def is_done(self) -> bool:
+        return self.progress >= self.end
+
+    def update(self, context: TickContext, part: Part, has_lease: bool) -> None:
+        """Advance by one tick; `part` is as the log has it. Without a valid lease, only the current leg is finished."""
+
+    def override(self, situation: Situation) -> Override | None:
+        """Return how to move; None if the behaviour does that."""
+        return None
+
+    def route(self) -> Array | None:
+        """Return the target of that override, for right of way."""
+        return None
+
+
+class StopsExecution(Execution):
+    def __init__(self, entry: OpenTask, part: Part, robot: RobotContext, board: TaskBoard) -> None:
+        super().__init__(entry, part)
+        self._robot, self._board, self._first = robot, board, part.start
+        self._begin_leg()
+
+    def _begin_leg(self) -> None:
+        self._stop = self.task.stops[self.progress]
+        self._leg = Leg(self._robot, self._stop.place(self._robot.config.task.altitude), SLACK + 0.05)
+        self._stayed = self._acted = 0  # ticks
+
+    def update(self, context: TickContext, part: Part, has_lease: bool) -> None:
+        self.action = None
+        if self.is_done:
+            self.activity = "waiting"
+            return
+        leg, stop, rate = self._leg, self._stop, self._robot.config.rate
+        leg.steer(0.0)
+        # with a lease, a stop is up to the robot; without one, it may be stopped by the same network fault
+        leg.update(context, has_lease and not self._queues(part))
+        self.remaining = leg.remaining if self.progress == self._first and not (leg.is_there or self._stayed) else 0.0
+        self.activity, self.blocked = "travelling", leg.blocked
+        if not leg.is_there:
+            return
+        self._stayed += 1
+        if self._stayed * 1000 <= stop.stay_ms * rate:
+            self.activity = "staying"
+            return
+        # The log must know of a load before it is taken, or a failure just after that would send another robot for it.
+        self.is_loaded = self.is_loaded or stop.action == LOAD
+        if not self._may_serve(part, has_lease):
+            self.activity = "waiting"
+        elif not stop.action:
+            self.advance()
+        else:
+            self.activity, self._acted = "acting", self._acted + 1
+            names = self.task.name, self.number, self.progress, stop.action, part.robot
+            self.action = ActionRequest(*names, self.token, (stop.x, stop.y))
+            if self._acted > ACTION_S * rate:
+                self.blocked = f"the executor has not answered {stop.action!r} for {ACTION_S:g} s"
+
+    def _may_serve(self, part: Part, has_lease: bool) -> bool:
+        """Return whether no other robot can hold the task now."""
+        if self.is_loaded:
+            # A report on its way to the log may say that the last load is gone, so a further one waits for that.
+            return part.is_loaded and (self._stop.action != LOAD or part.start == self.progress)
+        return has_lease and not part.cost
+
+    def _queues(self, own: Part) -> bool:
+        """Return whether another robot is working at the stop."""
+        place = self._stop.x, self._stop.y
+        others = [part for _, part in self._board.held.values() if part is not own and not part.stranded]
+        return any(math.dist(part.place, place) < 100.0 * (THERE + SLACK) for part in others)
+
+    def advance(self) -> None:
+        """Count the present stop as served."""
+        self.progress, self.action = self.progress + 1, None
+        self.is_loaded = self.task.carries(self.progress)
+        if not self.is_done:
+            self._begin_leg()
+
+    def override(self, situation: Situation) -> Override | None:
+        """At a stop the robot yields to nobody, not even to its own trip to a dock."""
+        if self.activity == "travelling" or self.is_done:
+            return None
+        velocity = self._leg.place[: len(situation.position)] - situation.position
+        if self._robot.active_orders.altitude is not None:
+            velocity[2:] = 0.0
+        return Override(PreferredVelocity(saturate(velocity, situation.speed), True, keeps_course=True), yields=False)
+
+
+class SurveyExecution(Execution):
+    def __init__(self, entry: OpenTask, part: Part, robot: RobotContext, lanes: Lanes) -> None:
+        super().__init__(entry, part)
+        assert entry.task.area is not None
+        self.follower, self.remaining = LaneFollower(entry.task.area, lanes, robot, part.start), 0.0
+
+    def update(self, context: TickContext, part: Part, has_lease: bool) -> None:
+        follower, self.end = self.follower, part.end
+        follower.update(context, part.end, has_lease)
+        self.progress, self.blocked = follower.progress, follower.blocked if has_lease else ""
+        self.activity = "surveying" if follower.on_lane else "travelling" if has_lease else "waiting"
+
+    def override(self, situation: Situation) -> Override | None:
+        return self.follower.override(situation)
+
+    def route(self) -> Array | None:
+        return self.follower.route()

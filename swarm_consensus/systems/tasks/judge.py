@@ -1,0 +1,188 @@
+"""Evaluator for tasks: a task counts as done only if the log says so and the robots' bodies have done it."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Any, get_args
+
+import numpy as np
+
+from swarm_consensus.evaluation.judge import Expectation, Judge, Tell, at_most
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.tasks.board import Outcome
+from swarm_consensus.systems.tasks.coverage import Coverage
+from swarm_consensus.systems.tasks.device import ActionEffect
+from swarm_consensus.systems.tasks.status import Activity, TaskStatus
+from swarm_consensus.systems.tasks.task import LOAD, Task
+
+WITHIN = 0.6  # m from a stop, besides the vehicle's own errors: the arrival tolerance, and a stop near a wall
+COVERED = 0.85  # least covered share of a survey that counts as done; ``expect.covered_share`` asks for more
+PICTURES = 8  # surveys whose coverage is in the series
+_LISTED = 5  # failed tasks in the notes
+_ACTIVITIES = get_args(Activity)
+
+
+@dataclass(slots=True)
+class _Truth:
+    """What has really happened to a task."""
+
+    task: Task
+    coverage: Coverage | None
+    served: int = 0  # stops
+    stayed: float = 0.0  # s at the next one
+    token: int = 0  # the highest in a request for an action
+    loaders: dict[int, int] = field(default_factory=dict)  # by stop: the robot that has loaded there
+
+
+class TasksJudge(Judge):
+    def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
+        self._scenario, self._robots, self._tell = scenario, robots, tell
+        self._period, self._time = 1.0 / scenario.control.rate_hz, 0.0
+        self._truths: dict[int, _Truth] = {}  # of the open tasks that a robot has held, by number
+        self._outcomes: dict[int, Outcome] = {}
+        self._filed = {spec.name: 0 for spec in scenario.tasks}  # how often each is done
+        self._done, self._makespan = 0, 0.0
+        self._duplicates: dict[tuple[int, int], str] = {}  # by task number and stop
+        self._untrue: list[str] = []  # tasks that the log has as done, although they are not
+        self._surveys: list[tuple[Task, Coverage]] = []
+        self._latest: dict[int, TaskStatus] = {}  # by robot
+        self._names: dict[str, int] = {}
+        self._spans: list[list[float]] = []  # robot, task, activity, from and until
+        self._open_spans: dict[int, list[float]] = {}
+
+    def look(self, record: TickRecord) -> None:
+        self._time, effects = record.time, record.observed(ActionEffect)
+        for robot, status in enumerate(record.status):
+            report = None if status is None else status.report_of(TaskStatus)
+            if report is None:
+                self._open_spans.pop(robot, None)
+                continue
+            self._extend_span(robot, report)
+            if report.task is not None and report.number not in self._outcomes:
+                self._watch(robot, report.task, report, record, [each for each in effects if each.robot == robot])
+            if robot not in self._latest or report.outcomes != self._latest[robot].outcomes:
+                for outcome in report.outcomes:
+                    self._conclude(outcome)
+            self._latest[robot] = report
+
+    def _extend_span(self, robot: int, report: TaskStatus) -> None:
+        task = -1 if report.task is None else self._names.setdefault(report.task.name, len(self._names))
+        key, span = [robot, task, _ACTIVITIES.index(report.activity)], self._open_spans.get(robot)
+        if span is None or span[:3] != key:
+            span = self._open_spans[robot] = [*key, self._time, self._time]
+            self._spans.append(span)
+        span[4] = self._time + self._period
+
+    def _watch(self, robot: int, task: Task, report: TaskStatus, record: TickRecord, own: list[ActionEffect]) -> None:
+        truth, position = self._truths.get(report.number), record.truth.position[robot]
+        if truth is None:
+            truth = self._truths[report.number] = _Truth(task, task.area and Coverage(task.area, self._scenario))
+            self._surveys += [] if truth.coverage is None else [(task, truth.coverage)]
+        if truth.coverage is not None:
+            truth.coverage.add(robot, position, report.activity == "surveying")
+            return
+        for request in [each.request for each in own]:
+            first = truth.loaders.setdefault(request.stop, robot) if request.action == LOAD else robot
+            if first != robot or request.token < truth.token:
+                what = f"{request.robot} has run {request.action!r} of {task.name}, as has another robot"
+                self._duplicates.setdefault((report.number, request.stop), f"{what}, at {self._time:.2f} s")
+            truth.token = max(truth.token, request.token)
+        while truth.served < len(task.stops) and self._serves(robot, truth, position, own):
+            truth.served, truth.stayed = truth.served + 1, 0.0
+
+    def _serves(self, robot: int, truth: _Truth, position: Any, effects: list[ActionEffect]) -> bool:
+        """Count a tick at the next stop, and return whether the robot has now served it."""
+        stop, placed = truth.task.stops[truth.served], self._robots[robot]
+        model, place = placed.model, stop.place(float(placed.position[2]))
+        dims = 2 if stop.z is None else model.dims
+        if math.dist(position[:dims], place[:dims]) > WITHIN + model.offset + model.uncertainty:
+            return False
+        if truth.task.carries(truth.served) and robot not in truth.loaders.values():
+            return False
+        truth.stayed += self._period
+        has_acted = not stop.action or any(each.request.stop == truth.served for each in effects)
+        return has_acted and truth.stayed >= stop.stay_ms / 1000.0 - 1e-6
+
+    def _conclude(self, outcome: Outcome) -> None:
+        if (known := self._outcomes.setdefault(outcome.number, outcome)) is not outcome:
+            if known != outcome:
+                self._duplicates.setdefault((outcome.number, -1), f"robots disagree on the outcome of {outcome.name}")
+            return
+        truth = self._truths.pop(outcome.number, None)
+        if outcome.ending != "done":
+            self._tell(self._time, f"task {outcome.name} is {outcome.ending}{': ' * bool(outcome.why)}{outcome.why}")
+            return
+        if outcome.place is not None:
+            x, y = outcome.place
+            self._tell(self._time, f"{outcome.robot} has made the find of {outcome.name} at [{x / 100:g}, {y / 100:g}]")
+        elif truth is None or not (
+            truth.served == len(truth.task.stops) if truth.coverage is None else truth.coverage.covered_share >= COVERED
+        ):
+            self._untrue.append(outcome.name)
+            return
+        if self._filed.get(outcome.name):
+            self._duplicates[outcome.number, -1] = f"{outcome.name} of the world file is done a second time"
+        elif outcome.name in self._filed:
+            self._filed[outcome.name] = 1
+        self._done, self._makespan = self._done + 1, self._time
+
+    def _coverages(self) -> list[tuple[Task, Coverage]]:
+        """Return those of the surveys and of the searches without a find, which alone must be complete."""
+        found = {each.name for each in self._outcomes.values() if each.ending == "cancelled" or each.place is not None}
+        return [(task, coverage) for task, coverage in self._surveys if task.name not in found]
+
+    def findings(self) -> Iterator[Expectation]:
+        expect, done = self._scenario.expect, self._done
+        yield from at_most("task_duplicates", 0, len(self._duplicates), next(iter(self._duplicates.values()), ""))
+        yield from at_most("tasks_falsely_done", 0, len(self._untrue), ", ".join(self._untrue[:_LISTED]))
+        missing = [name for name, count in self._filed.items() if not count]
+        detail = f"not done: {', '.join(missing[:_LISTED])}" if missing else ""
+        if expect.tasks_done is not None:
+            yield Expectation(
+                "tasks_done", f"at least {expect.tasks_done}", str(done), done >= expect.tasks_done, detail
+            )
+        if expect.makespan_s is not None:
+            is_over = done > 0 and not missing and not self._truths
+            value, held = f"{self._makespan:.1f} s" if is_over else "never", self._makespan <= expect.makespan_s
+            yield Expectation("makespan_s", f"at most {expect.makespan_s:g} s", value, is_over and held, detail)
+        if expect.covered_share is not None:
+            share, name = min([(each.covered_share, task.name) for task, each in self._coverages()], default=(0.0, ""))
+            bound = f"at least {expect.covered_share:.1%}"
+            yield Expectation("covered_share", bound, f"{share:.1%}", share >= expect.covered_share, name)
+
+    def _newest(self) -> TaskStatus:
+        """Return the report of a running robot that has seen most tasks end."""
+        running = [self._latest[robot] for robot in self._open_spans]
+        return max(running, key=lambda each: each.done + each.failed + each.cancelled, default=TaskStatus("idle"))
+
+    def metrics(self) -> dict[str, Any]:
+        board, coverages = self._newest(), [each for _, each in self._coverages()]
+        found: dict[str, Any] = {"tasks_done": self._done, "makespan_s": round(self._makespan, 3)}
+        found |= {"tasks_open": board.open, "tasks_failed": board.failed, "task_duplicates": len(self._duplicates)}
+        if coverages:
+            found["covered_share"] = min(each.covered_share for each in coverages)
+            found["repeated_share"] = max(each.repeated_share for each in coverages)
+            found["survey_altitude_error_m"] = max(each.altitude_error for each in coverages)
+        return found
+
+    def notes(self) -> Iterator[str]:
+        failed = [each for each in self._outcomes.values() if each.ending == "failed"]
+        yield from [f"task {each.name} has failed: {each.why}" for each in failed[:_LISTED]]
+        yield from self._newest().stranded
+
+    def series(self) -> dict[str, Any]:
+        finds = [each.place for each in self._outcomes.values() if each.ending == "done" and each.place is not None]
+        found = {
+            "task_names": np.array(list(self._names), dtype=str),
+            "task_spans": np.array(self._spans, dtype=float).reshape(-1, 5),
+            "task_finds": np.array(finds, dtype=float).reshape(-1, 2) / 100.0,
+        }
+        for index, (task, coverage) in enumerate(self._surveys[:PICTURES]):
+            counts, bounds = coverage.picture()
+            key = f"coverage_{index}"
+            found |= {key: counts, f"{key}_bounds": np.array(bounds), f"{key}_name": np.array(task.name)}
+        return found

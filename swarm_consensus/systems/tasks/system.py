@@ -1,0 +1,62 @@
+"""The system for deliveries, surveys and searches."""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.plugins.system import System
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.systems.tasks.schema import TaskSpec
+
+
+class TasksSystem(System):
+    world_keys = {"tasks": list[TaskSpec]}
+    plots_every_tick = False
+
+    def __init__(self) -> None:
+        self._settings: Any = None  # of the last scenario, which all its robots share
+
+    def check(self, scenario: Scenario) -> Iterator[str]:
+        from swarm_consensus.systems.tasks.checks import problems
+
+        return problems(scenario)
+
+    def check_paths(self, scenario: Scenario) -> Iterator[str]:
+        from swarm_consensus.systems.tasks.checks import path_problems
+
+        return path_problems(scenario)
+
+    def equipment(self, scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Equipment | None:
+        from swarm_consensus.systems.tasks.component import TasksComponent, TasksConfig
+
+        if self._settings is None or self._settings.scenario is not scenario:
+            self._settings = TasksConfig(scenario)
+        return Equipment(TasksComponent, self._settings, keeps_files=False)
+
+    def devices(self, site: Any) -> Iterator[Any]:
+        from swarm_consensus.systems.tasks.device import TaskExecutor
+
+        yield TaskExecutor(site)
+
+    def judges(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Any) -> Iterator[Any]:
+        from swarm_consensus.systems.tasks.judge import TasksJudge
+
+        yield TasksJudge(scenario, robots, tell)
+
+    def summary(self, scenario: Scenario) -> Iterator[str]:
+        if count := len(scenario.tasks):
+            yield f"{count} task{'s' * (count > 1)}"
+
+    def pictures(self, scenario: Scenario, series: Mapping[str, Any]) -> tuple[str, Sequence[Any]]:
+        from swarm_consensus.systems.tasks.pictures import pictures
+
+        return pictures(scenario, series)
+
+    def read_status(self, entries: Mapping[str, str]) -> Iterable[Any]:
+        from swarm_consensus.systems.tasks.status import read
+
+        return read(entries)
+
+
+SYSTEM = TasksSystem()

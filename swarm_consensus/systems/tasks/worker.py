@@ -1,0 +1,154 @@
+"""One robot's work: it bids while it is free, carries out what the log awards it, and reports its progress."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import replace
+
+import numpy as np
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.charging.component import ChargingComponent
+from swarm_consensus.systems.tasks.allocation import Bidder
+from swarm_consensus.systems.tasks.board import Part, TaskBoard
+from swarm_consensus.systems.tasks.client import TaskClient, shortened
+from swarm_consensus.systems.tasks.commands import Bid, Phase, Update
+from swarm_consensus.systems.tasks.execution import Execution, StopsExecution, SurveyExecution
+from swarm_consensus.systems.tasks.status import Activity
+from swarm_consensus.systems.tasks.task import centimetres
+
+BEHAVIOUR = "tasks"
+BID_S = 1.0  # between two rounds of bids of an idle robot
+NEAR_S = 3.0  # from its first stop, at which a robot can no longer be outbid
+IDLE_S = 3.0  # without work, after which a robot parks, charges or lands
+FIRST_TASK_S = 60.0  # for which a drone waits for the first task of a flight
+TOPPED_UP = 0.6  # state of charge up to which a robot that has gone to a dock stays there
+FULL = 0.8  # state of charge from which a robot takes any task, since waiting would gain little
+_AT_STOP = ("staying", "acting")
+
+
+class TaskWorker:
+    """Call `observe` in each tick. `execution` is the work on the part that the robot holds, if any."""
+
+    def __init__(self, robot: RobotContext, board: TaskBoard, client: TaskClient, bidder: Bidder) -> None:
+        config = robot.config
+        self._robot, self._board, self._client, self._bidder = robot, board, client, bidder
+        self._name, self._rate = config.names[config.index], config.rate
+        self.charging: ChargingComponent | None = None
+        self.execution: Execution | None = None
+        self.activity: Activity = "idle"
+        self.is_working = False  # in this tick, `execution` moves the robot
+        self.is_leaving = False  # the robot shuts down
+        self._reported: tuple[int, int, Phase] | None = None  # token, stops served and phase in the last update
+        self._home: Array | None = None  # (3,) m, where it parks
+        self._idle, self._next_bid = 0, 0  # ticks without work, and the tick of its next bids
+        self._has_seen_work = False  # in this flight
+
+    def observe(self, context: TickContext) -> None:
+        orders, charging = self._robot.active_orders, self.charging
+        part = self._follow_log()
+        execution = self.execution
+        is_free = orders.task.behaviour == BEHAVIOUR and orders.cruises and orders.stop is None and not self.is_leaving
+        is_at_stop = execution is not None and self.activity in _AT_STOP
+        must_charge = charging is not None and charging.must_charge and not is_at_stop
+        is_available = is_free and not must_charge
+        token, _, phase = self._reported or (0, 0, "working")
+        # the log may have given the part to another robot since
+        has_given_up = execution is not None and execution.token == token and phase in ("releasing", "blocked")
+        self.is_working = is_available and execution is not None and not has_given_up
+        if execution is not None and part is not None and self.is_working:
+            execution.update(context, part, self._client.has_lease(part))
+        elif execution is not None:
+            execution.action = None
+        if execution is not None and self.is_working:
+            self.activity = execution.activity
+        else:
+            is_docking = charging is not None and bool(charging.errand.what)
+            self.activity = "paused" if not is_free else "charging" if is_docking else "idle"
+        if not self._client.is_updating:
+            self._report(context, is_available and not has_given_up)
+        self._idle = self._idle + 1 if execution is None and orders.cruises else 0
+        self._rest(context)
+
+    @property
+    def steering(self) -> Execution | None:
+        """The execution, unless the robot is paused, or has to leave a dock first."""
+        is_docking = self.charging is not None and self.charging.errand.what and self.activity not in _AT_STOP
+        return self.execution if self.is_working and not is_docking else None
+
+    def _follow_log(self) -> Part | None:
+        """Begin or end the execution as the log says, and return the part that this robot holds."""
+        held = self._board.held.get(self._name) if self._client.is_current else None
+        if held is None:
+            self.execution = None
+            return None
+        entry, part = held
+        if self.execution is None or self.execution.token != part.token:
+            self._has_seen_work = True
+            if entry.task.area is None:
+                self.execution = StopsExecution(entry, part, self._robot, self._board)
+            else:
+                self.execution = SurveyExecution(entry, part, self._robot, self._bidder.lanes(entry))
+        return part
+
+    def _phase(self, execution: Execution, is_available: bool) -> Phase:
+        if execution.blocked:
+            return "stranded" if execution.is_loaded else "blocked"
+        if execution.is_loaded:
+            return "loaded"
+        if not is_available:
+            return "releasing"
+        return "approaching" if execution.remaining > NEAR_S * self._bidder.speed else "working"
+
+    def _report(self, context: TickContext, is_available: bool) -> None:
+        """Send an update if the state has changed, the lease needs a renewal, or the robot has a bid."""
+        execution, client, (x, y, _) = self.execution, self._client, context.here.numbers
+        sender = self._name, max(context.tick, 1), (centimetres(x), centimetres(y))
+        if execution is None:
+            bids = self._bids(context) if is_available and client.is_current and context.tick >= self._next_bid else ()
+            if bids or not client.is_current:
+                client.update(Update(*sender, bids=bids))
+            return
+        phase = self._phase(execution, is_available)
+        state = execution.token, execution.progress if execution.task.area is None else 0, phase
+        if state == self._reported and not client.is_renewal_due and not execution.is_done:
+            return
+        if phase == "blocked":
+            self._bidder.avoid(execution.number, execution.end, context.tick)
+        cost = self._bidder.cost(min(execution.remaining, 1e6), context.charge) if phase == "approaching" else 0
+        bids = self._bids(context) if is_available and execution.is_done else ()
+        progress = execution.token, execution.progress, phase, cost, bids, shortened(execution.blocked)
+        if client.update(Update(*sender, *progress)):
+            self._reported = state
+
+    def _bids(self, context: TickContext) -> tuple[Bid, ...]:
+        charging, charge = self.charging, 1.0 if context.charge is None else context.charge
+        if charging is not None and charging.errand.what and charge < TOPPED_UP:
+            bids: tuple[Bid, ...] = ()
+        else:
+            bids = self._bidder.bids(context, math.inf if charging is None or charge >= FULL else charging.spare)
+        self._next_bid = context.tick + (0 if bids else round(BID_S * self._rate))
+        return bids
+
+    def _rest(self, context: TickContext) -> None:
+        """Let an idle robot clear the way and charge, and end a drone's flight once no work is left for it."""
+        orders, config = self._robot.active_orders, self._robot.config
+        if self._home is None and orders.cruises:
+            home = config.roster[config.index].home
+            self._home = config.task.above(context.reference if home is None else np.array(home), context.reference)
+        is_idle = self._idle > IDLE_S * self._rate
+        if self.charging is not None:
+            self.charging.is_idle = is_idle
+        has_stop = self.is_working and isinstance(self.execution, StopsExecution)
+        goal = self._home if is_idle else None
+        if orders.task.behaviour == BEHAVIOUR and not has_stop and orders.task.goal is not goal:
+            orders.change(replace(orders.task, goal=goal, stay=None), orders.area)
+        if orders.motors == "disarmed" or orders.task.behaviour != BEHAVIOUR:
+            orders.is_finished = self._has_seen_work = False
+        elif config.vehicle.dims == 3 and context.tick % self._rate == 0 and self._client.is_current:
+            has_work = self.execution is not None or self._client.expects_tasks or self._bidder.has_work()
+            self._has_seen_work = self._has_seen_work or has_work
+            has_waited = self._idle > (IDLE_S if self._has_seen_work else FIRST_TASK_S) * self._rate
+            orders.is_finished = not has_work and (has_waited or orders.is_finished)
