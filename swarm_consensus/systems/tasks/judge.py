@@ -108,11 +108,11 @@ class TasksJudge(Judge):
         return has_acted and truth.stayed >= stop.stay_ms / 1000.0 - 1e-6
 
     def _conclude(self, outcome: Outcome) -> None:
-        if (known := self._outcomes.setdefault(outcome.number, outcome)) is not outcome:
-            if known != outcome:
+        if outcome.number in self._outcomes:
+            if self._outcomes[outcome.number] != outcome:
                 self._duplicates.setdefault((outcome.number, -1), f"robots disagree on the outcome of {outcome.name}")
             return
-        truth = self._truths.pop(outcome.number, None)
+        self._outcomes[outcome.number], truth = outcome, self._truths.pop(outcome.number, None)
         if outcome.ending != "done":
             self._tell(self._time, f"task {outcome.name} is {outcome.ending}{': ' * bool(outcome.why)}{outcome.why}")
             return

@@ -35,7 +35,7 @@ from swarm_consensus.systems.tasks.task import NAME, STOPS, Area, Task, TaskStop
 SLACK = 0.25  # m, from a stop to the nearest point that the robot can reach
 CORNERS = 200  # most corners of a survey, with its holes
 REACHED = 0.9  # least share of a survey's area that its lanes must cover
-_SIGNED = 190  # bytes that an operator's signature and the log entry add to a task
+_ENTRY, _SIGNED = 48, 226  # bytes that a log entry adds to a task, without and with an operator's signature
 _SPEC = msgspec.inspect.type_info(TaskSpec)
 
 
@@ -53,7 +53,8 @@ class TaskValidator:
 
     def __init__(self, scenario: Scenario) -> None:
         self._scenario, self.names = scenario, robot_names(scenario)
-        self.largest = (scenario.agreement or Agreement()).message_bytes - _SIGNED  # bytes of an encoded task
+        around = _SIGNED if scenario.operators else _ENTRY
+        self.largest = (scenario.agreement or Agreement()).message_bytes - around  # bytes of an encoded task
         self._spaces: dict[tuple[VehicleModel, int], shapely.Geometry] = {}
 
     @cached_property
@@ -195,11 +196,10 @@ class TaskValidator:
         for mobility in self._eligible(task) if altitude else ():
             if why := self._altitude_objection(mobility, altitude):
                 yield f"{path}.altitude_m is {altitude:g}, {why}"
-        if (count := lane_count(area)) > MOST_LANES:
-            repair = "widen the swath, or divide the area"
-            yield f"{path}.swath_m is {area.swath_cm / 100:g}, which makes {count} lanes, at most {MOST_LANES}; {repair}"
-        lanes = self.lanes(task)
-        if not lanes.count or lanes.covered_share < REACHED:
+        if (count := lane_count(area)) > MOST_LANES or (count := (lanes := self.lanes(task)).count) > MOST_LANES:
+            what = f"which makes {count} lanes, must make at most {MOST_LANES}"
+            yield f"{path}.swath_m is {area.swath_cm / 100:g}, {what}; widen it, or divide the area"
+        elif not lanes.count or lanes.covered_share < REACHED:
             share = f"of which the robots can reach only {lanes.covered_share:.0%}, must be {REACHED:.0%}"
             yield f"{path}.polygon_m is an area {share}; move it inside bounds_m, or leave parts out with holes_m"
 
