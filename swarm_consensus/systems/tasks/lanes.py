@@ -8,10 +8,11 @@ edge, a *patch* runs along that edge. Every robot derives the same lanes, so the
 from __future__ import annotations
 
 import math
-from typing import Any
+from typing import TypeAlias
 
 import numpy as np
 import shapely
+from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.systems.tasks.task import EXTENT, Area
@@ -22,6 +23,8 @@ _DETOUR = 3.0  # assumed length of a way that an obstacle blocks, over that of t
 _TRIED = 6  # nearest lane ends that are tested for obstacles
 _SHORTENED = 12  # longest ways that 2-opt tries to replace
 _ANGLES = 24  # longest edges whose directions are tried
+_MM, _LINE = 0.001, 2**44
+Stretches: TypeAlias = NDArray[np.int64]
 
 
 def best_angle(shape: shapely.Geometry, swath: float) -> float:
@@ -31,20 +34,18 @@ def best_angle(shape: shapely.Geometry, swath: float) -> float:
     longest = edges[np.argsort(-_norm(edges), kind="stable")[:_ANGLES]]
 
     def cost(angle: float) -> float:
-        turned = _turned(shape, -angle)
-        if (rows := _row_count(turned, swath)) > MOST_LANES:
-            return 1e12 * rows
-        lanes = _spans(turned, *_rows(turned, swath))
-        return float((lanes[:, 1, 0] - lanes[:, 0, 0] + 3.0 * swath).sum())
+        rows = _Rows(_turned(shape, -angle), swath)
+        if rows.count > MOST_LANES:
+            return 1e12 * rows.count
+        return float((np.diff(rows.spans(1, 0.49)) * _MM + 3.0 * swath).sum())
 
     return float(min(np.unique(np.arctan2(longest[:, 1], longest[:, 0]).round(6) % np.pi).tolist(), key=cost))
 
 
 def lane_count(area: Area) -> int:
     """Return the number of lanes without obstacles; beyond `MOST_LANES` only a lower bound, which is quick to find."""
-    turned, swath = _turned(area.shape, -1e-6 * area.angle_urad), area.swath_cm / 100.0
-    rows = _row_count(turned, swath)
-    return rows if rows > MOST_LANES else len(_spans(turned, *_rows(turned, swath)))
+    rows = _Rows(_turned(area.shape, -1e-6 * area.angle_urad), area.swath_cm / 100.0)
+    return rows.count if rows.count > MOST_LANES else len(rows.spans(1, 0.49))
 
 
 class Lanes:
@@ -58,23 +59,25 @@ class Lanes:
         The progress at those points, (count, 2), from 0 to `EXTENT`.
     length
         Of the lanes and the ways between them, m.
+    covered_share
+        The share of the area that the lanes cover, apart from the obstacles that `free` surrounds.
     """
 
     def __init__(self, area: Area, free: shapely.Geometry) -> None:
-        self._shape, self._free, self._swath = area.shape, free, area.swath_cm / 100.0
-        angle, swath = 1e-6 * area.angle_urad, self._swath
-        near = free.intersection(self._shape.convex_hull.buffer(2.0 * swath, join_style="mitre"))
-        shape, self._near = _turned(self._shape, -angle), _turned(near, -angle)
-        shapely.prepare(self._near)
-        rows, spacing = _rows(shape, swath)
-        wanted = shapely.linestrings(_spans(shape, rows, spacing))
-        lanes = _pieces(self._within(wanted), 0.0)
-        closed = _pieces(shapely.difference(wanted[~shapely.covers(self._near, wanted)], self._near), swath)
-        closed[:, :, 0] += (0.25 * swath, -0.25 * swath)  # the footprint reaches beyond the end of a lane
-        edges = np.concatenate([closed + np.array([0.0, side * spacing]) for side in (-0.5, 0.5)])
-        patches = _pieces(self._within(shapely.linestrings(edges)), 0.5 * swath)
-        patches = patches[shapely.dwithin(shape, shapely.linestrings(patches), 0.25 * swath)]
-        tour = self._with_patches(self._shortened(self._nearest_first(lanes)), patches[: MOST_LANES // 4])
+        angle, swath, shape = 1e-6 * area.angle_urad, area.swath_cm / 100.0, area.shape
+        self._swath, self._corner = swath, np.array(shape.bounds[:2])
+        rows, self._free = _Rows(_turned(shape, -angle), swath), _turned(free, -angle)
+        shapely.prepare(self._free)
+        wanted, allowed = rows.spans(1, 0.49), rows.inside(self._free)
+        lanes = _overlap(2, wanted, allowed)
+        closed = _longer(_overlap(1, wanted, lanes[:, ::-1]), swath)
+        closed += np.multiply((1, -1), round(0.25 * swath / _MM))  # the footprint reaches beyond the end of a lane
+        patches = _overlap(3, _overlap(1, closed - _LINE, closed + _LINE), allowed, rows.spans(0, 0.25))
+        patches = _longer(patches, 0.5 * swath)[: MOST_LANES // 4]
+        self.covered_share = self._share(rows, np.concatenate((lanes, patches)), allowed)
+        tour = rows.segments(lanes)
+        if len(tour) <= MOST_LANES:  # a survey with more is refused
+            tour = self._with_patches(self._shortened(self._nearest_first(tour)), rows.segments(patches))
         steps = np.zeros((len(tour), 2))
         steps[1:, 0], steps[:, 1] = self._ways(tour[:-1, 1], tour[1:, 0]), _norm(tour[:, 1] - tour[:, 0])
         self.count, self.length = len(tour), float(steps.sum())
@@ -88,7 +91,7 @@ class Lanes:
     def point(self, progress: float) -> Array:
         """Return where work goes on at this progress, (2,) m. Between two lanes, that is the start of the second."""
         if not self.count:
-            return np.array(self._shape.bounds[:2])
+            return self._corner
         lane = min(self.lane_at(progress), self.count - 1)
         (first, last), (start, end) = self.marks[lane], self.ends[lane]
         return np.asarray(start + (end - start) * min(max((progress - first) / max(last - first, 1), 0.0), 1.0))
@@ -99,31 +102,28 @@ class Lanes:
         near = starts[np.abs(starts - progress) * self.length < min(2.0 * self._swath, 0.01 * self.length) * EXTENT]
         return int(near[np.abs(near - progress).argmin()]) if len(near) else progress
 
-    @property
-    def covered_share(self) -> float:
-        """The share of the area that the lanes cover, apart from the obstacles that `free` surrounds. Slow."""
+    def _share(self, rows: _Rows, flown: Stretches, free: Stretches) -> float:
+        """Estimate `covered_share` along the lines. A lane covers its own line and the two beside it."""
         outlines = shapely.polygons(shapely.get_exterior_ring(shapely.get_parts(self._free)))
-        wanted = self._shape.difference(shapely.union_all(outlines).difference(self._free))
-        covered = shapely.union_all(shapely.buffer(shapely.linestrings(self.ends), 0.5 * self._swath))
-        return float(wanted.intersection(covered).area / wanted.area) if self.count and wanted.area else 0.0
-
-    def _within(self, lines: Any) -> Any:
-        """Return the parts of the lines that are in the free space."""
-        lines, cut = lines.copy(), ~shapely.covers(self._near, lines)
-        lines[cut] = shapely.intersection(lines[cut], self._near)
-        return lines
+        obstacles = _overlap(1, rows.inside(outlines), free[:, ::-1])
+        wanted = _overlap(1, rows.inside(rows.shape), obstacles[:, ::-1])
+        flown = flown + np.multiply((-1, 1), round(0.5 * self._swath / _MM))
+        covered = _overlap(2, wanted, _overlap(1, flown - _LINE, flown, flown + _LINE))
+        return float(np.diff(covered).sum() / max(np.diff(wanted).sum(), 1))
 
     def _ways(self, starts: Array, ends: Array) -> Array:
         """Estimate the lengths of the ways between points, m."""
         pairs = np.stack(np.broadcast_arrays(starts, ends), axis=1)
-        along = pairs[:, 1] - pairs[:, 0]
-        # a way between neighbouring lanes may graze the obstacle at which both end
-        is_open = shapely.covers(self._near, shapely.linestrings(pairs)) | (_norm(along) < 2.0 * self._swath)
-        return np.asarray(_norm(along) * np.where(is_open, 1.0, _DETOUR))
+        ways = _norm(pairs[:, 1] - pairs[:, 0])
+        far = np.flatnonzero(
+            ways >= 2.0 * self._swath
+        )  # a way to the next lane may graze the obstacle at which both end
+        ways[far[~shapely.covers(self._free, shapely.linestrings(pairs[far]))]] *= _DETOUR
+        return ways
 
     def _nearest_first(self, lanes: Array) -> Array:
         """Order lanes by always taking the nearest end next, which sweeps each convex part back and forth."""
-        points, order = lanes.reshape(-1, 2), [0, 1][: 2 * len(lanes)]
+        points, order = np.asfortranarray(lanes.reshape(-1, 2)), [0, 1][: 2 * len(lanes)]
         taken = np.zeros(len(points))
         for left in range(len(points) - 2, 0, -2):
             taken[order[-2:]] = math.inf
@@ -177,34 +177,53 @@ def _turned(shape: shapely.Geometry, angle: float) -> shapely.Geometry:
     return shapely.transform(shape, lambda points: points @ _rotation(angle))
 
 
-def _row_count(shape: shapely.Geometry, swath: float) -> int:
-    _, south, _, north = shape.bounds
-    return 0 if shape.is_empty else max(1, math.ceil((north - south) / ((1.0 - OVERLAP) * swath) - 1e-3))
+class _Rows:
+    """The strips of a shape, along x. Line 2 i + 1 is the middle of strip i, and the even lines are the strips' edges.
+
+    Stretches of lines are intervals of whole numbers, (k, 2): `_LINE` times the line's number, plus x in millimetres.
+    """
+
+    def __init__(self, shape: shapely.Geometry, swath: float) -> None:
+        self.shape = shape
+        west, self._south, _, north = (0.0,) * 4 if shape.is_empty else shape.bounds
+        self.count = max(1, math.ceil((north - self._south) / ((1.0 - OVERLAP) * swath) - 1e-3))
+        self._west, self._half = west - 10.0 * swath, 0.5 * max(north - self._south, _MM) / self.count
+
+    def _cuts(self, shape: shapely.Geometry, reach: float) -> Stretches:
+        """Return the stretches along which each edge of a shape is within `reach` strips of a line."""
+        points, ring = shapely.get_coordinates(shapely.get_rings(shapely.get_parts(shape)), return_index=True)
+        points = (points - (self._west, self._south)) / (_MM, self._half)
+        (x, y), (u, v) = points[:-1][ring[:-1] == ring[1:]].T, points[1:][ring[:-1] == ring[1:]].T
+        bands = np.minimum(y, v) - 2.0 * reach, np.maximum(y, v) + 2.0 * reach
+        first, last = np.ceil(bands).clip(0, 2 * self.count + 1).astype(np.int64)
+        edge = np.repeat(np.arange(len(x)), last - first)
+        line = np.arange(len(edge)) + (last - (last - first).cumsum())[edge]
+        share = (line + np.array([[-2.0], [2.0]]) * reach - y[edge]) / np.where(v == y, 1e-12, v - y)[edge]
+        along = np.rint(x[edge] + share.clip(0.0, 1.0) * (u - x)[edge]).clip(0, _LINE // 2).astype(np.int64)
+        return np.sort(along + _LINE * line, axis=0).T
+
+    def inside(self, shape: shapely.Geometry) -> Stretches:
+        """Return the stretches of all lines that are inside a shape."""
+        return np.sort(self._cuts(shape, 0.0)[:, 0]).reshape(-1, 2)
+
+    def spans(self, parity: int, reach: float) -> Stretches:
+        """Return the stretches of the even or odd lines that have a part of the shape within `reach` strips."""
+        found = np.concatenate((self._cuts(self.shape, reach), self.inside(self.shape)))
+        gap = np.array((0, round(2.0 * self._half / _MM)))  # shorter ones are flown through
+        return _longer(_overlap(1, found[found[:, 0] // _LINE % 2 == parity] + gap) - gap, 0.0)
+
+    def segments(self, stretches: Stretches) -> Array:
+        """Return the ends of stretches, (k, 2, 2) m."""
+        line, along = np.divmod(stretches, _LINE)
+        return np.stack((self._west + _MM * along, self._south + self._half * line), axis=2)
 
 
-def _rows(shape: shapely.Geometry, swath: float) -> tuple[Array, float]:
-    """Return the y of the middle of each strip, and the strips' width, m."""
-    (_, south, _, north), count = shape.bounds, _row_count(shape, swath)
-    spacing = (north - south) / count if count else swath
-    return south + spacing * (np.arange(count) + 0.5), spacing
+def _overlap(least: int, *sets: Stretches) -> Stretches:
+    """Return where at least so many stretches overlap. A reversed stretch counts as minus one."""
+    places, event = np.unique(np.concatenate(sets).ravel(), return_inverse=True)
+    depth = np.bincount(event, np.tile((1.0, -1.0), len(event) // 2), len(places)).cumsum()
+    return np.asarray(places[np.diff(depth >= least, prepend=False)].reshape(-1, 2))
 
 
-def _spans(shape: shapely.Geometry, rows: Array, spacing: float) -> Array:
-    """Return the stretches of each row along which its strip touches the shape, (k, 2, 2) m."""
-    west, _, east, _ = shape.bounds
-    strips = shapely.box(west - 1.0, rows - 0.49 * spacing, east + 1.0, rows + 0.49 * spacing)
-    parts, row_of = shapely.get_parts(shapely.intersection(strips, shape), return_index=True)
-    bounds, found = shapely.bounds(parts), []
-    for y, start, end in sorted(np.column_stack((rows[row_of], bounds[:, ::2]))[shapely.area(parts) > 0.0].tolist()):
-        if found and found[-1][1] == y and start < found[-1][2] + spacing:
-            found[-1][2] = max(found[-1][2], end)
-        else:
-            found.append([start, y, end, y])
-    return np.array(found).reshape(-1, 2, 2)
-
-
-def _pieces(lines: Any, shortest: float) -> Array:
-    """Return the parts of lines along x that are longer than `shortest`, (k, 2, 2) m, rounded and in order."""
-    bounds = shapely.bounds(shapely.get_parts(lines)).round(3)
-    bounds = bounds[bounds[:, 2] - bounds[:, 0] > shortest]
-    return np.asarray(bounds[np.lexsort((bounds[:, 0], bounds[:, 1]))].reshape(-1, 2, 2))
+def _longer(stretches: Stretches, length: float) -> Stretches:
+    return np.asarray(stretches[(stretches[:, 1] - stretches[:, 0]) * _MM > length])
