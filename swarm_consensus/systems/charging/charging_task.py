@@ -36,9 +36,10 @@ from swarm_consensus.systems.charging.docks import Rights
 from swarm_consensus.systems.charging.occupancy import Occupancy
 from swarm_consensus.systems.charging.reserve import AWAY, DETOUR, SLACK, leave_s, reserve
 from swarm_consensus.systems.charging.status import Permit
+from swarm_consensus.systems.charging.supply import AGAIN, FULL, SupplyMonitor
 
-FULL = 0.95  # state of charge at which a robot leaves
-AGAIN = 0.6  # state of charge at which a robot that could not leave, e.g. when halted, charges again
+EARLY = 0.15  # state of charge below full from which an idle robot charges early
+PAUSE_S = 5.0  # between two early visits; up to twice as long, by robot index
 GAIN = 1.5  # 1/s, proportional gain towards the target
 EDGE = 0.5  # m outside a dock's edge at which a robot waits to enter
 NEAR = 0.1  # m, arrival tolerance
@@ -132,12 +133,24 @@ class ChargingPlanner:
         self.knows = False  # whether a battery reading has ever arrived
         self._charge = 1.0  # latest state of charge
         self._plan: list[str] = list(rights.config.tour_of(config.index))  # queues to visit, in order
+        self.is_idle = False  # the robot may charge early
+        self.spare = inf  # J above the reserve
+        self._is_early = False  # the present visit is optional
+        self._next_early = 0  # tick before which no optional visit starts
+        self._uncontested = 0  # last tick in which no robot waited for a slot
+        self._supply = SupplyMonitor(config.battery, rights.config, config.rate)
+        self._docked: int | None = None  # the dock to which the robot presents its token
         self._leaving = False
         self._started = False
         self._since: int | None = None  # first tick
         self.occupancy = Occupancy(config, rights, fleet)
         self._entered: int | None = None  # the dock that the robot last found room on
-        self._blocked = [0] * len(self.docks)  # per dock: slots known to be blocked by lost robots
+        self._blocked = [0] * len(self.docks)  # per dock: slots known to be blocked by lost robots, or without power
+
+    @property
+    def must_charge(self) -> bool:
+        """Whether the robot is on a visit that is not optional."""
+        return bool(self._plan) and not self._is_early
 
     def keep_to(self, fence: Array) -> None:
         """Recompute paths and dock exits for a geofence, (m, 2) m."""
@@ -154,7 +167,10 @@ class ChargingPlanner:
         apart = np.sqrt(((self.middle - place) ** 2).sum(axis=1))
         on = [dock for dock in range(len(self.docks)) if apart[dock] < self.keep[dock]]
         self.occupancy.remember(tick)
-        if neighbours.lost or any(self._blocked):
+        if self._supply.has_stalled(tick, self._docked if len(self._plan) == 1 else None, self._charge):
+            self._leaving = True
+        self._docked = None
+        if neighbours.lost or any(self._blocked) or self._supply.failed:
             self._blocked = [self._lost_places(dock, place, neighbours, view) for dock in range(len(self.docks))]
         self.rights.elsewhere = False
         self._since = tick if self._since is None else self._since
@@ -164,6 +180,7 @@ class ChargingPlanner:
         if on and self._may_have_had(tick):
             return self._stay(on[0])
         self._make_plan(apart, place)
+        self._charge_early(tick, apart)
         if self._plan and not (on or self._leaving):
             if not self.rights.keeps_turn:
                 self._reconsider(apart, neighbours)
@@ -174,15 +191,17 @@ class ChargingPlanner:
         self.rights.wanted, self.rights.charge = frozenset(self._wanted(place)), self._charge
         opened = self._opened(apart, on, neighbours, view)
         closed = tuple(dock for dock in range(len(self.docks)) if dock != opened)
-        return self._task(place, apart, on, opened, closed, neighbours)
+        task = self._task(place, apart, on, opened, closed, neighbours)
+        self._docked = None if task.token is None else task.token.dock
+        return task
 
     def _hears_most(self, neighbours: Neighbours) -> bool:
         """Return whether the robots that are not lost are a quorum."""
         return self._fleet.is_quorum(~neighbours.lost_bits)
 
     def _lost_places(self, dock: int, place: Array, neighbours: Neighbours, view: View) -> int:
-        """Return how many slots of a dock lost robots block; all of them if they block every path to it."""
-        if self._cut_off(place, self.middle[dock]):
+        """Return how many slots of a dock lost robots block; all if they block every path, or it has no power."""
+        if dock in self._supply.failed or self._cut_off(place, self.middle[dock]):
             return len(self.docks[dock].spots)
         return self.occupancy.blocked(dock, neighbours, view)
 
@@ -208,14 +227,38 @@ class ChargingPlanner:
 
     def _make_plan(self, apart: Array, place: Array) -> None:
         """Request a permit when the charge reaches the reserve; after a restart, resume a permit that is still held."""
+        spare = self._charge * self._battery.capacity - self.reserve(self._farthest(place, apart))
+        self.spare, self._is_early = spare if self.knows else inf, self._is_early and spare > 0.0 and bool(self._plan)
         if self._plan:
             return
         held = next((queue for queue, _ in self.rights.config.queues if self.rights.grant(queue)), None)
         started, self._started = self._started, True
         if held is not None and not started and self._charge < FULL:
             self._plan = [held]
-        elif self._charge * self._battery.capacity <= self.reserve(self._farthest(place, apart)):
+        elif spare <= 0.0:
             self._plan = [self._choose(apart)]
+
+    def _charge_early(self, tick: int, apart: Array) -> None:
+        """Start or give up the optional visit of an idle robot.
+
+        Such a robot never queues. So one that waits for longer than it takes to withdraw a request must charge.
+        """
+        rights, own = self.rights, self._config.index
+        if not self.is_idle or not any(set(rights.waiting(queue)) - {own} for queue, _ in rights.config.queues):
+            self._uncontested = tick
+        if self._is_early:
+            queues = rights.grant(self._plan[0]) is None and not self._is_free(self._plan[0])
+            if not self.is_idle or queues or tick - self._uncontested > rights.config.lease.delay_ticks:
+                self._leaving = True
+            self._next_early = tick + round(PAUSE_S * (1.0 + own * 0.618034 % 1.0) * self._config.rate)
+        elif self.is_idle and not self._plan and self._charge < self._supply.full - EARLY:
+            queue = self._choose(apart)
+            if self._next_early <= tick == self._uncontested and self._is_free(queue):
+                self._plan, self._is_early = [queue], True
+
+    def _is_free(self, queue: str) -> bool:
+        """Return whether a queue is known to have more usable slots than holders and waiters."""
+        return round(self.rights.load(queue) * self.rights.config.counts[queue]) < self._usable(queue)
 
     def _reconsider(self, apart: Array, neighbours: Neighbours) -> None:
         """Choose the least loaded dock, where docks have no waiting list; give up a claim only for a better dock.
@@ -228,13 +271,13 @@ class ChargingPlanner:
 
         def taken(queue: str, berths: tuple[tuple[int, int], ...]) -> float:
             bodies = sum(int(there[:, dock].sum()) for dock in {dock for dock, _ in berths})
-            return max(self.rights.load(queue), bodies / len(berths))
+            return inf if berths[0][0] in self._supply.failed else max(self.rights.load(queue), bodies / len(berths))
 
         share = {queue: taken(queue, berths) for queue, berths in self.rights.config.queues}
         near = {queue: min(apart[dock] for dock, _ in berths) for queue, berths in self.rights.config.queues}
         best = min(share, key=lambda queue: (share[queue], near[queue]))
         held = next((queue for queue in share if self.rights.grant(queue)), None)
-        self._plan = [best if held is None or share[held] >= 1.0 > share[best] else held]
+        self._plan = [best if held is None or share[held] >= 1.0 > share[best] or share[held] == inf else held]
 
     def reserve(self, way: float) -> float:
         """Return the charge, J, at which to request a permit when the farthest dock is `way` metres away."""
@@ -243,20 +286,22 @@ class ChargingPlanner:
         return reserve(self._battery, self.docks, robots, self._pace, way, self._frozen, sum(self._blocked), permits)
 
     def _avoid_blocked_queue(self, apart: Array) -> None:
-        """Switch queues if lost robots block every slot of the current one."""
-        touring = self.rights.config.tour_of(self._config.index)
-        if not touring and self._usable(self._plan[0]) <= 0:
+        """Switch queues if the current one has no usable slot, or if the robot is next in it and another is free."""
+        own, queue = self._config.index, self._plan[0]
+        is_next = own in self.rights.waiting(queue)[:1] and self._is_free(self._choose(apart))
+        if not self.rights.config.tour_of(own) and (is_next or self._usable(queue) <= 0):
             self._plan = [self._choose(apart)]
 
     def _shut_out(self, queue: str, neighbours: Neighbours, view: View) -> bool:
-        """Return whether lost robots block the permit's dock while another dock of the same queue has a slot."""
+        """Return whether the permit's dock is blocked or without power while another of the same queue has a slot."""
         grant = self.rights.grant(queue)
         if grant is None:
             return False
         dock, _ = self.rights.berth(queue, grant)
         others = {other for other, _ in dict(self.rights.config.queues)[queue]} - {dock}
         left = any(self._blocked[other] < len(self.docks[other].spots) for other in others)
-        return left and self._blocked[dock] > 0 and not self.occupancy.has_room(dock, grant.token, neighbours, view)
+        shut = self._blocked[dock] > 0 and not self.occupancy.has_room(dock, grant.token, neighbours, view)
+        return left and (shut or dock in self._supply.failed)
 
     def _usable(self, queue: str) -> int:
         """Return how many slots of a queue are not known to be blocked by lost robots."""
@@ -275,6 +320,8 @@ class ChargingPlanner:
 
     def _wanted(self, place: Array) -> list[str]:
         """Return the queues in which to wait or hold a permit, including a tour's next one once the robot is docked."""
+        if self._supply.all_failed and not self._leaving:
+            return []
         first = self.rights.grant(self._plan[0]) if self._plan else None
         if first is None:
             return self._plan[:1]
@@ -291,7 +338,7 @@ class ChargingPlanner:
         if here:
             last = len(self._plan) == 1
             done = self._charge >= FULL if last else self.rights.left(self._plan[1]) > 0
-            low = last and self._charge < AGAIN
+            low = last and self._charge < AGAIN and not self._is_early and on[0] not in self._supply.failed
             self._leaving = (self._leaving and not low) or done or (not last and self.rights.must_yield)
         elif not on and self._leaving:
             self._leaving = False
@@ -308,6 +355,8 @@ class ChargingPlanner:
         if grant is None or left <= self._leave:
             return None
         dock, _ = self.rights.berth(queue, grant)
+        if dock in self._supply.failed:
+            return None
         # a robot that starts at the edge of a dock has no claim to a slot
         is_in = dock in on and (dock == self._entered or apart[dock] <= self.docks[dock].reach)
         self._entered = dock if is_in or self.occupancy.has_room(dock, grant.token, neighbours, view) else None
@@ -331,8 +380,9 @@ class ChargingPlanner:
             return ChargingTask(f"leaves {self.docks[on[0]].name}", target, closed, turn=LEAVES)
         if not queue:
             return ChargingTask(closed=closed)
-        if grant is None:
-            return ChargingTask(f"waiting for {queue}", None, closed)
+        if grant is None or self.rights.berth(queue, grant)[0] in self._supply.failed:
+            dead = ", ".join(self.docks[dock].name for dock in self._supply.failed)
+            return ChargingTask(f"waiting for {queue}{f': no power at {dead}' if dead else ''}", None, closed)
         dock, number = self.rights.berth(queue, grant)
         name, spot = self.docks[dock].name, self._spot(dock, number, neighbours)
         if opened is None and apart[dock] < self.keep[dock] + EDGE:

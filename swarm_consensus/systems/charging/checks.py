@@ -23,10 +23,10 @@ from swarm_consensus.scenario.models import model_of, models_of, widest
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import start_gap
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.systems.charging.charging_task import FULL
 from swarm_consensus.systems.charging.configuration import claims_of, permits_of, ring
 from swarm_consensus.systems.charging.reserve import AWAY, SLACK, leave_s, reserve
 from swarm_consensus.systems.charging.schema import Claims, Dock
+from swarm_consensus.systems.charging.supply import FULL
 from swarm_consensus.systems.shared_log.configuration import lease_of
 from swarm_consensus.systems.shared_log.schema import Agreement, Permits
 

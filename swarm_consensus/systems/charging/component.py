@@ -12,6 +12,7 @@ from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.decoded_frame import note
+from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.network.kinds import DOCK, PacketHandler
 from swarm_consensus.robot.devices import Devices
 from swarm_consensus.robot.plugins.component import Override, Priority, SystemComponent
@@ -19,7 +20,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanner, ChargingTask, packed_token
-from swarm_consensus.systems.charging.dock_claims import DockClaims
+from swarm_consensus.systems.charging.dock_claims import CLAIM, DockClaims
 from swarm_consensus.systems.charging.docks import DockConfig, Rights
 from swarm_consensus.systems.charging.permits import DockPermits, check_stored
 from swarm_consensus.systems.charging.status import lease_reports
@@ -27,7 +28,11 @@ from swarm_consensus.systems.shared_log.component import LogComponent
 
 
 class ChargingComponent(SystemComponent):
-    """The docks arbitrate on their own; see `with_log` for leases from the replicated log."""
+    """The docks arbitrate on their own; see `with_log` for leases from the replicated log.
+
+    Another system may set `is_idle`. The robot then charges early on a slot that no other robot needs, and gives that
+    visit up as soon as `is_idle` is cleared.
+    """
 
     priority = Priority.ALWAYS
 
@@ -36,6 +41,7 @@ class ChargingComponent(SystemComponent):
         self._robot, self._devices = robot, Devices(config.trust)
         self.claims = None if settings is None else DockClaims(config.index, settings, self._devices)
         self.errand = ChargingTask()
+        self.is_idle = False
         self._tick = 0
         self._place: Array | None = None  # (2,) m, where the robot is
 
@@ -67,6 +73,16 @@ class ChargingComponent(SystemComponent):
         check_stored(semaphores)
         return client
 
+    @property
+    def spare(self) -> float:
+        """The energy above the reserve at which the robot must go to a dock, J; infinite while it is unknown."""
+        return self.charging.spare
+
+    @property
+    def must_charge(self) -> bool:
+        """Whether the robot is on a required visit to a dock: from reaching its reserve until it has left the dock."""
+        return self.charging.must_charge
+
     def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         claims, rate = self.claims, self._robot.config.rate
         return {} if claims is None else {DOCK: lambda packet: claims.take_answer(packet, self._tick // rate)}
@@ -76,13 +92,17 @@ class ChargingComponent(SystemComponent):
         if self.claims is not None:
             self.claims.begin(tick)
 
+    def hear(self, sender: int, tick: int, message: Message) -> None:
+        if self.claims is not None and isinstance(message, Note) and message.topic == CLAIM:
+            self.claims.overhear(sender, message)
+
     def observe(self, context: TickContext) -> None:
         fence, stays = self._robot.geofence.corners, self._robot.active_orders.task.base == self._robot.config.index
         charge = 1.0 if stays else context.charge  # the base has its own power supply
         if fence is not self._fence:
             self._fence = fence
             self.charging.keep_to(fence)
-        self._place = context.reference[:2]
+        self._place, self.charging.is_idle = context.reference[:2], self.is_idle
         self.errand = self.charging.tick(context.tick, context.reference, charge, context.neighbours, context.view)
 
     def reason_to_hold(self) -> str | None:

@@ -22,6 +22,7 @@ from swarm_consensus.systems.charging.docks import Berth, DockConfig
 
 CLAIM = "claim"  # topic of requests to docks
 HURRY = 10.0  # back-off for a freed slot, in message delays at full charge; emptier robots claim first
+MISSED = 4  # renewal periods without a claim after which another robot has stopped waiting
 ASKED = 4  # maximum requests per frame
 _HEADER = len(DOCK) + 1  # prefix and dock number
 _encoder = msgspec.msgpack.Encoder()
@@ -52,6 +53,7 @@ class DockClaims:
         self._freed: dict[Berth, int] = {}  # tick at which this robot learned that another robot's slot is free
         self._released: dict[Berth, int] = {}  # version that this robot has irrevocably released
         self._sent: dict[tuple[int, str], tuple[int, Berth, int]] = {}  # tick, slot and version of the last request
+        self._asked: dict[tuple[int, int], tuple[int, int]] = {}  # by dock and robot: first and last tick of its claims
         self._holder: Holder | None = None
         self._tick = 0
 
@@ -76,6 +78,27 @@ class DockClaims:
             if known[slot].robot == NOBODY and old.robot not in (NOBODY, self._own):
                 self._freed[dock, slot] = self._tick
         self._last_reply[dock] = self._tick
+
+    def overhear(self, sender: int, note: Note) -> None:
+        """Note another robot's request. One that keeps claiming a dock without getting it is waiting."""
+        dock, request = read_note(note) or (0, None)
+        if isinstance(request, Claim) and 0 <= dock < len(self._known):
+            first, last = self._asked.get((dock, sender), (self._tick, self._tick))
+            goes_on = self._tick - last <= MISSED * self.config.lease.renew_ticks and not self._holds(dock, sender)
+            self._asked[dock, sender] = (first if goes_on else self._tick, self._tick)
+
+    def _holds(self, dock: int, robot: int) -> bool:
+        return any(held.robot == robot for held in self._known[dock])
+
+    def waiting(self, queue: str) -> list[int]:
+        """Return the other robots that have repeated a claim without success."""
+        renew = self.config.lease.renew_ticks
+        return [
+            robot
+            for (dock, robot), (first, last) in self._asked.items()
+            if dock == self._number[queue] and first + renew <= last >= self._tick - MISSED * renew
+            if not self._holds(dock, robot)
+        ]
 
     # current claims
 

@@ -6,7 +6,7 @@ compare-and-set (`dock_claims`). The planner in `charging_task` uses only the in
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
@@ -88,6 +88,10 @@ class Rights(Protocol):
 
     def load(self, queue: str) -> float:
         """Return the known number of holders and waiters per slot of a queue."""
+        ...
+
+    def waiting(self, queue: str) -> Sequence[int]:
+        """Return the robots that are known to wait for a slot; in order, if `keeps_turn`."""
         ...
 
     def out(self) -> tuple[int, ...]:

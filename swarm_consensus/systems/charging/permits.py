@@ -45,6 +45,10 @@ class DockPermits(LeaseClient):
         place = self.semaphores.places[queue]
         return (len(place.waiting) + len(place.grants)) / place.permits
 
+    def waiting(self, queue: str) -> list[int]:
+        """Return the robots in a queue, in order."""
+        return self.semaphores.places[queue].waiting
+
     def left(self, queue: str) -> int:
         """Return how many more ticks this robot may use its permit, by its own clock."""
         grant = self.valid_grant(queue, self._tick)

@@ -1,4 +1,4 @@
-"""The user's inputs on one robot. A command takes precedence over a goal, and both over the mission and docking.
+"""The user's inputs on one robot. In order of precedence: a command, a required visit to a dock, a goal, the mission.
 
 Operators' orders take precedence over all inputs, and the safety filter runs afterwards.
 """
@@ -22,6 +22,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.scenario.basics import LARGEST
+from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.external.goals import REPLACED, GoalProgress, GoalState, GoalTrip, unreachable
 from swarm_consensus.systems.external.status import ExternalStatus
 
@@ -100,6 +101,13 @@ class ExternalControl(SystemComponent):
         self._arrived = False  # at its last goal
         self.progress: GoalProgress | None = None  # towards the last goal
 
+    def complete(self) -> None:
+        self._charging = self._robot.components.find(ChargingComponent)
+
+    @property
+    def _must_charge(self) -> bool:
+        return self._charging is not None and self._charging.must_charge
+
     def refusal(self, goal: Goal) -> str:
         """Return why the robot would reject a goal now; '' if it would accept it."""
         context = self._context
@@ -159,7 +167,12 @@ class ExternalControl(SystemComponent):
             return None
         if self._command is not None:
             return self._follow(self._command, heading_of(context.odometry.orientation), situation)
-        if self._trip is not None:
+        if self._must_charge:
+            if self._trip is not None:
+                self._trip.restart()
+            if context.tick - self._commanded >= self._settings.timeout + self._settings.release:
+                return None
+        elif self._trip is not None:
             override = self._trip.override(context, situation)
             if override is not None:
                 return override
@@ -191,7 +204,7 @@ class ExternalControl(SystemComponent):
     def route(self) -> Array | None:
         if self._plan is not None and self._context is not None and self._follows_plan:
             return self._plan.rest(self._context.reference)
-        trip = self._trip
+        trip = None if self._must_charge else self._trip
         return None if self._command is not None or trip is None or trip.turns else trip.place[None, :2]
 
     def status(self) -> Mapping[str, Any]:

@@ -85,6 +85,10 @@ class GoalTrip:
     def __init__(self, progress: GoalProgress, context: TickContext, robot: RobotContext, patience: int) -> None:
         self.progress, self._robot, self._patience = progress, robot, patience
         self.place = _place(progress.goal, context.reference, robot)[: robot.config.vehicle.dims]
+        self.restart()
+
+    def restart(self) -> None:
+        """Forget the progress so far, because the robot is taken elsewhere."""
         self.turns = False  # it has reached the position
         self._mark: Array = self.place + math.inf  # the position or the heading at the last progress
         self._remaining = math.inf  # m, then
