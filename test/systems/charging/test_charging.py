@@ -195,10 +195,10 @@ def behind(reference: np.ndarray) -> tuple[float, float, float]:
 
 
 def drive(agent: Agent, at: Callable[..., object], charge: float, ticks: int, since: int = 1) -> list[np.ndarray]:
-    """Simulate a robot that tracks its setpoint exactly."""
+    """Simulate a robot that tracks its setpoint exactly. Its charge rises slowly, so that it stays on a dock."""
     path, place = [], (-6.0, 0.0, 0.06)
     for tick in range(since, since + ticks):
-        tick_input = replace(at(tick, place), charge=charge)
+        tick_input = replace(at(tick, place), charge=min(charge + 5e-5 * (tick - since), 1.0))
         status = agent.tick(tick_input).status
         assert status is not None
         place = behind(status.reference)
