@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import importlib.util
 import sys
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -16,9 +17,9 @@ from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, day, seconds
 from swarm_consensus.errors import InputError, SwarmError
 
 if TYPE_CHECKING:
-    from swarm_consensus.systems.operators.roles import Ruling
+    from swarm_consensus.systems.operators.roles import Body, Ruling
 
-_KEYS = "key folder (default: $SWARM_KEYS, else ~/.swarm/keys)"
+KEYS = "key folder (default: $SWARM_KEYS, else ~/.swarm/keys)"
 
 
 def add_coordination(subcommands: Any) -> None:
@@ -42,7 +43,7 @@ def add_coordination(subcommands: Any) -> None:
     for each in (log, locks, jobs):
         each.add_argument("source", metavar="DIR|ROBOT", help="run folder, finished or not; with --live, a robot")
         add_live(each)
-        each.add_argument("--keys", metavar="DIR", help=f"with --live: {_KEYS}")
+        each.add_argument("--keys", metavar="DIR", help=f"with --live: {KEYS}")
     _add_keys(subcommands.add_parser("keys", help="create and list the keys of robots and operators"))
     _add_command(subcommands.add_parser("command", help="send a signed operator order to the robots"))
     _add_journal(subcommands.add_parser("journal", help="show and verify the audit journal of operator orders"))
@@ -62,12 +63,12 @@ def _add_keys(parser: argparse.ArgumentParser) -> None:
     show.add_argument("names", nargs="+", metavar="NAME", help="robot or operator name")
     shown = actions.add_parser("list", help="list the keys in a folder")
     for each in (new, show, shown):
-        each.add_argument("--dir", metavar="DIR", help=_KEYS)
+        each.add_argument("--dir", metavar="DIR", help=KEYS)
     parser.set_defaults(command=_keys)
 
 
 def _add_authentication(parser: argparse.ArgumentParser, simulation: str) -> None:
-    parser.add_argument("--keys", metavar="DIR", help=_KEYS)
+    parser.add_argument("--keys", metavar="DIR", help=KEYS)
     parser.add_argument("--swarm", default="", metavar="NAME", help="swarm name in signatures (default: the world's)")
     seal = f"frame authentication; use simulated with '{simulation}' (default: identity)"
     parser.add_argument("--seal", choices=("identity", "group", "none", "simulated"), default="identity", help=seal)
@@ -84,14 +85,19 @@ def _add_command(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("order", nargs="+", metavar="ORDER", help="the order and its arguments")
     parser.add_argument("--to", nargs="+", default=(), metavar="ROBOT", help="target robots or groups (default: all)")
     parser.add_argument("--operator", required=True, metavar="NAME", help="operator whose key NAME.key signs the order")
+    add_sender(parser, "in a simulation: use this robot's radio topics")
+    parser.set_defaults(command=lambda args: send_orders(args, (), args.order, args.to))
+
+
+def add_sender(parser: argparse.ArgumentParser, robot: str) -> None:
+    """Add the options of `send_orders`, except ``--operator``. `robot` is the help for ``--robot``."""
     parser.add_argument(
         "--scenario", required=True, metavar="WORLD", help="world file that the robots run, or a world's name"
     )
     _add_authentication(parser, "swarm run")
-    parser.add_argument("--robot", default="", metavar="NAME", help="in a simulation: use this robot's radio topics")
+    parser.add_argument("--robot", default="", metavar="NAME", help=robot)
     parser.add_argument("--wait", type=seconds, default=15.0, metavar="S", help="reply timeout, s (default: 15)")
     add_link(parser)
-    parser.set_defaults(command=_command)
 
 
 def _add_journal(parser: argparse.ArgumentParser) -> None:
@@ -156,24 +162,28 @@ def _console(args: argparse.Namespace) -> int:
     return SUCCESS
 
 
-def _command(args: argparse.Namespace) -> int:
+def send_orders(
+    args: argparse.Namespace, bodies: Sequence[Body], words: Sequence[str] = (), to: Sequence[str] = ()
+) -> int:
+    """Sign and send `bodies` one by one, or else the order in `words`. Print the rulings; return the exit status."""
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.scenario.reading.find import find_world  # noqa: PLC0415
     from swarm_consensus.systems.operators.station import desk, said  # noqa: PLC0415
 
     keys = None if args.keys is None else Path(args.keys)
     scenario = find_world(args.scenario)
-    side = desk(scenario, args.operator, args.order, args.seal, keys, args.swarm, args.robot, args.to)
+    side = desk(scenario, args.operator, words, args.seal, keys, args.swarm, args.robot, to)
+    bodies = bodies if side.body is None else [side.body]
     check_ros()
-    from swarm_consensus.ros.station.ground_station import ask_once  # noqa: PLC0415 - ROS is optional
+    from swarm_consensus.ros.station.ground_station import ask_each  # noqa: PLC0415 - ROS is optional
 
     def announce(ruling: Ruling) -> None:
         sys.stdout.write(said(ruling) + "\n")
 
-    ruling = ask_once(side, args.robot, args.wait, announce, link_of(args, scenario))
-    if ruling is None:
+    rulings = ask_each(side, bodies, args.robot, args.wait, announce, link_of(args, scenario))
+    if len(rulings) < len(bodies):
         sys.stderr.write(f"swarm: no reply within {args.wait:g} s; the order may still take effect\n")
-    return SUCCESS if ruling is not None and ruling.allowed else FAILED
+    return SUCCESS if sum(each.allowed for each in rulings) == len(bodies) else FAILED
 
 
 def _journal(args: argparse.Namespace) -> int:

@@ -68,11 +68,11 @@ def live_log(args: argparse.Namespace, tables: Callable[[SharedLog, Scenario], S
     """Print tables of a robot's copy of the replicated log."""
     from swarm_consensus.systems.shared_log.live import believed, log_of  # noqa: PLC0415
 
-    reply = _query(args, args.source, "log")
+    reply = query(args, args.source, "log")
     with believed(reply):
         shown = tables(log_of(reply), reply.scenario)
     print_tables(*shown)
-    _print_status(reply)
+    print_status(reply)
     return SUCCESS
 
 
@@ -83,31 +83,31 @@ def live_journal(args: argparse.Namespace) -> int:
 
     if len(args.what) > 1:
         raise InputError([f"expected one robot; '{args.what[1]}' is an extra argument"])
-    reply = _query(args, args.what[0], "journal")
+    reply = query(args, args.what[0], "journal")
     with believed(reply):
         table, wrong = rulings_table(reply.scenario, {reply.robot: reply.asker.lines}), flaw(reply)
     print_tables(table)
     sys.stdout.write(f"{reply.robot}: {wrong or f'{len(reply.asker.lines)} lines, all signatures valid'}\n")
-    _print_status(reply)
+    print_status(reply)
     return FAILED if wrong else SUCCESS
 
 
-def _query(args: argparse.Namespace, robot: str, wanted: Wanted) -> Call:
+def query(args: argparse.Namespace, robot: str, wanted: Wanted) -> Call:
     """Query a robot and block until the reply is complete."""
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.systems.shared_log.live import call  # noqa: PLC0415
 
     keys = None if args.keys is None else Path(args.keys)
     seal: Seal = args.seal or "identity"
-    query = call(robot, args.live, wanted, seal, keys, args.swarm or "", int(time.time()))
+    asked = call(robot, args.live, wanted, seal, keys, args.swarm or "", int(time.time()))
     check_ros("--live")
     from swarm_consensus.ros.station.queries import ask  # noqa: PLC0415 - ROS is optional
 
-    ask(query, args.wait or WAIT_S)
-    return query
+    ask(asked, args.wait or WAIT_S)
+    return asked
 
 
-def _print_status(reply: Call) -> None:
+def print_status(reply: Call) -> None:
     """Print the robot's status, and a note on any replies that were rejected."""
     from swarm_consensus.systems.shared_log.live import refusals, standing  # noqa: PLC0415
 

@@ -33,6 +33,7 @@ from swarm_consensus.cli.play import add_play
 from swarm_consensus.cli.preflight import add_preflight
 from swarm_consensus.cli.replay import add_replay
 from swarm_consensus.cli.report import add_report
+from swarm_consensus.cli.tasks import add_task
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.run.options import Physics
 
@@ -93,6 +94,7 @@ def build_parser() -> argparse.ArgumentParser:
     add_report(subcommands.add_parser("report", help="write the HTML report of a run, or of flight records"))
     add_replay(subcommands)
     add_coordination(subcommands)
+    add_task(subcommands)
     add_fleet(subcommands)
     add_preflight(subcommands)
     _add_sweep(subcommands.add_parser("sweep", help="run a world with many seeds, without ROS"))

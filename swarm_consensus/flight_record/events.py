@@ -124,13 +124,22 @@ class MapRead(RecordedEvent, tag=7):
     most: Natural | None  # cells; None: the default
 
 
+class TextReceived(RecordedEvent, tag=8):
+    """A message on a text topic of a system."""
+
+    topic: str
+    text: str
+
+
 class SessionEnded(RecordedEvent, tag=6):
     """The node has shut down."""
 
     clean: bool  # it was told to leave, and no call has raised
 
 
-AnyEvent: TypeAlias = Booted | Ticked | Ordered | Switched | Queried | GoalChecked | MapRead | SessionEnded
+AnyEvent: TypeAlias = (
+    Booted | Ticked | Ordered | Switched | Queried | GoalChecked | MapRead | TextReceived | SessionEnded
+)
 
 
 def software() -> dict[str, str]:

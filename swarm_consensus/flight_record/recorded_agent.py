@@ -20,7 +20,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.messages import Goal, TickInput, TickOutput
-from swarm_consensus.robot.plugins.component import Switch
+from swarm_consensus.robot.plugins.component import Subscriber, Switch
 from swarm_consensus.robot.sortie.local_orders import LocalOrder
 
 _Result = TypeVar("_Result")
@@ -113,6 +113,9 @@ class RecordedAgent(Agent):
     def switches(self) -> Mapping[str, Switch]:
         return {name: partial(self._switch, name, switch) for name, switch in super().switches().items()}
 
+    def subscriptions(self) -> Mapping[str, Subscriber]:
+        return {name: partial(self._receive, name, handler) for name, handler in super().subscriptions().items()}
+
     def close(self) -> None:
         clean = self._was_told_to_leave and not self._has_raised
         try:
@@ -122,6 +125,9 @@ class RecordedAgent(Agent):
 
     def _switch(self, name: str, switch: Switch, on: bool) -> tuple[bool, str]:
         return self._call(events.Switched, (name, on), partial(switch, on))
+
+    def _receive(self, topic: str, handler: Subscriber, text: str) -> None:
+        self._call(events.TextReceived, (topic, text), partial(handler, text))
 
     def _check_goal(self, refusal: Callable[[Goal], str], goal: Goal) -> str:
         return self._call(events.GoalChecked, (goal,), partial(refusal, goal))

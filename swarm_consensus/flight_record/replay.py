@@ -174,7 +174,7 @@ class _Replay:
             during = "" if isinstance(event, Ticked | events.Booted) else f", in the next call ({type(event).__name__})"
             result.difference = f"{self._where}{during}: {difference}"
 
-    def _apply(self, event: AnyEvent) -> str:
+    def _apply(self, event: AnyEvent) -> str:  # noqa: PLR0912 - one case for each event
         agent = self._agent
         match event:
             case events.Booted():
@@ -188,6 +188,8 @@ class _Replay:
                     agent.order(order)
             case events.Switched():
                 agent.switches()[event.name](event.on)
+            case events.TextReceived():
+                agent.subscriptions()[event.topic](event.text)
             case events.Queried():
                 agent.answer(event.question, event.now)
             case events.GoalChecked():

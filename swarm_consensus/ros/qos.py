@@ -40,3 +40,5 @@ CLOCK = QosProfiles(control=_NEWEST, command=_COMMAND, air=_BURST, report=_REPOR
 LATCHED = _EXACT
 # Operator queries and their replies. A client that gets no reply retries.
 QUERIES = QoSProfile(history=HistoryPolicy.KEEP_LAST, depth=8, reliability=ReliabilityPolicy.BEST_EFFORT)
+# The text topics of systems. A burst of requests waits here while a tick runs.
+TEXTS = QoSProfile(history=HistoryPolicy.KEEP_LAST, depth=256, reliability=ReliabilityPolicy.RELIABLE)

@@ -119,6 +119,7 @@ _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "reserved_bytes": int,
     "value": lambda value: None if value is None else np.array(value, dtype=float).reshape(-1),
     "answer": lambda answer: None if answer is None else bytes(answer),
+    "publications": lambda topics: {str(name): [*map(str, texts)] for name, texts in topics.items()},
     "refused": lambda counts: {str(cause): int(count) for cause, count in counts.items()},
 }
 
@@ -140,6 +141,9 @@ class GuardedComponent(SystemComponent):
 
     def switches(self) -> Any:
         return self._call("switches", lambda found: self._guard_all(found, _reply, (False, "the system failed")))
+
+    def subscriptions(self) -> Any:
+        return self._call("subscriptions", lambda found: self._guard_all(found, _ignore, None))
 
     def observe(self, context: TickContext) -> None:
         """Update, and fetch the constraints at once: if that fails, the robot stops in this same tick."""

@@ -15,6 +15,7 @@ in ``plan``             nav_msgs/Path                      likewise: the user's 
 in ``goal_pose``        geometry_msgs/PoseStamped          likewise: a goal, also as the action ``navigate_to_pose``
 in ``asked``            std_msgs/UInt8MultiArray           an operator's query of the replicated log, if there is one
 out ``told``            std_msgs/UInt8MultiArray           one page of the log per query (docs/frames.md)
+in, out ``task/*``      std_msgs/String                    and other text topics of the world's systems (docs/ros.md)
 out ``cmd_vel``         geometry_msgs/TwistStamped, Twist  m/s forward, left, up; rad/s
 out ``tx``              std_msgs/UInt8MultiArray           one frame per tick
 out ``status``          diagnostic_msgs/DiagnosticArray    2 Hz
@@ -110,6 +111,7 @@ from swarm_consensus.ros.robot.tf import listen
 from swarm_consensus.ros.robot.transforms import WorldFrames
 from swarm_consensus.ros.stopwatch import Stopwatch
 from swarm_consensus.ros.switches import offer_switch
+from swarm_consensus.ros.text_topics import TextTopics
 from swarm_consensus.ros.ticks import tick_at
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.safety.reasons import Reason
@@ -197,6 +199,7 @@ class RobotNode(Node):
             self.create_service(Trigger, order, partial(self._order, order))
         for name, switch in agent.switches().items():
             offer_switch(self, name, switch)
+        self._texts = TextTopics(self, agent)
         if agent.answers:
             self._pages = self.create_publisher(UInt8MultiArray, "told", QUERIES)
             self.create_subscription(UInt8MultiArray, "asked", self._on_question, QUERIES, raw=True)
@@ -341,6 +344,7 @@ class RobotNode(Node):
             self._send(response, tick_input.tick)
         finally:
             gc.enable()
+        self._texts.publish()
         if self.reports is not None:
             self.reports.send(tick_input.tick)
         if self._external is not None:

@@ -15,8 +15,9 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import closing
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, cast, get_args
 
@@ -147,10 +148,15 @@ def run(arguments: list[str]) -> None:
             loop.run()
 
 
-def ask_once(
-    side: OperatorStation, robot: str, wait: float, tell: Callable[[Ruling], None], link: LinkSettings | None = None
-) -> Ruling | None:
-    """Send one request, and return the log's decision, or None if there is none within `wait` s.
+def ask_each(
+    side: OperatorStation,
+    bodies: Sequence[Body],
+    robot: str,
+    wait: float,
+    tell: Callable[[Ruling], None],
+    link: LinkSettings | None = None,
+) -> list[Ruling]:
+    """Send requests one by one, and return the log's decisions, up to the first that takes longer than `wait` s.
 
     Raises `KeyboardInterrupt` on SIGINT or SIGTERM.
     """
@@ -161,14 +167,15 @@ def ask_once(
             tell(ruling)
             if ruling.index:
                 final.append(ruling)
-                end()
+                timer.reset()
+                node.ask(bodies[len(final)]) if len(final) < len(bodies) else end()
 
-        node = GroundStation(side, robot, on_ruling, goals=False, link=link)
-        node.create_timer(wait, end)
+        node = GroundStation(replace(side, body=bodies[0]), robot, on_ruling, goals=False, link=link)
+        timer = node.create_timer(wait, end)
         return node
 
     visit(station)
-    return final[0] if final else None
+    return final
 
 
 def main() -> int:

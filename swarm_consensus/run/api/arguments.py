@@ -85,16 +85,17 @@ def _by_robot(value: Any, name: str, names: Sequence[str]) -> dict[int, Any]:
     if not isinstance(value, Mapping):
         example = f"{{{names[0]!r}: ...}}"
         raise InputError([f"{name} is of type {type(value).__name__}, must be a dictionary by robot: {example}"])
-    return {_index(key, name, names): each for key, each in value.items()}
+    return {robot_index(key, f"{name} has the key", names): each for key, each in value.items()}
 
 
-def _index(key: Any, name: str, names: Sequence[str]) -> int:
+def robot_index(key: Any, lead: str, names: Sequence[str]) -> int:
+    """Return the index for a robot's name or index, or raise an `InputError` that begins with `lead`."""
     if isinstance(key, str) and key in names:
         return names.index(key)
     if isinstance(key, Integral) and 0 <= int(key) < len(names):
         return int(key)
     expected = f"a robot's name or an index from 0 to {len(names) - 1}{nearest(str(key), names)}"
-    raise InputError([f"{name} has the key {key!r}, must be {expected}"])
+    raise InputError([f"{lead} {key!r}, must be {expected}"])
 
 
 def _path(value: Any, name: str) -> Any:

@@ -8,6 +8,7 @@ import time
 import weakref
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeAlias
 
@@ -26,7 +27,7 @@ from swarm_consensus.robot.messages import ExternalInput, Goal
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.plugins.component import Override, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
-from swarm_consensus.run.api.arguments import external_inputs, refused_goals, rows, velocities_by_robot
+from swarm_consensus.run.api.arguments import external_inputs, refused_goals, robot_index, rows, velocities_by_robot
 from swarm_consensus.run.api.state import SwarmState, state_of
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
@@ -38,6 +39,10 @@ from swarm_consensus.run.run_record import Run, RunRecord
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
+
+    from swarm_consensus.run.api.tasks import TaskRequests
+    from swarm_consensus.systems.tasks.actions import ActionRequest
+    from swarm_consensus.systems.tasks.listing import TaskRow
 
 Policy: TypeAlias = Callable[[Situation], ArrayLike | PreferredVelocity]
 
@@ -65,6 +70,14 @@ class Steering:
     def equipment(self) -> Equipment:
         """What connects a robot to this object, for `TickLoop`."""
         return Equipment(_SteeredRobot, self, keeps_files=False)
+
+    def guarded(self, executor: Callable[[ActionRequest], bool | None], request: ActionRequest) -> bool | None:
+        """Call the user's executor. If it raises, the action stays pending, and `error` keeps the exception."""
+        try:
+            return executor(request)
+        except Exception as error:
+            self.error = self.error or error
+            return None
 
     def preferred(self, robot: RobotContext, situation: Situation) -> PreferredVelocity | None:
         """Return a robot's preferred velocity, or None if it follows an operator, a charging trip or its mission."""
@@ -125,6 +138,9 @@ class Simulation:
     policy
         ``policy(situation)`` runs on every robot that `step` gives no velocity, in place of the mission's behaviour.
         It sees only that robot's `Situation`, and returns a world-frame velocity in m/s or a `PreferredVelocity`.
+    executor
+        ``executor(request)`` runs the actions of tasks, in place of the built-in one. It returns True if the action is
+        done, False if it has failed, or None to be asked again. Its result for a ``request.key`` is remembered.
     gui
         Show PyBullet's window.
 
@@ -162,12 +178,16 @@ class Simulation:
         duration: float | None = None,
         vehicle: str | None = None,
         policy: Policy | None = None,
+        executor: Callable[[ActionRequest], bool | None] | None = None,
         gui: bool = False,
     ) -> None:
         options = Options(world, robots, seed, physics=physics, duration=duration, gui=gui, vehicle=vehicle)
         if policy is not None and (not callable(policy) or isinstance(policy, type)):
             repair = "register a class with @behaviour(name), and name it in mission.behaviour"
             raise InputError([f"policy is {reprlib.repr(policy)}, must be a function of a Situation; {repair}"])
+        if executor is not None and not callable(executor):
+            raise InputError([f"executor is {reprlib.repr(executor)}, must be a function of an action's request"])
+        self._executor = executor
         self.scenario = resolve(options)
         self.period = 1.0 / self.scenario.control.rate_hz
         self._steering = Steering(policy)
@@ -178,6 +198,7 @@ class Simulation:
         release = weakref.finalize(self, engine.world.close)
         try:
             self._loop = TickLoop(engine, disks=disks, equipment=[self._steering.equipment])
+            self._requests = None if self._executor is None else self._new_requests()
         except BaseException:
             release()
             raise
@@ -187,7 +208,10 @@ class Simulation:
         self.state = state_of(self._loop, [None] * len(engine.robots))
 
     def reset(self, seed: int | None = None) -> SwarmState:
-        """Start again, with another seed if one is given. The same seed and inputs give the same run, to the bit."""
+        """Start again, with another seed if one is given. The same seed and inputs give the same run, to the bit.
+
+        Tasks that were submitted are forgotten; those of the world file and the executor stay.
+        """
         options = self._options if seed is None else replace(self._options, seed=seed)
         self.close()
         self._start(options)
@@ -232,11 +256,9 @@ class Simulation:
         SwarmError
             If the simulation is done or closed.
         Exception
-            Whatever the policy raised. Its robot has stopped for this step, which is complete.
+            Whatever the policy or the executor raised. Its robot has stopped for this step, which is complete.
         """
-        if self.done or not self._release.alive:
-            what = f"has reached its duration of {self.scenario.duration_s:g} s" if self.done else "is closed"
-            raise SwarmError(f"the simulation {what}; call reset() to start again")
+        self._require_running()
         steering, names = self._steering, self.state.names
         steering.velocities, steering.error = velocities_by_robot(velocities, names), None
         external = external_inputs(commands, plans, goals, self._loop.agents)
@@ -249,16 +271,26 @@ class Simulation:
             raise InputError(problems)
         self._tick(external)
         if is_first and (problems := refused_goals(external, self._loop)):
+            requests = self._requests
             self.reset()
+            if requests is not None:
+                self._tasks.take_over(requests)
             raise InputError(problems)
         if steering.error is not None:
             raise steering.error
         return self.state
 
+    def _require_running(self) -> None:
+        if self.done or not self._release.alive:
+            what = f"has reached its duration of {self.scenario.duration_s:g} s" if self.done else "is closed"
+            raise SwarmError(f"the simulation {what}; call reset() to start again")
+
     def _tick(self, external: Mapping[int, ExternalInput]) -> None:
         start = time.perf_counter()
         with deferred_interrupts() as interrupts:
             try:
+                if self._requests is not None:
+                    self._requests.hand_over()
                 outputs = self._loop.step(external)
             except BaseException:  # half a tick cannot be continued
                 self.close()
@@ -267,6 +299,39 @@ class Simulation:
         self._wall += time.perf_counter() - start
         if interrupts:
             raise KeyboardInterrupt
+
+    def submit(self, task: Mapping[str, Any]) -> None:
+        """Submit a task with the keys that it has in a world file. It reaches the log during the next steps.
+
+        Raises `InputError` if it is malformed, no robot can do it, its name is taken or too many tasks are open.
+        """
+        self._require_running()
+        self._tasks.submit(task)
+
+    def cancel(self, name: str) -> None:
+        """Cancel a task during the next steps. Raises `InputError` if none of that name is open or submitted."""
+        self._require_running()
+        self._tasks.cancel(name)
+
+    def tasks(self) -> list[TaskRow]:
+        """Return the open tasks, the last 100 that have ended, and those that have not reached the log."""
+        return self._tasks.rows()
+
+    def report_find(self, robot: str | int, place: ArrayLike | None = None) -> None:
+        """End a search with a robot's find at (x, y), m, or where it is. Raises `InputError` if it knows of none."""
+        self._require_running()
+        point = None if place is None else rows(place, "place", [(2,), (3,)], "x and y in m")
+        self._tasks.report_find(robot_index(robot, "robot is", self.state.names), point)
+
+    @property
+    def _tasks(self) -> TaskRequests:
+        self._requests = self._requests or self._new_requests()
+        return self._requests
+
+    def _new_requests(self) -> TaskRequests:
+        from swarm_consensus.run.api.tasks import TaskRequests  # noqa: PLC0415 - most worlds have no tasks
+
+        return TaskRequests(self._loop, self._executor and partial(self._steering.guarded, self._executor))
 
     def run(self) -> Verdict:
         """Step to the end with the policy, or else the mission, and return the verdict."""

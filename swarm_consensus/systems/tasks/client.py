@@ -10,10 +10,10 @@ from swarm_consensus.agreement.lease import Grantor, Holder, LeaseSettings
 from swarm_consensus.agreement.semaphore import PermitGrant, Place
 from swarm_consensus.errors import InputError
 from swarm_consensus.systems.tasks.board import OPEN, Part, TaskBoard
-from swarm_consensus.systems.tasks.commands import REASON, TASKS, Command, Expire, Fail, Submit, Update, pack
+from swarm_consensus.systems.tasks.commands import REASON, TASKS, Cancel, Command, Expire, Fail, Submit, Update, pack
 from swarm_consensus.systems.tasks.task import Task, pack_task
 
-REFUSALS = 8  # that are retained
+_UNSURE = "the log has not confirmed this; see `swarm task list` before you repeat it"
 _SKIPPED = 64  # tasks of the world file that are looked up in one tick
 
 
@@ -47,7 +47,7 @@ class TaskClient(LogClient):
         self._grantor, self._holder = Grantor(lease), Holder(lease)
         self._tick = -1
         self.queued: deque[Command] = deque()  # of this robot's user; the first may be in flight
-        self.refusals: deque[str] = deque(maxlen=REFUSALS)  # of those commands, by the log
+        self._replies: dict[Command, Callable[[str], None]] = {}  # for those commands
         self.begin_anew()
 
     def begin_anew(self) -> None:
@@ -83,14 +83,19 @@ class TaskClient(LogClient):
         self._updated = self._tick if is_sent else self._updated
         return is_sent
 
-    def queue(self, command: Command) -> None:
-        """Propose a command until it is applied or the robot restarts. Raises `InputError` if too many wait."""
+    def queue(self, command: Submit | Cancel, reply: Callable[[str], None]) -> None:
+        """Propose a command until it is applied or the robot restarts; `reply` then gets why it was refused, or ''.
+
+        Raises `InputError` if it waits already, or too many do.
+        """
         if len(self.queued) >= OPEN:
             raise InputError(
                 [f"{OPEN} requests wait for the log, which is the limit; is a majority of voters running?"]
             )
-        if command not in self.queued:
-            self.queued.append(command)
+        if command in self._replies:
+            raise InputError(["the same request waits for the log already"])
+        self.queued.append(command)
+        self._replies[command] = reply
 
     def act(self, leads: bool) -> None:
         board = self._board
@@ -139,6 +144,11 @@ class TaskClient(LogClient):
         for kind in [kind for kind, data in self._in_flight.items() if data == command]:
             del self._in_flight[kind]
             self.is_current = True
-            if kind == "queued":
-                self.queued.popleft()
-                self.refusals += [result.decode(errors="replace")] if result else []
+            if kind == "queued" and (reply := self._replies.pop(request := self.queued.popleft(), None)):
+                reply(result.decode(errors="replace") or _UNSURE * self._shows_no_effect(request))
+
+    def _shows_no_effect(self, command: Command) -> bool:
+        """An expired session also gives an empty result. A repetition could add a task that is long done again."""
+        if isinstance(command, Submit):
+            return not self._board.objection(command.tasks[0])
+        return isinstance(command, Cancel) and command.name in self._board.named

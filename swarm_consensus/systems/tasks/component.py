@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
@@ -17,11 +17,12 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.kinds import TASK, PacketHandler
 from swarm_consensus.robot.devices import EXECUTOR
-from swarm_consensus.robot.plugins.component import Override, SystemComponent
+from swarm_consensus.robot.plugins.component import Override, Subscriber, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.scenario import LARGEST, Scenario
 from swarm_consensus.systems.charging.component import ChargingComponent
+from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.tasks.actions import TOPIC, ActionRequest, ActionResult, read_reply
 from swarm_consensus.systems.tasks.allocation import Bidder
@@ -29,8 +30,10 @@ from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient, shortened
 from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Fail, Find, Submit
 from swarm_consensus.systems.tasks.execution import StopsExecution, SurveyExecution
+from swarm_consensus.systems.tasks.signed import SignedTasks, at
 from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.task import NAME, Task, centimetres
+from swarm_consensus.systems.tasks.topics import TaskTopics
 from swarm_consensus.systems.tasks.validation import TaskValidator
 from swarm_consensus.systems.tasks.worker import TaskWorker
 
@@ -53,7 +56,8 @@ class TasksConfig:
     def filed(self) -> list[tuple[int, Task]]:
         """The tasks of the world file, each with the tick from which it is due, in that order."""
         specs, rate = sorted(self.scenario.tasks, key=lambda spec: spec.at_s), self.scenario.control.rate_hz
-        return [(round(spec.at_s * rate), self.validator.parse(spec)) for spec in specs]
+        signed = {command.task for command in self.scenario.commands if command.order == "task"}
+        return [(round(spec.at_s * rate), self.validator.parse(spec)) for spec in specs if spec.name not in signed]
 
 
 class TasksComponent(SystemComponent):
@@ -68,7 +72,6 @@ class TasksComponent(SystemComponent):
         raft = log.config.settings
         lease = LeaseSettings(_LEASE * raft.election_ticks, _RENEWAL * raft.election_ticks, 0, raft.clock_drift)
         self._client = TaskClient(self.board, lease, settings.filed, self.validator.largest, self._objection)
-        self.refusals = self._client.refusals
         bidder = Bidder(robot, self.board, self.validator)
         self._worker = TaskWorker(robot, self.board, self._client, bidder)
         log.machines[TASKS], log.clients[TASKS] = self.board, self._client
@@ -79,6 +82,9 @@ class TasksComponent(SystemComponent):
         self._failed = 0  # token of the execution whose action has failed
         self.triggers: Sequence[Any] = ()  # of the camera, in this tick
         self._trigger_count = 0
+        self._topics = TaskTopics(self, config.rate)
+        if (operators := robot.components.find(OperatorsComponent)) is not None:
+            SignedTasks(operators.desk.machine, self.board, self._objection)
 
     def complete(self) -> None:
         self._worker.charging = self._robot.components.find(ChargingComponent)
@@ -90,15 +96,17 @@ class TasksComponent(SystemComponent):
 
     # Requests of the user
 
-    def submit(self, task: Task) -> None:
-        """Submit a task from `validator.parse`."""
+    def submit(self, task: Task, reply: Callable[[str], None] = lambda _: None) -> None:
+        """Submit a task from `validator.parse`. `reply` gets why the log has refused it, or ''."""
         waiting = [each.tasks[0] for each in self._client.queued if isinstance(each, Submit)]
         if why := self.board.objection(task, waiting):
             raise InputError([why])
-        self._client.queue(Submit((task,)))
+        self._client.queue(Submit((task,)), reply)
 
-    def cancel(self, name: str) -> None:
-        self._client.queue(Cancel(name[:NAME]))
+    def cancel(self, name: str, reply: Callable[[str], None] = lambda _: None) -> None:
+        if len(name) > NAME:
+            raise InputError([f"no open task has a name of more than {NAME} characters"])
+        self._client.queue(Cancel(name), reply)
 
     def report_find(self, place: Sequence[float] | None = None) -> None:
         """End the search that this robot works on, or else the oldest. `place` is [x, y], m; None: where it is."""
@@ -134,6 +142,13 @@ class TasksComponent(SystemComponent):
         else:
             execution.advance()
 
+    def subscriptions(self) -> Mapping[str, Subscriber]:
+        return self._topics.subscriptions()
+
+    def publications(self) -> Mapping[str, Sequence[str]]:
+        execution = self._worker.execution
+        return self._topics.publications("" if execution is None else execution.task.name)
+
     # The tick
 
     def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
@@ -150,6 +165,7 @@ class TasksComponent(SystemComponent):
 
     def begin(self, tick: int) -> None:
         self._tick, self.triggers = tick, ()
+        self._topics.begin(tick)
 
     def observe(self, context: TickContext) -> None:
         worker, self._context = self._worker, context
@@ -176,8 +192,7 @@ class TasksComponent(SystemComponent):
     def status(self) -> Mapping[str, Any]:
         board, execution = self.board, self._worker.execution
         stranded = [
-            f"task {entry.task.name} is stranded on {part.robot} at [{part.place[0] / 100:g}, {part.place[1] / 100:g}]: "
-            f"{part.stranded}"
+            f"task {entry.task.name} is stranded on {part.robot} {at(part.place)}: {part.stranded}"
             for entry, part in board.held.values()
             if part.stranded
         ]

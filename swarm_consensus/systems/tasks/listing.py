@@ -103,7 +103,7 @@ def read_board(folder: str | Path) -> TaskBoard:
     if scenario.operators:
         commands = Commands(founders(scenario), swarm_of(scenario), count=len(log.names), rate=log.rate)
         machines[COMMANDS] = commands
-        SignedTasks(commands, board, lambda _: [])
+        SignedTasks(commands, board, lambda _: "")
     log.replay(machines)
     return board
 

@@ -35,16 +35,16 @@ def at(place: Place) -> str:
 
 
 class SignedTasks:
-    """Makes itself the `OrderDelegate` of `commands`. `problems` returns why this robot finds a task impossible."""
+    """Makes itself the `OrderDelegate` of `commands`. `objection` returns why a task is impossible, or ''."""
 
-    def __init__(self, commands: Commands, board: TaskBoard, problems: Callable[[Task], list[str]]) -> None:
-        self._commands, self._board, self._problems = commands, board, problems
+    def __init__(self, commands: Commands, board: TaskBoard, objection: Callable[[Task], str]) -> None:
+        self._commands, self._board, self._objection = commands, board, objection
         self._is_ordered = False  # an order is being carried out, and its ruling will be journalled
         commands.delegate, board.on_change = self, self._journal
 
     def objection(self, order: Order) -> str:
         task = read_task(order.data) if order.action == "task" else None
-        return "" if task is None else "; ".join(self._problems(task))
+        return "" if task is None else self._objection(task)
 
     def title(self, order: Order) -> str:
         return f"{order.action} {name_in(order)[:NAME]}"

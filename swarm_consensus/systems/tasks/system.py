@@ -58,5 +58,18 @@ class TasksSystem(System):
 
         return read(entries)
 
+    def describe_entry(self, machine: str, data: bytes) -> str:
+        from swarm_consensus.systems.tasks.listing import describe
+
+        return describe(machine, data)
+
+    def order_data(self, scenario: Scenario, command: Any) -> bytes:
+        from swarm_consensus.systems.tasks.signed import cancellation, submission
+        from swarm_consensus.systems.tasks.validation import TaskValidator
+
+        if command.order == "cancel":
+            return cancellation(command.task).data
+        return submission(TaskValidator(scenario).parse(next(e for e in scenario.tasks if e.name == command.task))).data
+
 
 SYSTEM = TasksSystem()

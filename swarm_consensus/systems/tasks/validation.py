@@ -23,6 +23,7 @@ from swarm_consensus.scenario.checks.paths import ObstacleIndex, SiteConfig, sta
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import cruise_altitude
+from swarm_consensus.scenario.reading.degrees import InMetres
 from swarm_consensus.scenario.reading.form import problems as form_problems
 from swarm_consensus.scenario.reading.form import spell
 from swarm_consensus.scenario.roster import is_external, is_listed, names_of, robot_names
@@ -30,12 +31,13 @@ from swarm_consensus.scenario.world import top_of
 from swarm_consensus.systems.shared_log.schema import Agreement
 from swarm_consensus.systems.tasks.lanes import MOST_LANES, Lanes, best_angle, lane_count
 from swarm_consensus.systems.tasks.schema import Survey, TaskSpec
+from swarm_consensus.systems.tasks.signed import OVERHEAD
 from swarm_consensus.systems.tasks.task import NAME, STOPS, Area, Task, TaskStop, pack_task, read_task, task_of
 
 SLACK = 0.25  # m, from a stop to the nearest point that the robot can reach
 CORNERS = 200  # most corners of a survey, with its holes
 REACHED = 0.9  # least share of a survey's area that its lanes must cover
-_ENTRY, _SIGNED = 48, 226  # bytes that a log entry adds to a task, without and with an operator's signature
+_ENTRY = 48  # bytes that a log entry adds to a task that is not signed
 _SPEC = msgspec.inspect.type_info(TaskSpec)
 
 
@@ -53,7 +55,7 @@ class TaskValidator:
 
     def __init__(self, scenario: Scenario) -> None:
         self._scenario, self.names = scenario, robot_names(scenario)
-        around = _SIGNED if scenario.operators else _ENTRY
+        around = OVERHEAD if scenario.operators else _ENTRY
         self.largest = (scenario.agreement or Agreement()).message_bytes - around  # bytes of an encoded task
         self._spaces: dict[tuple[VehicleModel, int], shapely.Geometry] = {}
 
@@ -68,11 +70,24 @@ class TaskValidator:
             found |= {name: mobility for name in names if not is_external(scenario, name)}
         return found
 
+    def spec(self, content: Any, path: str = "task") -> TaskSpec:
+        """Check the keys and types of a submission, and convert positions in degrees. Raises `InputError`."""
+        metres = InMetres({"origin": msgspec.to_builtins(self._scenario.origin), "tasks": [content]})
+        _refuse(problem.replace("tasks[0]", path, 1) for problem in metres.problems)
+        _refuse(form_problems(metres.content["tasks"][0], _SPEC, path))
+        return msgspec.convert(metres.content["tasks"][0], TaskSpec)
+
+    def parse_live(self, content: Any, path: str = "task") -> Task:
+        """As `parse`, for a running swarm, which has no use for the keys of a simulation."""
+        spec = self.spec(content, path)
+        if spec.at_s or (spec.search is not None and spec.search.target_m is not None):
+            key = "at_s" if spec.at_s else "search.target_m"
+            raise InputError([f"{path}.{key} is only for a world file or a Simulation; remove it"])
+        return self.parse(spec, path)
+
     def parse(self, content: Mapping[str, Any] | TaskSpec, path: str = "task") -> Task:
         """Return the task for a submission with the keys of the world file, or raise `InputError`."""
-        if not isinstance(content, TaskSpec):
-            _refuse(form_problems(content, _SPEC, path))
-            content = msgspec.convert(content, TaskSpec)
+        content = content if isinstance(content, TaskSpec) else self.spec(content, path)
         _refuse(self.form_problems(content, path))
         task, survey = task_of(content), content.survey or content.search
         if task.area is not None and survey is not None and survey.angle_rad is None:

@@ -37,7 +37,7 @@ SEARCH = Task("hiker", area=Area(((0, 0, 400, 0, 0, 400),), 100, 0, is_search=Tr
 class Member:
     """A robot's order desk and both state machines. Whatever it proposes is committed at once."""
 
-    def __init__(self, problems: Callable[[Task], list[str]] | None = lambda _: []) -> None:
+    def __init__(self, problems: Callable[[Task], str] | None = lambda _: "") -> None:
         self.desk, self.board = OrderDesk(CONFIG, Trust(SWARM, "identity", (), PEOPLE), LARGEST), TaskBoard()
         if problems is not None:
             SignedTasks(self.desk.machine, self.board, problems)
@@ -95,7 +95,7 @@ def test_a_refusal_is_the_reason_of_the_ruling(body: Body, key: PrivateKey, why:
 
 
 @pytest.mark.parametrize(
-    ("problems", "why"), [(lambda _: ["it is in a wall"], "it is in a wall"), (None, "needs mission.behaviour: tasks")]
+    ("problems", "why"), [(lambda _: "it is in a wall", "it is in a wall"), (None, "needs mission.behaviour: tasks")]
 )
 def test_a_replica_with_another_world_denies_what_the_proposer_objected_to(problems: Callable, why: str) -> None:
     proposer, other = Member(problems), Member()
@@ -110,7 +110,7 @@ def test_the_largest_task_leaves_room_for_an_objection_and_a_larger_one_is_not_p
         return next(task for task in tasks if len(pack_task(task)) == size)
 
     number, room = 2**45, LARGEST - OVERHEAD  # a station numbers its requests by the time
-    robot = Member(lambda _: ["y" * 500])
+    robot = Member(lambda _: "y" * 500)
     assert robot.order(submission(padded(room)), number=number).why.startswith("y" * 16)
     assert robot.order(submission(padded(room + 8)), number=number + 1) is None
     assert robot.desk.refused == {"oversized": 1}
@@ -124,7 +124,7 @@ def test_endings_finds_and_stranded_loads_are_journalled_alike_from_a_snapshot_t
     other.machines.restore(robot.machines.snapshot())
     other.log = [*robot.log]
     for tick in (80, 90):
-        robot.say(Update("a", tick, (150, 200), 1, 1, "blocked", why="a wall"))
+        robot.say(Update("a", tick, (150, 200), 1, 1, "stranded", why="a wall"))
     assert (rows(robot.board)[0].state, rows(robot.board)[0].place_m) == ("stranded", (1.5, 2.0))
     robot.say(Find(2, "b", (25, 50)))
     robot.say(Fail(3, "no way"))

@@ -1,0 +1,158 @@
+"""``swarm task add``, ``cancel`` and ``list``."""
+
+# ruff: noqa: PLC0415 - lazy imports keep --help fast, and ROS is optional
+
+from __future__ import annotations
+
+import argparse
+import sys
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from swarm_consensus.cli.coordination import KEYS, add_sender, send_orders
+from swarm_consensus.cli.live import add_live, is_live, print_status, print_tables, query
+from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser
+from swarm_consensus.errors import InputError
+
+if TYPE_CHECKING:
+    from swarm_consensus.scenario import Scenario
+    from swarm_consensus.systems.operators.roles import Order
+
+
+def add_task(subcommands: Any) -> None:
+    parser = subcommands.add_parser("task", help="add, list and cancel the tasks of a swarm")
+    parser.description = "Add, list and cancel tasks. Exit status: 1 if the swarm refuses one or does not answer."
+    actions = parser.add_subparsers(dest="action", metavar="ACTION", required=True, parser_class=Parser)
+    add = actions.add_parser("add", help="check tasks, submit them to a running swarm and wait for the log")
+    add.add_argument("file", nargs="?", metavar="FILE", help="YAML or JSON: a task as in a world file, or a list")
+    add.add_argument("--name", help="without FILE: the name of a task with stops")
+    add.add_argument("--stop", dest="stops", action="append", type=_stop, metavar="X,Y[,Z][:ACTION]", help="repeatable")
+    add.add_argument("--priority", type=int, metavar="N", help="higher goes first (default: 0)")
+    add.add_argument("--to", dest="robots", nargs="+", metavar="ROBOT", help="robots or groups that may do it")
+    add.set_defaults(command=_add)
+    cancel = actions.add_parser("cancel", help="cancel open tasks of a running swarm")
+    cancel.add_argument("names", nargs="+", metavar="NAME", help="name of a task")
+    cancel.set_defaults(command=_cancel)
+    for each in (add, cancel):
+        each.add_argument("--operator", default="", metavar="NAME", help="signs, if the world has operators")
+        add_sender(each, "robot that takes unsigned requests (default: any); in a simulation, also signed ones")
+    shown = actions.add_parser("list", help="show the open and the recent tasks of a run or of a running robot")
+    shown.add_argument("source", metavar="DIR|ROBOT", help="run folder, finished or not; with --live, a robot")
+    shown.add_argument("--json", action="store_true", help="print the rows as JSON")
+    shown.add_argument("--keys", metavar="DIR", help=f"with --live: {KEYS}")
+    add_live(shown)
+    shown.set_defaults(command=_list)
+
+
+def _stop(text: str) -> dict[str, Any]:
+    place, _, action = text.partition(":")
+    try:
+        return {"at_m": [float(each) for each in place.split(",")], "action": action}
+    except ValueError:
+        raise argparse.ArgumentTypeError(f"'{text}' must be X,Y or X,Y,Z in m, optionally with :ACTION") from None
+
+
+def _world(name: str) -> Scenario:
+    from swarm_consensus.scenario.reading.find import find_world, load
+    from swarm_consensus.systems.tasks.listing import require_tasks
+
+    require_tasks(scenario := load(find_world(name)))
+    return scenario
+
+
+def _contents(args: argparse.Namespace) -> dict[str, Any]:
+    """Return the tasks as the user has written them, by their path in a message."""
+    from swarm_consensus.scenario.limits import read_text
+    from swarm_consensus.scenario.reading.text import read
+
+    given = {key: value for key in ("name", "stops", "priority", "robots") if (value := vars(args)[key]) is not None}
+    if bool(given) == (args.file is not None):
+        raise InputError(["give either a file of tasks, or --name with one --stop for each stop"])
+    content = given or read(read_text(Path(args.file)), args.file)[0]
+    if isinstance(content, list) and content:
+        return {f"{args.file}[{index}]": each for index, each in enumerate(content)}
+    return {"task" if given else f"{args.file}: task": content}
+
+
+def _add(args: argparse.Namespace) -> int:
+    from swarm_consensus.scenario.limits import PROBLEMS
+    from swarm_consensus.systems.tasks.board import TaskBoard
+    from swarm_consensus.systems.tasks.signed import submission
+    from swarm_consensus.systems.tasks.validation import TaskValidator
+
+    contents, scenario = _contents(args), _world(args.scenario)
+    validator, board, problems = TaskValidator(scenario), TaskBoard(), []
+    for path, content in contents.items():
+        try:
+            problems += [f"{path}: {why}"] if (why := board.add(0, validator.parse_live(content, path))) else []
+        except InputError as error:
+            problems += error.problems
+        if len(problems) >= PROBLEMS:
+            break
+    if problems:
+        raise InputError(problems)
+    return _send(args, scenario, "submit", [*contents.values()], [submission(e.task) for e in board.open.values()])
+
+
+def _cancel(args: argparse.Namespace) -> int:
+    from swarm_consensus.systems.tasks.signed import cancellation
+
+    requests = [{"name": name} for name in args.names]
+    return _send(args, _world(args.scenario), "cancel", requests, list(map(cancellation, args.names)))
+
+
+def _send(args: argparse.Namespace, scenario: Scenario, kind: str, requests: list[Any], orders: list[Order]) -> int:
+    """Send the signed `orders` or else the `requests`, and print each outcome."""
+    from swarm_consensus.ros.sim.runner import check_ros
+    from swarm_consensus.scenario.checks.fields import unknown_problems
+    from swarm_consensus.scenario.roster import robot_names
+    from swarm_consensus.systems.tasks.topics import PREFIX, REPLY
+
+    if args.operator:
+        return send_orders(args, orders)
+    if scenario.operators:
+        raise InputError([f"'{scenario.name}' has operators and takes only signed orders: add --operator NAME"])
+    if problems := list(unknown_problems("--robot is", args.robot or None, robot_names(scenario), "robot")):
+        raise InputError(problems)
+    check_ros("swarm task")
+    from swarm_consensus.ros.executor import visit
+    from swarm_consensus.ros.text_topics import TextRequester
+
+    accepted: list[bool] = []
+
+    def tell(reply: dict[str, Any]) -> None:
+        outcome = "accepted" if reply["accepted"] else f"refused: {reply['reason']}"
+        sys.stdout.write(f"{kind} {reply['name']}: {outcome}\n")
+        accepted.append(reply["accepted"])
+
+    robots = [args.robot] if args.robot else robot_names(scenario)
+    visit(partial(TextRequester, robots, (PREFIX + kind, REPLY), requests, args.wait, tell))
+    if len(accepted) < len(requests):
+        what = f"no reply about {requests[len(accepted)]['name']} within {args.wait:g} s; it may still take effect"
+        sys.stderr.write(f"swarm: {what}. Check ROS_DOMAIN_ID, and that a majority of the voters is running\n")
+    return SUCCESS if sum(accepted) == len(requests) else FAILED
+
+
+def _list(args: argparse.Namespace) -> int:
+    import msgspec
+
+    from swarm_consensus.systems.shared_log.live import believed
+    from swarm_consensus.systems.tasks.listing import board_from, read_board, rows, tasks_table
+
+    def show(board: Any) -> None:
+        if args.json:
+            sys.stdout.write(msgspec.json.encode(rows(board)).decode() + "\n")
+        else:
+            print_tables(tasks_table(board))
+
+    if not is_live(args):
+        show(read_board(args.source))
+        return SUCCESS
+    _world(args.live)
+    reply = query(args, args.source, "tasks")
+    with believed(reply):
+        show(board_from(reply.asker.state))
+    if not args.json:
+        print_status(reply)
+    return SUCCESS

@@ -1,0 +1,146 @@
+"""The tasks that a Python program gives to a `Simulation`."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any, TypeVar
+
+import msgspec
+
+from swarm_consensus.errors import UNREADABLE, InputError, nearest
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.run.memory import TickLoop
+from swarm_consensus.systems.operators.device import GroundStations, SimulatedStation
+from swarm_consensus.systems.operators.schema import CommandSpec
+from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.systems.tasks.actions import ActionRequest
+from swarm_consensus.systems.tasks.board import KEPT, TaskBoard
+from swarm_consensus.systems.tasks.component import TasksComponent
+from swarm_consensus.systems.tasks.device import TaskExecutor
+from swarm_consensus.systems.tasks.listing import TaskRow, require_tasks, rows
+from swarm_consensus.systems.tasks.schema import TaskSpec
+from swarm_consensus.systems.tasks.signed import cancellation, submission
+from swarm_consensus.systems.tasks.task import Task
+
+_HANDED = 4  # requests that one robot or station has at a time, and delays if it is cut off
+_Part = TypeVar("_Part")
+
+
+@dataclass(slots=True, eq=False)
+class _TaskRequest:
+    name: str
+    spec: TaskSpec | None = None  # None: a cancellation
+    task: Task | None = None
+    holder: Agent | SimulatedStation | None = None  # that proposes it
+
+
+def _part(agent: Agent, kind: type[_Part]) -> _Part:
+    found = agent.part(kind)
+    assert found is not None
+    return found
+
+
+class TaskRequests:
+    """Keeps each request until the log has ruled on it. Call `hand_over` before each tick.
+
+    A request goes to the leader, and to the next leader if that robot loses power. Where there are operators, a ground
+    station in range of all robots signs it as the first administrator whose key never expires.
+    """
+
+    def __init__(self, loop: TickLoop, executor: Callable[[ActionRequest], bool | None] | None) -> None:
+        require_tasks(loop.engine.scenario)
+        self._loop, devices = loop, loop.engine.devices
+        self._executor = next(each for each in devices if isinstance(each, TaskExecutor))
+        self._executor.callback = executor or self._executor.callback
+        self._stations = next((each for each in devices if isinstance(each, GroundStations)), None)
+        self._pending: list[_TaskRequest] = []
+        self._dropped: deque[TaskRow] = deque(maxlen=KEPT)  # tasks that have never been in the log
+
+    def take_over(self, other: TaskRequests) -> None:
+        """Take the pending requests of a simulation that was abandoned in its first tick."""
+        self._pending = [replace(each, holder=None) for each in other._pending]
+
+    @property
+    def _board(self) -> TaskBoard:
+        """The most recent replica."""
+        agent = max(self._loop.agents, key=lambda each: _part(each, LogComponent).log_node.state.log.applied)
+        return _part(agent, TasksComponent).board
+
+    def submit(self, content: Mapping[str, Any]) -> None:
+        try:  # tuples and arrays become lists
+            content = msgspec.json.decode(msgspec.json.encode(content, enc_hook=lambda each: each.tolist()))
+        except (*UNREADABLE, TypeError, AttributeError) as error:
+            raise InputError([f"a task must be a dictionary of text, numbers and lists: {error}"]) from None
+        validator, board = _part(self._loop.agents[0], TasksComponent).validator, self._board
+        spec = validator.spec(content)
+        task = validator.parse(spec)
+        if any(each.name == task.name for each in self._loop.engine.scenario.tasks):
+            raise InputError([f"the name {task.name!r} is that of a task in the world file; choose another"])
+        if why := board.objection(task, [each.task for each in self._pending if each.task is not None]):
+            raise InputError([why])
+        self._pending.append(_TaskRequest(task.name, spec, task))
+
+    def cancel(self, name: str) -> None:
+        unsent = [each for each in self._pending if each.name == name and each.task is not None]
+        if unsent and unsent[0].holder is None and name not in self._board.named:
+            self._settle(unsent[0], "")
+            self._dropped.appendleft(TaskRow(name, "cancelled"))
+        elif unsent or (isinstance(name, str) and name in self._board.named):
+            self._pending.append(_TaskRequest(name))
+        else:
+            raise InputError([f"no open task is named {name!r}{nearest(str(name), self._board.named)}"])
+
+    def report_find(self, robot: int, place: Sequence[float] | None) -> None:
+        agent = self._loop.agents[robot]
+        if not self._loop.engine.alive[robot]:
+            raise InputError([f"{agent.names[robot]} has no power, so it cannot report a find"])
+        _part(agent, TasksComponent).report_find(place)
+
+    def rows(self) -> list[TaskRow]:
+        found = rows(self._board)
+        coming = [TaskRow(e.name, "submitting", e.task.kind, e.task.priority) for e in self._pending if e.task]
+        listed = {row.name for row in found}
+        return found + [row for row in (*coming, *self._dropped) if row.name not in listed]
+
+    def hand_over(self) -> None:
+        if not self._pending:
+            return
+        engine = self._loop.engine
+        running = [agent for agent, is_alive in zip(self._loop.agents, engine.alive, strict=True) if is_alive]
+        logs = {agent: _part(agent, LogComponent).log_node for agent in running}
+        leader = max([each for each in running if logs[each].leads], key=lambda e: logs[e].state.term, default=None)
+        names, room = set(), _HANDED
+        for each in list(self._pending):
+            if isinstance(each.holder, SimulatedStation) and each.holder.ruling is not None:
+                self._settle(each, each.holder.ruling.why)
+                continue
+            is_held = isinstance(each.holder, SimulatedStation) or each.holder in running
+            is_due = each.name not in names and (each.spec is None or each.spec.at_s <= engine.time)
+            if not is_held and is_due and room > 0 and leader is not None:
+                self._hand(each, leader)
+            names.add(each.name)
+            room -= each.holder is not None and (each.holder is leader or self._stations is not None)
+
+    def _hand(self, request: _TaskRequest, leader: Agent) -> None:
+        engine, task, tasks = self._loop.engine, request.task, _part(leader, TasksComponent)
+        if request.spec is not None:
+            self._executor.hide(request.spec)
+        if self._stations is not None:
+            name = next(e.name for e in engine.scenario.operators if e.role == "administrator" and not e.expires_s)
+            command = CommandSpec(engine.time, name, "task" if task else "cancel", list(leader.names))
+            request.holder = self._stations.send(command, submission(task) if task else cancellation(request.name))
+            return
+        request.holder, settle = leader, partial(self._settle, request)
+        try:
+            tasks.submit(task, settle) if task else tasks.cancel(request.name, settle)
+        except InputError as error:
+            settle(str(error))
+
+    def _settle(self, request: _TaskRequest, why: str) -> None:
+        """End a request. A robot that has crashed may have got it into the log, which then refuses the repetition."""
+        self._pending.remove(request)
+        if why and request.task is not None and all(row.name != request.name for row in rows(self._board)):
+            self._dropped.appendleft(TaskRow(request.name, "refused", reason=why))

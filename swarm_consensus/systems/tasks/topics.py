@@ -1,0 +1,125 @@
+"""The ROS topics of tasks on one robot. Each message is a JSON object; docs/ros.md lists the keys."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from typing import TYPE_CHECKING, Any, TypeVar
+
+import msgspec
+from msgspec import structs
+
+from swarm_consensus.errors import UNREADABLE, InputError
+from swarm_consensus.robot.plugins.component import Subscriber
+from swarm_consensus.scenario import Point, Strict
+from swarm_consensus.scenario.checks.fields import point_problems
+from swarm_consensus.scenario.limits import shortened
+from swarm_consensus.scenario.reading.form import problems
+from swarm_consensus.systems.tasks.actions import ActionRequest
+from swarm_consensus.systems.tasks.task import NAME
+
+if TYPE_CHECKING:
+    from swarm_consensus.systems.tasks.component import TasksComponent
+
+PREFIX = "task/"
+REPLY, ACTION, TRIGGER = "task/reply", "task/action", "task/trigger"
+AGAIN_S = 0.5  # between two messages for one action
+REMEMBERED = 256  # requests with an id, whose repetition gets the same reply
+_Form = TypeVar("_Form")
+
+
+class _Cancellation(Strict, frozen=True):
+    name: str
+
+
+class _ActionOutcome(Strict, frozen=True):
+    key: str
+    error: str = ""
+
+
+class _Sighting(Strict, frozen=True):
+    at_m: Point | None = None
+
+
+def _read(content: Any, form: type[_Form], path: str) -> _Form:
+    if found := list(problems(content, msgspec.inspect.type_info(form), path)):
+        raise InputError(found)
+    return msgspec.convert(content, form)
+
+
+def _text(content: Mapping[str, Any]) -> str:
+    return msgspec.json.encode(content).decode()
+
+
+class TaskTopics:
+    """`rate` is in ticks per second. No message makes a handler raise."""
+
+    def __init__(self, tasks: TasksComponent, rate: int) -> None:
+        self._tasks, self._every = tasks, max(round(AGAIN_S * rate), 1)
+        self._replies: list[str] = []  # of this tick
+        self._coming: list[str] = []  # for the next
+        self._known: dict[tuple[str, str], str] = {}  # replies by request and id; '' while the log has not answered
+        self._published: ActionRequest | None = None  # so recently that it is not due again
+
+    def subscriptions(self) -> Mapping[str, Subscriber]:
+        requests = ("submit", "cancel", "action_result", "find")
+        return {PREFIX + request: partial(self._receive, request) for request in requests}
+
+    def begin(self, tick: int) -> None:
+        self._replies, self._coming = self._coming, []
+        self._published = self._tasks.action if tick % self._every else None
+
+    def publications(self, task: str) -> Mapping[str, Sequence[str]]:
+        """Return this tick's messages; `task` is the name of the one that the robot holds."""
+        actions, request = [], self._tasks.action
+        if request is not None and request != self._published:
+            fields = {name: getattr(request, name) for name in ("key", "action", "task", "stop", "robot", "token")}
+            actions.append(_text(fields | {"at_m": request.place}))
+        triggers = [_text({"task": task, **structs.asdict(each)}) for each in self._tasks.triggers]
+        return {REPLY: self._replies, ACTION: actions, TRIGGER: triggers}
+
+    def _receive(self, request: str, text: str) -> None:
+        try:
+            content = msgspec.json.decode(text, type=dict[str, Any])
+        except UNREADABLE as error:
+            self._reply(request, "", "", f"the message must be one JSON object: {error}")
+            return
+        identity, name = str(content.pop("id", ""))[:NAME], content.get("name", content.get("key"))
+        if (known := self._known.get((request, identity))) is not None:
+            self._coming += [known] if known else []
+            return
+        self._remember(request, identity, "")
+        reply = partial(self._reply, request, identity, name[: 2 * NAME] if isinstance(name, str) else "")
+        try:
+            self._carry_out(request, content, reply)
+        except InputError as error:
+            reply(shortened("; ".join(error.problems)))
+
+    def _carry_out(self, request: str, content: dict[str, Any], reply: Callable[[str], None]) -> None:
+        tasks = self._tasks
+        if request == "action_result":
+            outcome = _read(content, _ActionOutcome, request)
+            tasks.finish_action(outcome.key, outcome.error)
+        elif request == "find":
+            place = _read(content, _Sighting, request).at_m
+            if place is not None and (found := list(point_problems("find.at_m", place, spatial=True))):
+                raise InputError(found)
+            tasks.report_find(place)
+            reply("")
+        elif tasks.needs_signature:  # a topic is not authenticated
+            raise InputError(["this swarm has operators and takes only signed orders: use `swarm task --operator`"])
+        elif request == "cancel":
+            tasks.cancel(_read(content, _Cancellation, request).name, reply)
+        else:
+            tasks.submit(tasks.validator.parse_live(content), reply)
+
+    def _reply(self, request: str, identity: str, name: str, why: str) -> None:
+        text = _text({"request": request, "id": identity, "name": name, "accepted": not why, "reason": why})
+        self._coming.append(text)
+        self._remember(request, identity, text)
+
+    def _remember(self, request: str, identity: str, reply: str) -> None:
+        if identity:
+            self._known[request, identity] = reply
+            if len(self._known) > REMEMBERED:
+                del self._known[next(iter(self._known))]

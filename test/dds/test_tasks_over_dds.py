@@ -1,0 +1,99 @@
+"""Tasks on real nodes: the command line, the example executor, a restart of all nodes, and the replay of it all."""
+
+from __future__ import annotations
+
+import json
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from experiments.flight_recorder import Yard, world, yard
+from std_msgs.msg import String
+
+from swarm_consensus.cli import main
+from swarm_consensus.flight_record.events import TextReceived
+from swarm_consensus.flight_record.reader import read_sessions
+
+EXECUTOR = Path(__file__).parents[2] / "examples" / "task_executor.py"
+TASKS = """
+- {name: parcel, robots: [rover_0], stops: [{at_m: [-6.8, -3], action: load}, {at_m: [-6.4, -3], action: unload}]}
+- {name: spare, robots: [rover_1], stops: [{at_m: [-7, -1], stay_s: 999}]}
+"""
+
+
+def swarm(site: Yard, words: str, status: int = 0) -> str:
+    """Run ``swarm task`` at the ground station, and return its output."""
+    desk, output = site.folder / "fleet" / "ground-station", site.folder / "desk.log"
+    command = [sys.executable, "-m", "swarm_consensus.cli", "task", *words.split(), "--keys", "keys", "--wait", "100"]
+    with output.open("w") as file, subprocess.Popen(command, cwd=desk, stdout=file) as process:
+        try:
+            site.until(lambda: process.poll() is not None)
+        finally:
+            process.kill()
+    assert process.returncode == status, output.read_text()
+    return output.read_text()
+
+
+def described(**keys: object) -> dict[str, object]:
+    found = world(2, scanner=False, mission={"behaviour": "tasks"}, **keys)
+    found["control"]["rate_hz"] = 10
+    return found
+
+
+@pytest.fixture(autouse=True)
+def _on_this_computer(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("ROS_AUTOMATIC_DISCOVERY_RANGE", "LOCALHOST")
+
+
+@pytest.mark.slow
+def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
+    tmp_path: Path, capfd: pytest.CaptureFixture[str]
+) -> None:
+    (tmp_path / "tasks.yaml").write_text(TASKS)
+    with yard(described(), tmp_path) as site:
+        for name in site.names:
+            site.start(name)
+        actions, replies = [], []
+        site.node.create_subscription(String, "/rover_0/task/action", actions.append, 10)
+        site.node.create_subscription(String, "/rover_0/task/reply", replies.append, 10)
+        garbage = site.node.create_publisher(String, "/rover_0/task/submit", 10)
+        site.until(lambda: garbage.publish(b"\0\1\0\0\3\0\0\0\xff{\0\0") or replies)  # not UTF-8
+        assert "must be one JSON object" in json.loads(replies[0].data)["reason"]
+        said = swarm(site, f"add {tmp_path}/tasks.yaml --scenario world.yaml")
+        assert said == "submit parcel: accepted\nsubmit spare: accepted\n"
+        site.until(lambda: len(actions) >= 2)  # nobody answers yet
+        site.stop(*site.names, number=signal.SIGKILL)
+
+        for name in site.names:
+            site.start(name, "rejoin:=true")
+        with (tmp_path / "executor.log").open("w") as log:
+            site.processes["executor"] = subprocess.Popen([sys.executable, EXECUTOR, "rover_0"], stdout=log)
+        site.until(lambda: '"done":1' in site.statuses["rover_1"].get("tasks", ""))
+        said = swarm(site, "cancel spare parcel --robot rover_1 --scenario world.yaml", 1)
+        assert said.startswith("cancel spare: accepted\ncancel parcel: refused: no open task")
+        rows = json.loads(swarm(site, "list rover_1 --live world.yaml --json"))
+        site.stop(*site.names)
+    assert [(row["name"], row["state"]) for row in rows] == [("spare", "cancelled"), ("parcel", "done")]
+    assert (tmp_path / "executor.log").read_text() == "load parcel at [-6.8, -3.0]\nunload parcel at [-6.4, -3.0]\n"
+    assert site.places["rover_0"].real > -6.75  # from -7, and within the tolerance of the last stop
+
+    (_, second), _ = read_sessions(site.records("rover_0"))
+    assert {event.topic for event in second.events() if isinstance(event, TextReceived)} == {"task/action_result"}
+    capfd.readouterr()
+    assert main(["replay", str(tmp_path)]) == 0
+    assert capfd.readouterr().out.count("are identical") == 4
+
+
+@pytest.mark.slow
+def test_signed_tasks_are_sent_one_by_one(tmp_path: Path) -> None:
+    (tmp_path / "tasks.yaml").write_text(TASKS)
+    with yard(described(operators=[{"name": "ada", "role": "administrator"}]), tmp_path) as site:
+        for name in site.names:
+            site.start(name)
+        added = swarm(site, f"add {tmp_path}/tasks.yaml --operator ada --scenario world.yaml")
+        cancelled = swarm(site, "cancel other spare --operator ada --scenario world.yaml", 1)
+    final = [line.partition(", entry")[0] for line in (added + cancelled).splitlines() if ", entry" in line]
+    rulings = "task parcel: allowed", "task spare: allowed", "cancel other: denied", "cancel spare: allowed"
+    assert final == [f"ada: {ruling}" for ruling in rulings]
