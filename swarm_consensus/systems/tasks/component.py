@@ -39,7 +39,7 @@ from swarm_consensus.systems.tasks.worker import TaskWorker
 
 AGAIN_S = 0.2  # between two requests for one action
 SHOWN = 3  # outcomes, and stranded loads, in the status
-_RENEWAL, _LEASE = 2, 8  # election timeouts between two renewals, and in a lease
+_RENEWAL, _LEASE = 2, 6  # election timeouts between two renewals, and in a lease
 
 
 @dataclass(frozen=True)

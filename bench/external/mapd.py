@@ -1,0 +1,104 @@
+"""Pickup and delivery of 500 tasks in the warehouse of Okumura et al., beside Token Passing and PIBT.
+
+``python bench/external/mapd.py FOLDER`` needs ``warehouse.map``, ``baseline.csv``, ``starts_N_robots.csv`` and
+``tasks_N_robots_10_per_step_TP.csv``. A cell is 1.5 m wide, so a passage of one cell fits one `CART` and not two. A
+step is one cell at its speed limit, 1.5 s. The baselines are central and lossless, move in four directions, and
+need no time to turn or load. The rovers move in any direction, lose 10 % of their packets, and wait for the log and the
+executor at each stop. Exit status 1 after a contact, a duplicate or an unfinished task.
+"""
+
+from __future__ import annotations
+
+import argparse
+import csv
+import sys
+from itertools import groupby
+from pathlib import Path
+from typing import Any
+
+from rich.console import Console
+
+from swarm_consensus import Simulation
+from swarm_consensus.systems.tasks.status import TaskStatus
+
+CELL = 1.5  # m
+CART = {"kind": "rover", "like": "rover", "radius_m": 0.25, "speed_m_s": 1.0, "tracking_m": 0.2}
+STEP = CELL / CART["speed_m_s"]  # s
+
+
+def rows(path: Path) -> list[list[int]]:
+    return [[int(cell) for cell in row] for row in csv.reader(path.read_text().splitlines()) if row[0].isdecimal()]
+
+
+def world_of(folder: Path, robots: int, count: int, steps: float) -> dict[str, Any]:
+    lines, shelves = (folder / "warehouse.map").read_text().splitlines()[3:], []
+
+    def place(x: float, y: float) -> list[float]:
+        return [round(CELL * (x + 0.5), 2), round(CELL * (len(lines) - y - 0.5), 2)]
+
+    for y, line in enumerate(lines):
+        for is_shelf, run in groupby(range(len(line)), key=lambda x, line=line: line[x] == "T"):
+            west, east = (cells := list(run))[0] - 0.5, cells[-1] + 0.5
+            corners = [place(west, y - 0.5), place(east, y - 0.5), place(east, y + 0.5), place(west, y + 0.5)]
+            shelves += [{"polygon_m": corners}] if is_shelf else []
+    tasks = [
+        {
+            "name": str(number),
+            "at_s": STEP * release,
+            "stops": [{"at_m": place(x, y), "action": "load"}, {"at_m": place(u, v), "action": "unload"}],
+        }
+        for number, (release, x, y, u, v) in enumerate(
+            rows(folder / f"tasks_{robots}_robots_10_per_step_TP.csv")[:count]
+        )
+    ]
+    starts = rows(folder / f"starts_{robots}_robots.csv")
+    return {
+        "file_version": 1,
+        "name": "mapd",
+        "bounds_m": [[0, 0], [CELL * len(lines[0]), CELL * len(lines)]],
+        "obstacles": shelves,
+        "radio": {"range_m": 60.0, "loss": 0.1},
+        "robots": [{"name": f"bot_{i}", "vehicle": "cart", "position_m": place(*at)} for i, at in enumerate(starts)],
+        "mission": {"behaviour": "tasks"},
+        "agreement": {},
+        "vehicles": {"cart": CART},
+        "tasks": tasks,
+        "control": {"rate_hz": 10},
+        "expect": {"contacts": 0, "tasks_done": len(tasks)},
+        "duration_s": STEP * steps,
+    }
+
+
+def main() -> None:
+    """Print one line per fleet size."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("folder", type=Path, nargs="?", help="the data set")
+    parser.add_argument("--robots", type=int, nargs="+", default=[10, 20, 50], choices=[10, 20, 50])
+    parser.add_argument("--tasks", type=int, default=500, help="use only the first ones, for a quick look (500)")
+    chosen, console, held = parser.parse_args(), Console(highlight=False, markup=False), True
+    if chosen.folder is None:
+        console.print("Nothing was measured: give the folder of the data set, as docs/benchmarks.md describes.")
+        return
+    baselines = list(csv.DictReader((chosen.folder / "baseline.csv").read_text().splitlines()))
+    for robots in chosen.robots:
+        rival = {
+            row["solver"]: int(row["makespan_steps"])
+            for row in baselines
+            if (row["robots"], row["tasks_per_step"]) == (str(robots), "10")
+        }
+        sim, ended = Simulation(world_of(chosen.folder, robots, chosen.tasks, 3 * rival["TP"])), 0
+        while not sim.done and ended < chosen.tasks:
+            report = sim.step().status[0].report_of(TaskStatus)
+            ended = report.done + report.failed
+        verdict = sim.verdict()
+        metrics, held = verdict.metrics, held and all(each.held for each in verdict.expectations)
+        console.print(
+            f"{robots} robots: {metrics['tasks_done']} tasks in {metrics['makespan_s'] / STEP:.0f} steps "
+            f"(TP {rival['TP']}, PIBT {rival['PIBT']}); {metrics['contacts']} contacts, "
+            f"{metrics['task_duplicates']} duplicates, {metrics['tasks_failed']} failed"
+        )
+    sys.exit(not held)
+
+
+if __name__ == "__main__":
+    main()
