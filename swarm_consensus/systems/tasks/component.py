@@ -29,7 +29,7 @@ from swarm_consensus.systems.tasks.allocation import Bidder
 from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient, shortened
 from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Fail, Find, Submit
-from swarm_consensus.systems.tasks.execution import StopsExecution, SurveyExecution
+from swarm_consensus.systems.tasks.execution import Execution, StopsExecution, SurveyExecution
 from swarm_consensus.systems.tasks.signed import SignedTasks, at
 from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.task import NAME, Task, centimetres
@@ -79,7 +79,7 @@ class TasksComponent(SystemComponent):
         self._context: TickContext | None = None
         self._tick = 0
         self._asked: tuple[ActionRequest | None, int] = None, 0  # the last request in a frame, and its tick
-        self._failed = 0  # token of the execution whose action has failed
+        self._failed: Execution | None = None  # whose action has failed
         self.triggers: Sequence[Any] = ()  # of the camera, in this tick
         self._trigger_count = 0
         self._topics = TaskTopics(self, config.rate)
@@ -128,7 +128,7 @@ class TasksComponent(SystemComponent):
     def action(self) -> ActionRequest | None:
         """The action that waits for its result."""
         execution = self._worker.execution
-        return None if execution is None or execution.token == self._failed else execution.action
+        return None if execution is None or execution is self._failed else execution.action
 
     def finish_action(self, key: str, error: str = "") -> None:
         """Take the result of the pending action; that of any other is ignored. An `error` fails the task."""
@@ -136,7 +136,7 @@ class TasksComponent(SystemComponent):
         if request is None or request.key != key or not isinstance(execution, StopsExecution):
             return
         if error:
-            self._failed = request.token
+            self._failed = execution
             why = shortened(f"{request.action!r} has failed on {self._name}: {error}")
             self._client.queued.append(Fail(request.number, why, request.token))
         else:
@@ -175,7 +175,7 @@ class TasksComponent(SystemComponent):
             self._trigger_count += len(self.triggers)
 
     def prefer(self, situation: Situation) -> Override | None:
-        execution = self._worker.steering
+        execution, self._worker.asked_at = self._worker.steering, situation.tick
         return None if execution is None else execution.override(situation)
 
     def route(self) -> Array | None:

@@ -48,8 +48,11 @@ class Execution:
     def is_done(self) -> bool:
         return self.progress >= self.end
 
-    def update(self, context: TickContext, part: Part, has_lease: bool) -> None:
-        """Advance by one tick; `part` is as the log has it. Without a valid lease, only the current leg is finished."""
+    def update(self, context: TickContext, part: Part, has_lease: bool, is_trying: bool) -> None:
+        """Advance by one tick; `part` is as the log has it. Without a valid lease, only the current leg is finished.
+
+        A robot that `is_trying` is not stopped, so that a lack of progress is due to its way.
+        """
 
     def override(self, situation: Situation) -> Override | None:
         """Return how to move; None if the behaviour does that."""
@@ -71,15 +74,14 @@ class StopsExecution(Execution):
         self._leg = Leg(self._robot, self._stop.place(self._robot.config.task.altitude), SLACK + 0.05)
         self._stayed = self._acted = 0  # ticks
 
-    def update(self, context: TickContext, part: Part, has_lease: bool) -> None:
+    def update(self, context: TickContext, part: Part, has_lease: bool, is_trying: bool) -> None:
         self.action = None
         if self.is_done:
             self.activity = "waiting"
             return
         leg, stop, rate = self._leg, self._stop, self._robot.config.rate
         leg.steer(0.0)
-        # with a lease, a stop is up to the robot; without one, it may be stopped by the same network fault
-        leg.update(context, has_lease and not self._queues(part))
+        leg.update(context, is_trying and not self._queues(part))
         self.remaining = leg.remaining if self.progress == self._first and not (leg.is_there or self._stayed) else 0.0
         self.activity, self.blocked = "travelling", leg.blocked
         if not leg.is_there:
@@ -137,10 +139,10 @@ class SurveyExecution(Execution):
         assert entry.task.area is not None
         self.follower, self.remaining = LaneFollower(entry.task.area, lanes, robot, part.start), 0.0
 
-    def update(self, context: TickContext, part: Part, has_lease: bool) -> None:
+    def update(self, context: TickContext, part: Part, has_lease: bool, is_trying: bool) -> None:
         follower, self.end = self.follower, part.end
         follower.update(context, part.end, has_lease)
-        self.progress, self.blocked = follower.progress, follower.blocked if has_lease else ""
+        self.progress, self.blocked = follower.progress, follower.blocked if has_lease and is_trying else ""
         self.activity = "surveying" if follower.on_lane else "travelling" if has_lease else "waiting"
 
     def override(self, situation: Situation) -> Override | None:

@@ -12,7 +12,6 @@ from swarm_consensus.systems.tasks.schema import TaskSpec
 
 class TasksSystem(System):
     world_keys = {"tasks": list[TaskSpec]}
-    plots_every_tick = False
 
     def __init__(self) -> None:
         self._settings: Any = None  # of the last scenario, which all its robots share

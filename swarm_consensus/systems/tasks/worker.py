@@ -22,6 +22,7 @@ from swarm_consensus.systems.tasks.task import centimetres
 BEHAVIOUR = "tasks"
 BID_S = 1.0  # between two rounds of bids of an idle robot
 NEAR_S = 3.0  # from its first stop, at which a robot can no longer be outbid
+HELD_S = 10.0  # for which a robot may be stopped, or driven by a user's program, before it gives its task back
 IDLE_S = 3.0  # without work, after which a robot parks, charges or lands
 FIRST_TASK_S = 60.0  # for which a drone waits for the first task of a flight
 TOPPED_UP = 0.6  # state of charge up to which a robot that has gone to a dock stays there
@@ -40,6 +41,7 @@ class TaskWorker:
         self.execution: Execution | None = None
         self.activity: Activity = "idle"
         self.is_working = False  # in this tick, `execution` moves the robot
+        self.asked_at = -math.inf  # last tick in which the robot was free to follow its mission
         self.is_leaving = False  # the robot shuts down
         self._reported: tuple[int, int, Phase] | None = None  # token, stops served and phase in the last update
         self._home: Array | None = None  # (3,) m, where it parks
@@ -51,6 +53,7 @@ class TaskWorker:
         part = self._follow_log()
         execution = self.execution
         is_free = orders.task.behaviour == BEHAVIOUR and orders.cruises and orders.stop is None and not self.is_leaving
+        is_free = is_free and context.tick - self.asked_at <= HELD_S * self._rate
         is_at_stop = execution is not None and self.activity in _AT_STOP
         must_charge = charging is not None and charging.must_charge and not is_at_stop
         is_available = is_free and not must_charge
@@ -59,7 +62,7 @@ class TaskWorker:
         has_given_up = execution is not None and execution.token == token and phase in ("releasing", "blocked")
         self.is_working = is_available and execution is not None and not has_given_up
         if execution is not None and part is not None and self.is_working:
-            execution.update(context, part, self._client.has_lease(part))
+            execution.update(context, part, self._client.has_lease(part), context.tick - self.asked_at <= 1)
         elif execution is not None:
             execution.action = None
         if execution is not None and self.is_working:

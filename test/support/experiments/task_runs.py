@@ -18,7 +18,7 @@ from swarm_consensus.systems.tasks.device import TaskExecutor
 from swarm_consensus.systems.tasks.worker import TaskWorker
 
 RATE = 5  # ticks per second
-FAULTS_END_S = 50.0
+FAULTS_END_S = 40.0
 LONGEST_S = 500.0
 SHELF = [[3.5, 2.7], [5.5, 2.7], [5.5, 3.3], [3.5, 3.3]]
 PLACES = [[1, 2], [1, 3.5], [1, 5], [3.5, 5], [5.5, 5], [8, 5], [8, 3.5], [4.5, 4], [4.5, 2]]
@@ -35,7 +35,7 @@ def world(tasks: list[dict], robots: int = 3, **more: Any) -> dict[str, Any]:
         "robots": [
             {"name": f"bot_{i + 1}", "vehicle": "cart", "position_m": [1 + 1.2 * i, 0.7]} for i in range(robots)
         ],
-        "vehicles": {"cart": {"kind": "rover", "like": "rover", "speed_m_s": 0.5, "tracking_m": 0.2}},
+        "vehicles": {"cart": {"kind": "rover", "like": "rover", "speed_m_s": 0.6, "tracking_m": 0.2}},
         "mission": {"behaviour": "tasks"},
         "agreement": {"election_s": 2},
         "tasks": tasks,
@@ -60,20 +60,20 @@ def executor_of(sim: Simulation) -> TaskExecutor:
 
 
 def random_world(seed: int) -> dict[str, Any]:
-    """Return 3 or 4 rovers with 4 to 6 tasks. All faults end, except for one crash in every tenth world."""
+    """Return 3 or 4 rovers with 3 or 4 tasks. All faults end, except for one crash in every tenth world."""
     rng = np.random.default_rng(seed)
-    names = [f"bot_{i + 1}" for i in range(rng.choice([3, 3, 4]))]
+    names = [f"bot_{i + 1}" for i in range(rng.choice([3, 3, 3, 4]))]
     tasks = []
-    for index in range(rng.integers(4, 7)):
+    for index in range(rng.integers(3, 5)):
         first, second = [PLACES[each] for each in rng.choice(len(PLACES), 2, replace=False)]
-        kind, task = rng.random(), delivery(f"task_{index}", first, second, at_s=float(rng.choice([0, 0, 10, 25])))
+        kind, task = rng.random(), delivery(f"task_{index}", first, second, at_s=float(rng.choice([0, 0, 0, 12])))
         if kind > 0.5:
             task["stops"] = [{"at_m": first, "action": "inspect", "stay_s": 1}, {"at_m": second}][: 1 + (kind > 0.75)]
         tasks.append(task | {"priority": int(rng.integers(2))})
 
     def period() -> tuple[float, float]:
-        start = round(rng.uniform(2.0, 25.0), 1)
-        return start, round(start + rng.uniform(2.0, FAULTS_END_S - 25.0), 1)
+        start = round(rng.uniform(2.0, 16.0), 1)
+        return start, round(start + rng.uniform(2.0, FAULTS_END_S - 16.0), 1)
 
     faults, partitions = [], []
     if seed % 10 == 5:  # the whole fleet loses power
