@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import signal
 import subprocess
 import sys
@@ -15,10 +16,11 @@ from std_msgs.msg import String
 from swarm_consensus.cli import main
 from swarm_consensus.flight_record.events import TextReceived
 from swarm_consensus.flight_record.reader import read_sessions
+from swarm_consensus.systems.tasks.judge import WITHIN
 
 EXECUTOR = Path(__file__).parents[2] / "examples" / "task_executor.py"
 TASKS = """
-- {name: parcel, robots: [rover_0], stops: [{at_m: [-6.8, -3], action: load}, {at_m: [-6.4, -3], action: unload}]}
+- {name: parcel, robots: [rover_0], stops: [{at_m: [-6.8, -3], action: load}, {at_m: [-6.1, -3], action: unload}]}
 - {name: spare, robots: [rover_1], stops: [{at_m: [-7, -1], stay_s: 999}]}
 """
 
@@ -36,8 +38,8 @@ def swarm(site: Yard, words: str, status: int = 0) -> str:
     return output.read_text()
 
 
-def described(**keys: object) -> dict[str, object]:
-    found = world(2, scanner=False, mission={"behaviour": "tasks"}, **keys)
+def described(count: int, **keys: object) -> dict[str, object]:
+    found = world(count, scanner=False, mission={"behaviour": "tasks"}, **keys)
     found["control"]["rate_hz"] = 10
     return found
 
@@ -52,7 +54,7 @@ def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
     tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
     (tmp_path / "tasks.yaml").write_text(TASKS)
-    with yard(described(), tmp_path) as site:
+    with yard(described(2), tmp_path) as site:
         for name in site.names:
             site.start(name)
         actions, replies = [], []
@@ -76,8 +78,8 @@ def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
         rows = json.loads(swarm(site, "list rover_1 --live world.yaml --json"))
         site.stop(*site.names)
     assert [(row["name"], row["state"]) for row in rows] == [("spare", "cancelled"), ("parcel", "done")]
-    assert (tmp_path / "executor.log").read_text() == "load parcel at [-6.8, -3.0]\nunload parcel at [-6.4, -3.0]\n"
-    assert site.places["rover_0"].real > -6.75  # from -7, and within the tolerance of the last stop
+    assert (tmp_path / "executor.log").read_text() == "load parcel at [-6.8, -3.0]\nunload parcel at [-6.1, -3.0]\n"
+    assert abs(site.places["rover_0"] - complex(-6.1, -3)) < WITHIN  # it started 0.9 m from there
 
     (_, second), _ = read_sessions(site.records("rover_0"))
     assert {event.topic for event in second.events() if isinstance(event, TextReceived)} == {"task/action_result"}
@@ -88,12 +90,11 @@ def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
 
 @pytest.mark.slow
 def test_signed_tasks_are_sent_one_by_one(tmp_path: Path) -> None:
-    (tmp_path / "tasks.yaml").write_text(TASKS)
-    with yard(described(operators=[{"name": "ada", "role": "administrator"}]), tmp_path) as site:
-        for name in site.names:
-            site.start(name)
-        added = swarm(site, f"add {tmp_path}/tasks.yaml --operator ada --scenario world.yaml")
-        cancelled = swarm(site, "cancel other spare --operator ada --scenario world.yaml", 1)
-    final = [line.partition(", entry")[0] for line in (added + cancelled).splitlines() if ", entry" in line]
-    rulings = "task parcel: allowed", "task spare: allowed", "cancel other: denied", "cancel spare: allowed"
-    assert final == [f"ada: {ruling}" for ruling in rulings]
+    (tmp_path / "tasks.yaml").write_text(TASKS.replace("rover_1", "rover_0"))
+    filed = [{"name": "parcel", "stops": [{"at_m": [-7, -3], "stay_s": 999}]}]
+    with yard(described(1, operators=[{"name": "ada", "role": "administrator"}], tasks=filed), tmp_path) as site:
+        site.start("rover_0")
+        site.until(lambda: site.statuses["rover_0"].get("task") == "parcel")
+        denied, allowed = swarm(site, f"add {tmp_path}/tasks.yaml --operator ada --scenario world.yaml", 1).splitlines()
+    assert re.match(r"ada: task parcel: denied, entry \d+ of the log: the name 'parcel' is that of an open", denied)
+    assert allowed.startswith("ada: task spare: allowed, entry")

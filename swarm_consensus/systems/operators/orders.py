@@ -345,7 +345,7 @@ class OrderDesk:
         """Send a provisional denial if a pending request is currently not authorised here."""
         action = _action(request)
         why = self.machine.roles.may(request.author, action)
-        if not why and self._reads_ahead():
+        if not why and self._reads_ahead() and action not in DELEGATED:  # no robot has to obey those
             why = self._gate.doubt(action, tick)
         if why:
             name = self._called(request.author)

@@ -22,7 +22,7 @@ from swarm_consensus.systems.shared_log.reading import read_log
 from swarm_consensus.systems.tasks.board import OpenTask, TaskBoard
 from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Expire, Fail, Find, Place, Submit, Update, read
 from swarm_consensus.systems.tasks.schema import Stop
-from swarm_consensus.systems.tasks.signed import SignedTasks, at, name_in
+from swarm_consensus.systems.tasks.signed import SignedTasks, at, name_in, printable
 
 
 class TaskRow(msgspec.Struct, frozen=True):
@@ -74,7 +74,9 @@ def tasks_table(board: TaskBoard) -> Table:
         where = _point(row.place_m) if row.place_m else ", ".join(places[:4] + ["..."] * (len(places) > 4))
         share = f"{row.share_done:.0%}" if row.kind else ""
         robots, priority = ", ".join(row.owners) or row.robot, str(row.priority or "")
-        table.add_row(*map(Text, (row.name, row.kind, row.state, priority, robots, share, where, row.reason)))
+        table.add_row(
+            *map(Text, (row.name, row.kind, row.state, priority, robots, share, where, printable(row.reason)))
+        )
     return table
 
 

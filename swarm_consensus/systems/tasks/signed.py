@@ -30,6 +30,11 @@ def name_in(order: Order) -> str:
     return "" if task is None else task.name
 
 
+def printable(text: str) -> str:
+    """Replace control characters, which a terminal would obey."""
+    return "".join([each if each.isprintable() else "?" for each in text])
+
+
 def at(place: Place) -> str:
     return f"at [{place[0] / 100.0:g}, {place[1] / 100.0:g}]"
 
@@ -47,7 +52,7 @@ class SignedTasks:
         return "" if task is None else self._objection(task)
 
     def title(self, order: Order) -> str:
-        return f"{order.action} {name_in(order)[:NAME]}"
+        return f"{order.action} {printable(name_in(order)[:NAME])}"
 
     def carry_out(self, index: int, order: Order) -> str:
         self._is_ordered = True
@@ -68,5 +73,5 @@ class SignedTasks:
             part = self._board.named[name].parts[0]
             robot, place, why = part.robot, part.place, part.stranded
         if not self._is_ordered or place is not None:
-            why = "; ".join(filter(None, [why, place and at(place)]))
+            why = "; ".join(filter(None, [printable(why), place and at(place)]))
             self._commands.record(index, self._board.tick, robot, f"{event} {name}", why)

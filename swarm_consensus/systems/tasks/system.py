@@ -59,8 +59,9 @@ class TasksSystem(System):
 
     def describe_entry(self, machine: str, data: bytes) -> str:
         from swarm_consensus.systems.tasks.listing import describe
+        from swarm_consensus.systems.tasks.signed import printable
 
-        return describe(machine, data)
+        return printable(describe(machine, data))
 
     def order_data(self, scenario: Scenario, command: Any) -> bytes:
         from swarm_consensus.systems.tasks.signed import cancellation, submission

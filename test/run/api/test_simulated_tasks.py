@@ -167,7 +167,8 @@ def test_scripted_orders_show_in_the_list_the_journal_and_the_log(
     until(sim, lambda: states(sim) == {"[b]filed": "done", "one": "active", "two": "cancelled"})
     for _ in range(10):
         sim.step()
-    sim.save(tmp_path)
+    sim._record.save_world(tmp_path)  # `save` without the report, which takes seconds
+    sim._record._disks.keep(tmp_path / "facts", sim.state.names)
     monkeypatch.setenv("COLUMNS", "200")
 
     def shown(*words: str) -> str:

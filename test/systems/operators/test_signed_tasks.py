@@ -127,14 +127,14 @@ def test_endings_finds_and_stranded_loads_are_journalled_alike_from_a_snapshot_t
         robot.say(Update("a", tick, (150, 200), 1, 1, "stranded", why="a wall"))
     assert (rows(robot.board)[0].state, rows(robot.board)[0].place_m) == ("stranded", (1.5, 2.0))
     robot.say(Find(2, "b", (25, 50)))
-    robot.say(Fail(3, "no way"))
+    robot.say(Fail(3, "no way\x1b"))
     robot.order(cancellation("parcel"))
     assert [line for line in robot.journal() if line[0] != "ada"] == [
         ("", "submitted hiker", True, "from the world file"),
         ("", "submitted third", True, "from the world file"),
         ("a", "stranded parcel", True, "a wall; at [1.5, 2]"),
         ("b", "found hiker", True, "at [0.25, 0.5]"),
-        ("", "failed third", True, "no way"),
+        ("", "failed third", True, "no way?"),
         ("a", "cancelled parcel", True, "a may still have the load; at [1.5, 2]"),
     ]
     assert read_line(robot.desk.machine.lines[3]).tick == 80
