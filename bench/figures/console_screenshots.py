@@ -13,7 +13,7 @@ import numpy as np
 from PIL import Image
 from scipy.spatial import KDTree
 from station.console.browser import CHROMIUM, Browser
-from station.console.operating import CODE, select, visit
+from station.console.operating import CODE, click_map, select, visit
 
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
@@ -25,6 +25,7 @@ from swarm_consensus.systems.operators.station import desk
 
 IMAGES = Path(__file__).resolve().parents[2] / "docs" / "images"
 EXACT = 64  # colours
+TASKS_S = 64.0  # in the world warehouse, when all robots run
 GAP = 24  # px between screenshots in one image
 STARTS = [(-36, -18), (-36, 0), (-36, 18), (-20, -18), (-20, 0), (-20, 18)]
 FENCE = [[-46, -29], [32, -29], [46, -12], [46, 29], [-46, 29]]
@@ -112,6 +113,21 @@ async def shoot(session: Session) -> None:
         save("console-phone.png", [*shots, await browser.screenshot()])
 
 
+async def shoot_tasks(session: Session) -> None:
+    station = session.station
+    session.advance(TASKS_S)
+    async with Browser() as browser, visit(browser, ConsoleServer(station.picture.map, station, CODE)):
+        await browser.size(1360, 850)
+        for _ in range(4):  # the queue is read only while a page asks for it
+            await asyncio.sleep(0.6)
+            session.advance(0.5)
+        await browser.click("[data-task=stops]")
+        for number, (place, action) in enumerate({(12.5, 2.4): "load", (18.5, 5.0): "unload"}.items(), 1):
+            await click_map(browser, *place)
+            await browser.fill(f"#each-point li:nth-child({number}) input", action)
+        save("console-tasks.png", [await browser.screenshot()])
+
+
 async def shoot_replay(report: Path) -> None:
     async with Browser() as browser:
         await browser.size(900, 620)
@@ -128,6 +144,8 @@ def main() -> None:
         raise SystemExit("the screenshots need Chromium; install it")
     with closing(Session(Options(WORLD, physics="kinematic"))) as session:
         asyncio.run(shoot(session))
+    with closing(Session(Options("warehouse", physics="kinematic"))) as session:
+        asyncio.run(shoot_tasks(session))
     with tempfile.TemporaryDirectory() as folder:
         result = run(Options("docks", physics="kinematic", duration=25.0, out=Path(folder) / "run"))
         asyncio.run(shoot_replay(result.folder / "report.html"))

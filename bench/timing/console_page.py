@@ -5,14 +5,17 @@ from __future__ import annotations
 import asyncio
 import statistics
 import time
+from typing import Any
 
 import _support  # noqa: F401
 from experiments.arguments import number
 from station.console.browser import CHROMIUM, Browser
 from station.console.operating import CODE, MAP, visit
 from station.console.scripted_station import BusyStation
+from station.console.task_world import long_queue
 
-from swarm_consensus.station.console.server import PICTURES_S, ConsoleServer
+from swarm_consensus.station.console.server import LISTS_S, PICTURES_S, ConsoleServer
+from swarm_consensus.systems.tasks.board import OPEN
 
 ROBOTS = 100
 WARM_UP_S = 10.0  # until the trails are full
@@ -44,8 +47,20 @@ async def halt_latency(browser: Browser, station: BusyStation) -> float:
     return time.monotonic() - start
 
 
-async def measure(seconds: int) -> None:
-    station = BusyStation(ROBOTS)
+class StationWithTasks(BusyStation):
+    """Also has a full task queue, which changes once a second."""
+
+    def __init__(self, count: int) -> None:
+        super().__init__(count)
+        names = [robot["name"] for robot in self.plan["robots"]]
+        self.plan["tasks"] = True
+        self._queues = [long_queue({name: 7 * i + shift for i, name in enumerate(names)}) for shift in (1, 2)]
+
+    def lists(self) -> dict[str, Any]:
+        return super().lists() | {"tasks": self._queues[self.updates // LISTS_S % 2]}
+
+
+async def measure(station: BusyStation, seconds: int) -> None:
     async with Browser() as browser, visit(browser, ConsoleServer(station.plan, station, CODE)):
         await browser.ask("Performance.enable", timeDomain="threadTicks")
         await browser.value(COUNT)
@@ -69,7 +84,9 @@ def main() -> None:
     if CHROMIUM is None:
         print("skipped: there is no Chromium")
         return
-    asyncio.run(measure(seconds))
+    asyncio.run(measure(BusyStation(ROBOTS), seconds))
+    print(f"with {OPEN} open tasks:")
+    asyncio.run(measure(StationWithTasks(ROBOTS), seconds))
 
 
 if __name__ == "__main__":

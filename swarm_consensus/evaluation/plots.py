@@ -47,6 +47,7 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     ends = series["path"][-1][np.array(final_links(scenario, series), dtype=int).reshape(-1, 2)]
     x, y = (np.column_stack([ends[..., axis], np.full(len(ends), np.nan)]).ravel() for axis in (0, 1))
     axes.plot(x, y, color=GREY, linewidth=0.5, alpha=0.5, label="radio link")  # one line with gaps
+    _tasks(axes, scenario)
     _paths(axes, scenario, series)
     mission = scenario.mission
     goals = [*mission.goals_m.values(), *([mission.goal_m] if mission.goal_m else [])]
@@ -71,6 +72,15 @@ def obstacles(axes: Axes, scenario: Scenario) -> None:
         axes.fill(*np.array([corner[:2] for corner in obstacle.polygon_m]).T, **looks)
     if not all(obstacle.known for obstacle in scenario.obstacles):
         axes.fill([], [], **_UNMAPPED, label="unmapped obstacle")
+
+
+def _tasks(axes: Axes, scenario: Scenario) -> None:
+    """Draw the stops and the areas of the world file's tasks."""
+    if stops := sorted({(stop.at_m[0], stop.at_m[1]) for task in scenario.tasks for stop in task.stops}):
+        axes.plot(*np.array(stops).T, "D", color=PALETTE[4], markersize=3.5, zorder=2.5, label="stop")
+    areas = [area for task in scenario.tasks if (area := task.survey or task.search)]
+    for index, ring in enumerate(ring for area in areas for ring in (area.polygon_m, *area.holes_m)):
+        axes.fill(*np.array(ring).T, fc="none", ec=PALETTE[4], linewidth=1.5, label=None if index else "task area")
 
 
 def _failed(series: Series) -> Any:

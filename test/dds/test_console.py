@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import os
 import signal
 import subprocess
@@ -20,6 +21,7 @@ pytest.importorskip("aiohttp")
 
 from station.console.browser import CHROMIUM, Browser
 from station.console.operating import LOGGED_IN, click_map, log_in, row, select
+from station.console.task_world import task_world
 
 from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.station.fleet.changes import add
@@ -76,8 +78,10 @@ def swarm(world: Path, folder: Path) -> Iterator[None]:
 
 
 @contextmanager
-def console(world: Path, port: str = "0", keys: Sequence[str] = ("--seal", "simulated")) -> Iterator[Console]:
-    who = ["--operator", "alice", *keys, "--port", port]
+def console(
+    world: Path, port: str = "0", keys: Sequence[str] = ("--seal", "simulated"), operator: str = "alice"
+) -> Iterator[Console]:
+    who = [*(["--operator", operator] if operator else []), *keys, "--port", port]
     command = [*SWARM, "console", str(world), *who]
     process = subprocess.Popen(command, env=dict(os.environ), stdout=subprocess.PIPE, text=True)
     with running(process):
@@ -124,6 +128,31 @@ def test_page_sends_goals_halts_resumes_and_stops_all(world: Path, tmp_path: Pat
     path = series["path"][..., :2]
     assert path[-1, 2, 0] - path[-1, 3, 0] > 0.5  # c was sent to the east, and d was not
     assert np.hypot(*(path[-1] - path[-RATE // 4]).T).max() < 0.1  # all have stopped
+
+
+def test_page_submits_and_cancels_a_task_in_a_world_without_operators(world: Path, tmp_path: Path) -> None:
+    world.write_text(json.dumps(task_world()))
+
+    async def submit(started: Console) -> None:
+        async with Browser() as browser:
+            await browser.open(started.address)
+            await log_in(browser, started.code)
+            await browser.shows("#task-counts", "0 open")
+            await select(browser, 1)
+            await browser.click("[data-task=stops]")
+            await click_map(browser, 0.0, 0.0)
+            await browser.fill("[name=stay]", "500")
+            await browser.click("#confirm")
+            await browser.shows("#queue", "activestops_1b · 0 of 1 stops")
+            await browser.click("#queue button")
+            await browser.click("#confirm")
+            await browser.shows("#task-counts", "0 open, 1 cancelled")
+            await browser.shows("#given", "cancel stops_1: allowedtask stops_1 for b: allowed")
+            await browser.click("#halt")
+            await browser.shows("#unsent-why", "no section operators")
+
+    with swarm(world, tmp_path / "run"), console(world, operator="") as started:
+        asyncio.run(submit(started))
 
 
 def test_page_station_and_robots_survive_each_others_restart(world: Path, tmp_path: Path) -> None:

@@ -6,7 +6,7 @@ import { View, toDegrees, worldFrame } from "./frame.js";
 import { Labels } from "./labels.js";
 import { Pen } from "./pen.js";
 import { listenForPresses } from "./presses.js";
-import { drawDraft, drawNetwork, drawOrders, drawRobots, drawSurroundings } from "./scene.js";
+import { drawDraft, drawNetwork, drawOrders, drawRobots, drawSurroundings, drawTasks } from "./scene.js";
 
 const REACH = 14; // px beyond a robot's edge within which a click selects it
 const REACTION = 300; // ms for which a click still finds a robot where it was
@@ -35,6 +35,8 @@ export class GroundMap {
     this.moment = { robots: [], links: [] };
     this.chosen = new Set(); // indices of the selected robots
     this.inForce = []; // orders
+    this.tasks = []; // rows of the task queue
+    this.taskLabels = [];
     this.draft = null; // {kind, points} of the fence or route being drawn
     this.levels = []; // of each robot's alarms
     this.gone = (age) => `${age} s ago`; // label of a robot that is in no network component
@@ -81,6 +83,12 @@ export class GroundMap {
     return this.discovered.follow(newest);
   }
 
+  // Tasks change less often than robots move, so they are on the lower canvas.
+  setTasks(tasks) {
+    this.tasks = tasks;
+    this.invalidate();
+  }
+
   setCaption(text) {
     this.caption.textContent = text;
     this.invalidate();
@@ -122,7 +130,7 @@ export class GroundMap {
     const orders = drawOrders(scene, this.inForce, moment.robots);
     if (this.draft) drawDraft(scene, this.draft);
     const robots = drawRobots(scene, this, plan.robots.length <= FEW);
-    this.layout.draw(scene, [...robots, ...orders, ...docks], this.covered);
+    this.layout.draw(scene, [...robots, ...orders, ...docks, ...this.taskLabels.map((label) => ({ ...label }))], this.covered);
     if (this.box) scene.rectangle(this.box.min.x, this.box.min.y, this.box.getSize().x, this.box.getSize().y, { stroke: scene.colours.ink, dash: [4, 3] });
     this.showPosition();
   }
@@ -165,6 +173,7 @@ export class GroundMap {
     if (this.floor?.complete && this.floor.naturalWidth) drawFloor(ground, this.floor, plan.background.floor.transform);
     drawSite(ground, plan);
     this.discovered.draw(ground);
+    this.taskLabels = drawTasks(ground, this.tasks);
     const frame = element.getBoundingClientRect();
     this.covered = [...element.querySelectorAll(".leaflet-control:not(.position)")].map((control) => {
       const { left, top, width, height } = control.getBoundingClientRect();

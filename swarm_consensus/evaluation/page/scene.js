@@ -1,7 +1,9 @@
-// The layers that change with every moment: obstacles, people, orders and robots. Each returns the labels that it wants.
+// The layers that change: obstacles, people, tasks, orders and robots. Each returns the labels that it wants.
 
 const PARTS = ["#E69F00", "#56B4E9", "#CC79A7", "#009E73", "#D55E00"]; // network components other than the largest
 const PERSON = "#CC79A7";
+const TASK = "#9467d8";
+const NAMED_TASKS = 12; // open tasks up to which the waiting ones have lines and labels too
 const LEADS = 12; // robots of one order up to which each has a line to its goal
 const RANK = { chosen: 0, error: 1, warning: 2, order: 3, robot: 4, dock: 5 }; // of labels; the lowest is placed first
 
@@ -17,6 +19,38 @@ export function drawSurroundings(pen, plan, { time, obstacles = [], people = [] 
   return plan.docks.map(({ name, at }) => {
     return { key: `dock ${name}`, text: name, at: pen.view.pixel(...at), radius: 3, rank: RANK.dock, colour: soft };
   });
+}
+
+// Stops that remain, areas, finds, and loads that are stranded or were left on board.
+export function drawTasks(pen, tasks) {
+  const { bad, good, ground } = pen.colours;
+  const isFew = tasks.filter((task) => task.kind).length <= NAMED_TASKS;
+  const stops = new Map(); // whether a robot is on its way, by place; many tasks may share one
+  const labels = [];
+  const label = (key, text, place, more) => labels.push({ key, text, at: pen.view.pixel(...place), radius: 6, rank: RANK.dock, colour: TASK, ...more });
+  for (const { name, state, share_done: share, stops: all, polygon_m: outline, holes_m: holes } of tasks) {
+    const isHeld = state !== "waiting";
+    const ahead = all.slice(Math.round(share * all.length)).map((stop) => stop.at_m);
+    const style = { stroke: TASK, width: isHeld ? 1.5 : 1, dash: isHeld ? [] : [4, 4] };
+    if (outline.length && (isHeld || isFew)) pen.polygon(outline, { fill: TASK, opacity: 0.1 });
+    for (const ring of outline.length ? [outline, ...holes] : []) pen.polygon(ring, style);
+    for (const [x, y] of ahead) stops.set(`${x},${y}`, isHeld || stops.get(`${x},${y}`));
+    if (!(isHeld || isFew) || !(ahead[0] ?? outline[0])) continue;
+    pen.line(ahead, { ...style, opacity: 0.6 });
+    label(`task ${name}`, name, ahead[0] ?? outline[0]);
+  }
+  for (const [place, isHeld] of stops) {
+    pen.circle(pen.view.pixel(...place.split(",").map(Number)), isHeld || isFew ? 4.5 : 2.5, { fill: isHeld ? TASK : ground, stroke: TASK });
+  }
+  for (const { name, state, place_m: place } of tasks.filter((task) => task.place_m)) {
+    const [colour, what] = state === "done" ? [good, "find"] : [bad, state === "stranded" ? "stranded" : "load"];
+    const [x, y] = place;
+    const reach = 18 / pen.view.scale;
+    pen.polygon([[x - reach, y], [x, y + reach], [x + reach, y], [x, y - reach]], { stroke: colour, width: 2.5, halo: true });
+    pen.cross(pen.view.pixel(x, y), 4, { stroke: colour, width: 2 });
+    label(`mark ${name}`, `${what}: ${name}`, place, { colour, radius: 16, rank: RANK.order, far: true });
+  }
+  return labels;
 }
 
 export function drawOrders(pen, orders, robots) {

@@ -5,7 +5,8 @@ in ``/goal_pose``               geometry_msgs/PoseStamped        m; a proposed g
 in ``/<robot>/status``          diagnostic_msgs/DiagnosticArray  each robot's status
 in ``/<robot>/preflight``       diagnostic_msgs/DiagnosticArray  measurements, of a few robots at a time
 in ``/<robot>/discovered_map``  nav_msgs/OccupancyGrid           of one robot at a time
-out, in ``asked``, ``told``     std_msgs/UInt8MultiArray         journal queries and replies, of one robot at a time
+out, in ``asked``, ``told``     std_msgs/UInt8MultiArray         queries for a journal or the tasks, and the replies
+out, in ``/<robot>/task/...``   std_msgs/String                  ``submit``, ``cancel``, ``reply``; without operators
 in, out ``/swarm/air``          std_msgs/UInt8MultiArray         frames, requests, notices, calls and reports; in
                                                                  simulation ``rx`` and ``tx`` of each robot instead
 ==============================  ===============================  ===================================================
@@ -15,7 +16,9 @@ ROS runs in the main thread and the web server in another.
 
 from __future__ import annotations
 
+import json
 import os
+import secrets
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -32,7 +35,7 @@ from rclpy.node import Node
 from std_msgs.msg import String, UInt8MultiArray
 
 from swarm_consensus.cdr import WORLD_FRAME
-from swarm_consensus.errors import SwarmError
+from swarm_consensus.errors import UNREADABLE, SwarmError
 from swarm_consensus.motion.mapping.grid import Grid
 from swarm_consensus.network import key_files
 from swarm_consensus.robot.admission.notices import FLEET, WordKind
@@ -43,7 +46,7 @@ from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.ros.parameter_services import offer_parameters
-from swarm_consensus.ros.qos import CLOCK, LATCHED, QUERIES
+from swarm_consensus.ros.qos import CLOCK, LATCHED, QUERIES, TEXTS
 from swarm_consensus.ros.reports import status_from_report
 from swarm_consensus.ros.scenery import publish_map
 from swarm_consensus.ros.station.console_files import Additions, ConsoleFiles, ConsoleOptions, read_files
@@ -53,8 +56,8 @@ from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.station.console.actions import Action, ActionField, ActionRequest
 from swarm_consensus.station.console.background import Background
-from swarm_consensus.station.console.journal import journal_for_page
 from swarm_consensus.station.console.picture import SILENT_S
+from swarm_consensus.station.console.reader import RobotReader
 from swarm_consensus.station.console.server import ConsoleServer, ServerThread, new_code
 from swarm_consensus.station.console.station import ConsoleStation
 from swarm_consensus.station.fleet.changes import add, note_retired, open_fleet
@@ -64,17 +67,16 @@ from swarm_consensus.station.fleet.starter import HOME, START, copy_command
 from swarm_consensus.station.preflight.live import LivePreflight
 from swarm_consensus.station.relay.collector import ReportCollector
 from swarm_consensus.station.relay.packets import STATUS
-from swarm_consensus.systems.operators.roles import includes
+from swarm_consensus.systems.operators.roles import Body, Order, Ruling, includes
 from swarm_consensus.systems.operators.station import listener, said
-from swarm_consensus.systems.shared_log.live import Call, believed
-from swarm_consensus.systems.shared_log.live import call as journal_call
+from swarm_consensus.systems.shared_log.live import Call, call
+from swarm_consensus.systems.shared_log.query_client import Wanted
+from swarm_consensus.systems.tasks.topics import PREFIX, REPLY
 
 POLL_S = 0.02  # s, polling period for orders, which bounds the latency of a halt
 EVALUATE_S = 0.1  # s between the preflight evaluations of two robots
 REVIEW_S = 0.5  # s, period with which the subscriptions follow the roster and the running robots
 BUDGET = 50_000  # bytes/s; the map shares the radio with the robots' frames
-WAIT_S = 5.0  # s without progress after which a query is abandoned
-PAUSE_S = 1.0  # s between two queries: any viewer of the page can request them, and orders have priority
 ROLE = "administrator"
 CONFIRMATION_S = 15.0  # for a robot's confirmation
 _GROUP = "Fleet"
@@ -177,60 +179,30 @@ class FleetActions:
             self._inbox = None
 
 
-class JournalReader:
-    """Queries one journal at a time. Call all methods from the thread that spins the node.
+class UnsignedTasks:
+    """Sends a station's orders about tasks to a robot's topics, one at a time, in a world without operators."""
 
-    `call` creates the query for a robot, or raises `SwarmError`.
-    """
+    def __init__(self, node: Node, station: ConsoleStation) -> None:
+        self._node, self._station = node, station
+        self._order: Body | None = None  # that awaits its reply
+        self._id, self._due = "", 0.0  # of its request; s, time of the next transmission
+        self._topics: dict[tuple[str, str], Any] = {}  # publishers, by robot and request
 
-    def __init__(self, node: Node, call: Callable[[str], Call]) -> None:
-        self.latest: dict[str, Any] | None = None  # the last journal, formatted for the page
-        self._node, self._call = node, call
-        self._under_way: Call | None = None
-        self._free = 0.0  # s, earliest time of the next query
-        self._topics: dict[str, Any] = {}  # publishers, by robot
+    def poll(self, now: float, answer: Ruling | None = None) -> None:
+        if self._order is None or answer is not None:
+            self._order, self._id, self._due = self._station.unsigned(answer), secrets.token_hex(8), now
+        if isinstance(self._order, Order) and now >= self._due and (robot := self._station.contact()):
+            self._due, request = now + AGAIN_S, "submit" if self._order.action == "task" else "cancel"
+            if (robot, request) not in self._topics:
+                self._topics[robot, request] = self._node.create_publisher(String, f"/{robot}/{PREFIX}{request}", TEXTS)
+                self._node.create_subscription(String, f"/{robot}/{REPLY}", self._on_reply, TEXTS)
+            content = json.loads(self._order.data) | {"id": self._id}
+            self._topics[robot, request].publish(String(data=json.dumps(content)))
 
-    def ask(self, robot: str) -> None:
-        """Start a query, unless one is in progress or was started less than `PAUSE_S` ago."""
-        now = time.monotonic()
-        if self._under_way is not None or now < self._free:
-            return
-        self._free = now + PAUSE_S
-        try:
-            self._under_way = call = self._call(robot)
-        except SwarmError as error:
-            self._end(robot, str(error))
-            return
-        if robot not in self._topics:
-            queries, replies = call.topics
-            self._topics[robot] = self._node.create_publisher(UInt8MultiArray, queries, QUERIES)
-            self._node.create_subscription(UInt8MultiArray, replies, self._on_page, QUERIES, raw=True)
-
-    def _on_page(self, data: bytes) -> None:
-        if self._under_way is not None:
-            self._under_way.asker.take_page(frame_from_ros(data), time.monotonic())
-
-    def poll(self) -> None:
-        """Send the request that is due, and store the journal once it is complete."""
-        call = self._under_way
-        if call is None:
-            return
-        now = time.monotonic()
-        question = call.asker.due(now)
-        if question is not None:
-            self._topics[call.robot].publish(frame_to_ros(question))
-        if call.asker.done:
-            try:
-                with believed(call):
-                    self.latest = journal_for_page(call)
-                self._under_way = None
-            except SwarmError as error:
-                self._end(call.robot, str(error))
-        elif call.asker.fault or call.asker.silence(now) >= WAIT_S:
-            self._end(call.robot, call.asker.fault or f"no answer within {WAIT_S:g} s")
-
-    def _end(self, robot: str, wrong: str) -> None:
-        self.latest, self._under_way = {"robot": robot, "wrong": wrong, "lines": []}, None
+    def _on_reply(self, message: String) -> None:
+        with suppress(*UNREADABLE, LookupError, TypeError):  # any node can publish there
+            if (reply := json.loads(message.data))["id"] == self._id:
+                self.poll(time.monotonic(), Ruling(1, "", "task", bool(reply["accepted"]), str(reply["reason"])))
 
 
 class MapFeed:
@@ -275,13 +247,15 @@ class ConsoleNode(Node):
         **node: Any,
     ) -> None:
         super().__init__("ground_station", start_parameter_services=False, **node)
-        self._options, self._station, self._fleet = options, station, fleet
+        self._options, self._station, self._fleet, self._scenario = options, station, fleet, files.scenario
         simulated = options.seal == "simulated"
         self._reports = ReportCollector(len(files.names), files.scenario.control.rate_hz, files.side.ears)
         self._radio = station_radio(self, self._on_packet, options.link, files.names if simulated else ())
         if fleet is not None:
             fleet.send = self._radio.send
-        self._journal = JournalReader(self, self._journal_call)
+        self._reader = RobotReader(station, self._call)
+        self._queries: dict[str, Any] = {}  # publishers, by robot
+        self._unsigned = None if files.scenario.operators else UnsignedTasks(self, station)
         self._ruling = self.create_publisher(String, "ruling", 10)
         station.on_ruling = lambda ruling: self._ruling.publish(String(data=said(ruling)))
         self.create_subscription(PoseStamped, "/goal_pose", self._on_goal, 10)
@@ -321,10 +295,17 @@ class ConsoleNode(Node):
         if message.header.frame_id in ("", WORLD_FRAME):
             self._station.propose(float(message.pose.position.x), float(message.pose.position.y))
 
-    def _journal_call(self, robot: str) -> Call:
+    def _call(self, robot: str, wanted: Wanted) -> Call:
         options = self._options
-        where = options.seal, options.keys, options.swarm
-        return journal_call(robot, options.scenario, "journal", *where, int(time.time()))
+        made = call(robot, self._scenario, wanted, options.seal, options.keys, options.swarm, int(time.time()))
+        if robot not in self._queries:
+            queries, replies = made.topics
+            self._queries[robot] = self.create_publisher(UInt8MultiArray, queries, QUERIES)
+            self.create_subscription(UInt8MultiArray, replies, self._on_page, QUERIES, raw=True)
+        return made
+
+    def _on_page(self, data: bytes) -> None:
+        self._reader.take_page(frame_from_ros(data), time.monotonic())
 
     def _poll(self) -> None:
         self._radio.send(self._station.outgoing())
@@ -332,10 +313,10 @@ class ConsoleNode(Node):
             asked, names = self._station.indirect(), self._station.picture.names
             measuring = [robot for robot in asked if names[robot] in self._preflight.asked]
             self._radio.send(self._reports.call(asked, measuring, time.monotonic()))
-        if wanted := self._station.journal_wanted():
-            self._journal.ask(wanted)
-        self._journal.poll()
-        self._station.journal = self._journal.latest
+        if due := self._reader.due(time.monotonic()):
+            self._queries[due[0].robot].publish(frame_to_ros(due[1]))
+        if self._unsigned is not None:
+            self._unsigned.poll(time.monotonic())
 
     def _evaluate(self) -> None:
         if self._preflight is not None and (result := self._preflight.live.evaluate()):
@@ -351,7 +332,7 @@ class ConsoleNode(Node):
             self._map.update([name for name, at in self._published.items() if now - at <= SILENT_S], now)
 
     def _grow(self, files: ConsoleFiles) -> None:
-        known = len(self._station.picture.names)
+        known, self._scenario = len(self._station.picture.names), files.scenario
         self._station.grow(files.scenario, files.robots, files.side)
         self._reports.count, self._reports.ears = len(files.names), files.side.ears
         if self._preflight is not None and files.preflight is not None:
@@ -372,7 +353,7 @@ def serve(
     station = ConsoleStation(scenario, files.robots, files.side, options.operator, listen=listen)
     fleet, note = _fleet(options, scenario)
     station.actions = [] if fleet is None else fleet.actions()
-    code = new_code() if options.operator else ""
+    code = new_code() if options.operator or (station.tasks and not scenario.operators) else ""
     with client_environment(), session([]):
         node = ConsoleNode(options, files, station, background, fleet)
         keys = key_files.folder(None if options.keys is None else str(options.keys))
@@ -384,8 +365,9 @@ def serve(
         loop = EventLoop(node)
         try:
             tell(f"http://{options.address}:{server.start()}")
-            if options.operator:
-                tell(f"To give orders as {options.operator} log in with {code}")
+            if code:
+                purpose = f"give orders as {options.operator}" if options.operator else "submit and cancel tasks"
+                tell(f"To {purpose} log in with {code}")
             if note:
                 tell(f"The page cannot add or retire robots: {note}")
             loop.run()

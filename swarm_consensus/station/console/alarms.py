@@ -18,6 +18,7 @@ class Concern(NamedTuple):
     level: Literal["warning", "error"]
     text: str
     latches: bool = True  # False: it is part of every start, and needs no acknowledgement once it has ended
+    is_event: bool = False  # it is reported once, and counts as active until it is acknowledged
 
 
 @dataclass(slots=True)
@@ -38,16 +39,18 @@ class Alarms:
         self._count = 0
 
     def update(self, concerns: Iterable[Concern], now: float) -> None:
-        """Take all conditions that hold now. Errors are raised at once."""
+        """Take all conditions that hold now. Errors and events are raised at once."""
         present = {(concern.robot, concern.kind): concern for concern in concerns}
         for key, concern in present.items():
             alarm = self._alarms.get(key)
-            if alarm is None or (alarm.concern.level, concern.level) == ("warning", "error"):
+            if alarm is None or concern.is_event or (alarm.concern.level, concern.level) == ("warning", "error"):
                 self._count += 1
                 alarm = self._alarms[key] = _Alarm(self._count, concern, now, now)
             alarm.concern, alarm.seen = concern, now
-            alarm.raised = alarm.raised or concern.level == "error" or now - alarm.since >= RAISE_S
+            alarm.raised = alarm.raised or concern.level == "error" or concern.is_event or now - alarm.since >= RAISE_S
         for key, alarm in list(self._alarms.items()):
+            if alarm.concern.is_event and not alarm.acknowledged:
+                alarm.seen = now
             is_over = (alarm.acknowledged or not alarm.concern.latches) and now - alarm.seen >= SETTLE_S
             if key not in present and (is_over or not alarm.raised):
                 del self._alarms[key]

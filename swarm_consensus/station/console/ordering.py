@@ -11,7 +11,7 @@ from swarm_consensus.robot.messages import Status
 from swarm_consensus.station.console.alarms import Concern
 from swarm_consensus.systems.operators.commands import ABOUT, RESTRAINTS
 from swarm_consensus.systems.operators.order_syntax import order as make_order
-from swarm_consensus.systems.operators.roles import ALL, ALWAYS, Body, Order, Ruling, addressed, concerns
+from swarm_consensus.systems.operators.roles import ALL, ALWAYS, DELEGATED, Body, Order, Ruling, addressed, concerns
 
 KEPT = 20  # number of orders shown
 UNANSWERED_S = 5.0  # s without a ruling, after which an order raises an alarm
@@ -156,7 +156,8 @@ class OrderBook:
         self, order: GivenOrder, names: Sequence[str], status: Mapping[int, Status], now: float
     ) -> dict[str, Any]:
         ruling, body = order.ruling, order.body
-        recipients = [robot for robot in range(self.count) if isinstance(body, Order) and concerns(body, robot)]
+        obeyable = body if isinstance(body, Order) and body.action not in DELEGATED else None
+        recipients = [robot for robot in range(self.count) if obeyable is not None and concerns(obeyable, robot)]
         denied = f"{self._operator}: {body.action if isinstance(body, Order) else ''}: "
         refused = {
             robot

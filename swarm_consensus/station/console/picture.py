@@ -131,6 +131,10 @@ class SwarmPicture:
         """Return a robot's status, unless it is stale."""
         return self.status[robot] if now - self._status_at.get(robot, -math.inf) <= self._limits[robot] else None
 
+    def running(self, now: float) -> dict[str, Status]:
+        """Return the statuses that are not stale, by name."""
+        return {name: each for robot, name in enumerate(self.names) if (each := self.fresh_status(robot, now))}
+
     def place(self, robot: int) -> tuple[float, float, float] | None:
         """Return a robot's last setpoint, m, with its measured altitude: a take-off reserves the space above it."""
         frame, status = self.frames.get(robot), self.status.get(robot)

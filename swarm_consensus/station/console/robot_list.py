@@ -10,6 +10,7 @@ from swarm_consensus.robot.messages import Fix, LifeState, Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.station.console.alarms import Concern
 from swarm_consensus.station.console.picture import SwarmPicture
+from swarm_consensus.systems.tasks.status import TaskStatus
 
 Checks: TypeAlias = Sequence[tuple[bool, str]]
 """Preflight results: whether each check has passed, and its text."""
@@ -93,6 +94,8 @@ class RobotList:
             level, activity = "warning", "its status is not received"
         else:
             level, activity = level_of(name, status, speed), activity_of(status, speed)
+            if (work := status.report_of(TaskStatus)) is not None and work.task is not None:
+                activity = f"{work.task.name}: {work.activity}{', loaded' * work.is_loaded} · {activity}"
         checks, via = self._checks.get(name, ()), picture.via.get(robot, robot)
         if all(passed for passed, _ in checks):  # otherwise they explain the robot's own result
             checks = [*_own_checks(status), *checks]
@@ -158,7 +161,8 @@ def concerns(name: str, status: Status) -> Iterator[Concern]:
     state, reason = status.state, status.reason
     if status.recorder_fault:
         yield Concern(name, "recorder", "warning", f"the flight recorder cannot write: {status.recorder_fault}")
-    if warnings := [text for report in status.reports for text in report.warnings()]:
+    own = [each for each in status.reports if not isinstance(each, TaskStatus)]  # all robots report the same tasks
+    if warnings := [text for report in own for text in report.warnings()]:
         yield Concern(name, "system", "warning", "; ".join(warnings))
     if state in _UNCONTROLLED:
         yield Concern(name, state.value, "error", f"{state.value}: {status.text}")

@@ -74,6 +74,7 @@ class _Page:
     robots: int  # in the plan that it has received
     known: bool = False  # logged in
     tries: int = 0  # failed logins
+    tasks: object = None  # the task queue that it has received
     sending: asyncio.Task[None] | None = None
 
     async def send(self, message: Mapping[str, Any] | str) -> None:
@@ -257,8 +258,11 @@ class ConsoleServer:
         count = len(self._plan.get("robots", ()))
         if any(page.robots != count for page in pages):
             update |= self._greeting()
+        if all(page.tasks is update.get("tasks") for page in pages):  # a long queue is sent only when it changes
+            update.pop("tasks", None)
         text = _json(update)
         for page in pages:
+            page.tasks = update.get("tasks", page.tasks)
             page.robots, page.sending = count, asyncio.create_task(page.send(text))
 
 

@@ -23,11 +23,16 @@ from swarm_consensus.station.console.alarms import Alarms, Concern
 from swarm_consensus.station.console.ordering import OrderBook
 from swarm_consensus.station.console.picture import SILENT_S, SwarmPicture
 from swarm_consensus.station.console.robot_list import Checks, RobotList
+from swarm_consensus.station.console.task_desk import TaskDesk
 from swarm_consensus.systems.operators.in_force import in_force
 from swarm_consensus.systems.operators.orders import RULING, packet_of, read_answer
-from swarm_consensus.systems.operators.roles import ALWAYS, Body, Order, Ruling, sign
+from swarm_consensus.systems.operators.roles import ALWAYS, DELEGATED, Body, Order, Ruling, sign
 from swarm_consensus.systems.operators.station import OperatorStation
 from swarm_consensus.systems.shared_log.layout import layout_of
+from swarm_consensus.systems.shared_log.status import LogStatus
+from swarm_consensus.systems.tasks.board import TaskBoard
+from swarm_consensus.systems.tasks.commands import TASKS
+from swarm_consensus.systems.tasks.validation import TaskValidator
 
 REVIEW_S = 0.25  # s between two evaluations of the alarms
 _NAMED = 4  # robots that one explanation names
@@ -160,6 +165,8 @@ class ConsoleStation:
         A line that the page shows above the map.
     journal : dict or None
         The last journal that the transport has read; see `journal_wanted`.
+    tasks : TaskDesk or None
+        None in a world without tasks.
     """
 
     def __init__(
@@ -178,6 +185,9 @@ class ConsoleStation:
         self.on_ruling: Callable[[Ruling], None] = lambda _: None
         self.notice = ""
         self.journal: Mapping[str, Any] | None = None
+        self.tasks = TaskDesk(scenario) if scenario.mission.behaviour == TASKS else None
+        self.picture.map["tasks"] = self.tasks is not None
+        self._source, self._is_watched = ("", True), False  # robot last asked for tasks, and whether it answered
         self._lock = threading.Lock()
         self._side, self._ears, self._clock, self._listen = side, side.ears, clock, listen
         self._requester = Requester(side.key, side.swarm)
@@ -229,8 +239,7 @@ class ConsoleStation:
     def running(self) -> dict[str, Status]:
         """Return the recent statuses, by name."""
         with self._lock:
-            found = {name: self.picture.fresh_status(i, self._clock()) for i, name in enumerate(self.picture.names)}
-        return {name: status for name, status in found.items() if status is not None}
+            return self.picture.running(self._clock())
 
     def take_preflight(self, name: str, checks: Checks) -> None:
         with self._lock:
@@ -245,13 +254,15 @@ class ConsoleStation:
         """Adopt a roster that extends the present one, with the keys of its robots."""
         with self._lock:
             self.picture.grow(scenario, robots)
+            if self.tasks is not None:
+                self.tasks.validator = TaskValidator(scenario)
             self._side, self._ears, self.book.count = side, side.ears, len(robots)
 
     def outgoing(self) -> bytes | None:
         """Return the request to transmit now, if any. The polling period bounds the latency of a halt."""
         with self._lock:
             now = self._clock()
-            if (body := self.book.due()) is not None:
+            if self.operator and (body := self.book.due()) is not None:
                 self._requester.ask(body)
             packet = self._requester.packet
             if packet and (packet != self._sent[0] or now - self._sent[1] >= AGAIN_S):
@@ -267,13 +278,43 @@ class ConsoleStation:
             wanted, self._wanted = self._wanted, ""
         return wanted
 
+    def unsigned(self, answer: Ruling | None = None) -> Body | None:
+        """Without an operator: record the `answer` to the previous order, and return the next one, once."""
+        with self._lock:
+            if answer is not None:
+                self.book.answer(answer)
+            return self.book.due()
+
+    def contact(self) -> str:
+        """Return the robot to ask about tasks: one whose topics arrive and that knows the log's leader; or ''."""
+        with self._lock:
+            now, (last, has_answered) = self._clock(), self._source
+            far = {self.picture.names[robot] for robot in self.picture.indirect(now)}
+            logs = {name: each.report_of(LogStatus) for name, each in self.picture.running(now).items()}
+        is_led = {name: bool(log.leader) for name, log in logs.items() if log is not None and name not in far}
+        return max(is_led, key=lambda name: (has_answered or name != last, is_led[name], name == last), default="")
+
+    def tasks_wanted(self) -> str:
+        """Return the robot whose task board to read, or ''. It is read only while a page is open."""
+        is_wanted, self._is_watched, robot = self._is_watched and self.tasks is not None, False, ""
+        if is_wanted and not (robot := self.contact()):
+            self.take_board("", None)
+        return robot
+
+    def take_board(self, robot: str, board: TaskBoard | None) -> None:
+        """Take the task board of a robot; None if it could not be read."""
+        with self._lock:
+            if self.tasks is not None:
+                self.tasks.board, self._source = board, (robot, board is not None)
+
     def _review(self, now: float) -> None:
         """Raise alarms, also while no page is open."""
         self._review_at = now + REVIEW_S
         refused = self._refusals.concerns(self.picture.names, self.picture.heard(now), now)
         halted = sum(1 << robot for robot, status in self.picture.status.items() if status.reason is Reason.HALTED)
         unanswered = self.book.concerns(now, self._order_delay, halted)
-        self._alarms.update([*refused, *self._list(now).concerns(), *unanswered], now)
+        tasks = () if self.tasks is None else self.tasks.review(self.picture.running(now))
+        self._alarms.update([*refused, *self._list(now).concerns(), *unanswered, *tasks], now)
         if self._listen is not None and self.picture.is_silent(now) and now - self._renewed >= SILENT_S:
             self._ears, self._renewed = self._listen(), now
 
@@ -292,7 +333,7 @@ class ConsoleStation:
         """Return the contents of the panels beside the map."""
         with self._lock:
             now, picture = self._clock(), self.picture
-            gone = picture.gone(now)
+            gone, self._is_watched = picture.gone(now), True
             reports = {i: each.orders for i, each in picture.status.items() if each.orders is not None and not gone[i]}
             return {
                 "robots": self._list(now).rows(),
@@ -302,15 +343,22 @@ class ConsoleStation:
                 "proposal": self._proposal,
                 "notice": self.notice,
                 **({} if self.journal is None else {"journal": self.journal}),
+                **({} if self.tasks is None else {"tasks": self.tasks.for_page()}),
             }
 
     def give(self, words: Sequence[str], to: Sequence[str]) -> str:
         """Queue an order for the robots named in `to`, or for all; return the reason for refusing it, or ''."""
+        body: Body
         try:
-            body = self._side.asked(words, to)
+            if self.tasks is not None and len(words) == 2 and words[0] in DELEGATED:
+                name, body = self.tasks.order(words[0], words[1], to)
+                text = f"{words[0]} {name}{' for ' * bool(to)}{', '.join(to)}"
+            elif self.operator:
+                body, text = self._side.asked(words, to), " ".join([*words, "for", ", ".join(to) or "all robots"])
+            else:
+                return "the robots take no orders, because their world has no section operators"
         except SwarmError as error:
             return str(error)
-        text = " ".join([*words, "for", ", ".join(to) or "all robots"])
         with self._lock:
             return self.book.give(text, body, self._clock())
 

@@ -28,7 +28,7 @@ from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.station.console.actions import Action, ActionRequest
 from swarm_consensus.station.console.background import Background
-from swarm_consensus.station.console.journal import journal_for_page
+from swarm_consensus.station.console.reader import RobotReader
 from swarm_consensus.station.console.station import ConsoleStation
 from swarm_consensus.station.play.interventions import GROUP, Interventions
 from swarm_consensus.station.preflight.checks import CHECKS
@@ -122,7 +122,7 @@ class Session:
         self.station.extras = self._scenery
         self._crowd = Crowd(placed.pedestrians) if placed.pedestrians else None
         self._preflights = [SimulatedPreflight(agent, 0.0) for agent in self.loop.agents]
-        self._query: live.Call | None = None  # of a journal
+        self._reader = RobotReader(self.station, lambda robot, wanted: live.call(robot, placed, wanted, "simulated"))
         if engine.scanners is not None:
             engine.devices = (*engine.devices, MapOnPage(engine, self.background))
 
@@ -139,7 +139,7 @@ class Session:
             self._measure(inputs)
             self.loop.finish(self.outputs)
             self._receive(reached)
-            self._read_journal(reached)
+            self._answer(reached)
             self.interventions.update()
             notices = (self.watch_only, self.pace_notice, self.interventions.notice())
             self.station.notice = " ".join(filter(None, notices))
@@ -181,24 +181,11 @@ class Session:
                 station.take_status(name, output.status)
                 station.take_preflight(name, checks)
 
-    def _read_journal(self, reached: Container[int]) -> None:
-        """Exchange one page of the journal that the user has asked for."""
-        name, now = self.station.journal_wanted() or (self._query and self._query.robot), self.engine.time
-        if not name:
-            return
-        try:
-            if self._query is None or self._query.robot != name:
-                self._query = live.call(name, self._placed, "journal", "simulated")
-            query, robot = self._query, self._query.names.index(name)
-            if query.asker.fault or robot not in reached:
-                raise SwarmError(query.asker.fault or "no answer: it is switched off, or its radio is cut")
-            question = query.asker.due(now)
-            if question is not None and (page := self.loop.agents[robot].answer(question, now)) is not None:
-                query.asker.take_page(page, now)
-            if query.asker.done:
-                self._query, self.station.journal = None, journal_for_page(query)
-        except SwarmError as error:
-            self._query, self.station.journal = None, {"robot": name, "wrong": str(error), "lines": []}
+    def _answer(self, reached: Container[int]) -> None:
+        """Exchange one page of a journal or of the task board."""
+        now = self.engine.time
+        if (due := self._reader.due(now)) and (robot := due[0].names.index(due[0].robot)) in reached:
+            self._reader.take_page(self.loop.agents[robot].answer(due[1], now) or b"", now)
 
     def _scenery(self) -> dict[str, Any]:
         """Return what the page draws from the ground truth."""

@@ -36,14 +36,13 @@ def pictures(scenario: Scenario, series: Series) -> tuple[str, Sequence[Any]]:
     """Return the heading, and each plot whose series the run folder has, with its caption."""
     found: list[Any] = []
     if len(series.get("task_spans", ())):
-        found.append(("Timeline of each robot", partial(timeline, series=series), 10.8, 2.8))
+        found.append(("Timeline of each robot", partial(_timeline, series), 10.8, 2.8))
     for index in takewhile(lambda index: f"coverage_{index}" in series, count()):
-        draw = partial(coverage, scenario=scenario, series=series, index=index)
-        found.append((f"Coverage of {series[f'coverage_{index}_name']}", draw))
+        found.append((f"Coverage of {series[f'coverage_{index}_name']}", partial(_coverage, scenario, series, index)))
     return "Tasks", found
 
 
-def timeline(axes: Axes, series: Series) -> None:
+def _timeline(series: Series, axes: Axes) -> None:
     """Draw a row for each robot. A bar's colour shows the task, and its shade and height the activity."""
     spans, names = np.asarray(series["task_spans"]), series["task_names"].tolist()
     spans = spans[np.lexsort((spans[:, 3], spans[:, 0]))]
@@ -78,16 +77,16 @@ def _bars(axes: Axes, spans: Array, height: float, **looks: Any) -> None:
     axes.add_artist(Polygon(np.column_stack([x.ravel(), y.ravel()])[:-1], closed=False, **looks))
 
 
-def coverage(axes: Axes, scenario: Scenario, series: Series, index: int) -> None:
+def _coverage(scenario: Scenario, series: Series, index: int, axes: Axes) -> None:
     """Draw how often each cell of a survey's area was covered, with the obstacles, the no-fly zones and the finds."""
     passes, (west, south, east, north) = series[f"coverage_{index}"], series[f"coverage_{index}_bounds"]
     kinds = np.where(passes == _OUTSIDE, len(_COVERAGE), np.minimum(passes, len(_COVERAGE) - 1))
     opaque = [list(bytes.fromhex(f"{colour[1:]}ff")) for colour in _COVERAGE.values()]
     image = np.array([*opaque, [0, 0, 0, 0]], dtype=np.uint8)[kinds]
     axes.imshow(image, origin="lower", extent=(west, east, south, north), interpolation="none")
+    inside = int(np.sum(passes != _OUTSIDE)) or 1
     for kind, (label, colour) in enumerate(_COVERAGE.items()):
-        share = np.count_nonzero(kinds == kind) / max(1, np.count_nonzero(passes != _OUTSIDE))
-        axes.fill([], [], color=colour, label=f"{label}, {100.0 * share:.1f} %")
+        axes.fill([], [], color=colour, label=f"{label}, {100.0 * np.sum(kinds == kind) / inside:.1f} %")
     obstacles(axes, scenario)
     if any(each.keep_out for each in scenario.obstacles):
         axes.fill([], [], fc="none", ec=GREY, hatch="////", label="no-fly zone")

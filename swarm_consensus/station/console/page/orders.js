@@ -1,4 +1,4 @@
-// The buttons for orders and for the station's actions. Each opens a task in the prompt.
+// The buttons for orders, for new tasks and for the station's actions. Each opens the prompt.
 
 import { get, listed, make, write } from "./dom.js";
 
@@ -52,11 +52,40 @@ const ORDERS = {
   },
 };
 
+const area = (kind, label) => ({
+  label,
+  points: { least: 3, most: 64, kind: "fence", hint: "Click each corner of the area on the map." },
+  fields: [metres("swath", "Swath (m)", { required: true })],
+  content: (corners, { swath, altitude }) => ({
+    [kind]: { polygon_m: corners, swath_m: Number(swath), altitude_m: altitude ? Number(altitude) : null },
+  }),
+});
+
+// By kind. `content` returns the keys of the task, as in a world file.
+const TASKS = {
+  stops: {
+    label: "Stops",
+    points: {
+      least: 1,
+      most: 32, // STOPS in systems/tasks/task.py
+      hint: "Click each stop on the map.",
+      fields: [{ name: "action", label: "action", suggestions: "stop-actions" }, { name: "stay", label: "stay (s)", type: "number", step: "any", min: 0 }],
+    },
+    fields: [],
+    content: (points, { altitude }, each) => ({
+      stops: points.map((point, i) => ({ at_m: altitude ? [...point, Number(altitude)] : point, action: each[i].action.trim(), stay_s: Number(each[i].stay) })),
+    }),
+  },
+  survey: area("survey", "Survey"),
+  search: area("search", "Search"),
+};
+
 export class Orders {
   plan = { robots: [] };
   #actions = ""; // those that have buttons, as JSON
 
-  constructor(chosen, prompt, link) {
+  /** `freeName` proposes the name of a new task of a kind. */
+  constructor(chosen, prompt, link, freeName) {
     this.chosen = chosen;
     this.prompt = prompt;
     this.link = link;
@@ -64,6 +93,11 @@ export class Orders {
       const button = make("button", { onclick: () => this.begin(name) }, label);
       button.dataset.do = name;
       get("order-buttons").append(button);
+    }
+    for (const [kind, { label }] of Object.entries(TASKS)) {
+      const button = make("button", { onclick: () => this.#newTask(kind, freeName(kind)) }, label);
+      button.dataset.task = kind;
+      get("task-buttons").append(button);
     }
   }
 
@@ -92,6 +126,34 @@ export class Orders {
         if (proposed) this.link.send({ dismiss: proposed });
       },
     });
+  }
+
+  #newTask(kind, proposed) {
+    const { label, points, fields, content } = TASKS[kind];
+    const { names, all, text } = this.scope();
+    const flies = this.plan.robots.some((robot) => robot.flies && names.includes(robot.name));
+    this.prompt.open({
+      question: `${label}: a new task for ${all ? "any robot" : text}`,
+      verb: "Submit",
+      confirm: true,
+      isKept: true,
+      points,
+      fields: [
+        { name: "task", label: "Name", value: proposed, required: true },
+        { name: "priority", label: "Priority", type: "number", min: -100, max: 100, placeholder: "0" },
+        ...fields,
+        ...(flies ? [{ ...OPTIONAL_ALTITUDE, placeholder: "as at start" }] : []),
+      ],
+      send: (places, values, each) => {
+        const task = { name: values.task.trim(), priority: Number(values.priority), ...content(places, values, each) };
+        this.link.send({ order: ["task", JSON.stringify(task)], to: all ? [] : names });
+      },
+    });
+  }
+
+  cancelTask(name) {
+    const send = () => this.link.send({ order: ["cancel", name], to: [] });
+    this.prompt.open({ question: `Cancel the task ${name}?`, hint: "A robot keeps any load that it carries.", verb: "Yes, cancel it", confirm: true, send });
   }
 
   showActions(actions) {

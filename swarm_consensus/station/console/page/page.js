@@ -11,6 +11,7 @@ import { Prompt } from "./prompt.js";
 import { showGiven, showInForce, showJournal, toggleJournal } from "./records.js";
 import { showReplay } from "./replay.js";
 import { RobotList, isCurrent } from "./robots.js";
+import { TaskQueue } from "./tasks.js";
 
 const LATE_S = 1.5; // without an update for this long, the whole page is marked as stale
 
@@ -23,7 +24,8 @@ let newestOrder = ""; // progress of this console's newest order, as last shown 
 export const map = new GroundMap(get("map"), onMapTouched);
 const link = new Link(receive, showLogin);
 const prompt = new Prompt(map);
-const orders = new Orders(map.chosen, prompt, link);
+const queue = new TaskQueue((name) => orders.cancelTask(name));
+const orders = new Orders(map.chosen, prompt, link, (kind) => queue.freeName(kind));
 const list = new RobotList(map.chosen, onSelection);
 const alarms = new Alarms((ids) => link.send({ acknowledge: ids }));
 const clock = setInterval(showState, 250);
@@ -67,6 +69,10 @@ function show(update) {
     showInForce(get("in-force"), update.in_force, latest.plan.robots);
   }
   if (update.discovered) map.setDiscovered(update.discovered);
+  if (update.tasks) {
+    queue.update(update.tasks);
+    map.setTasks(update.tasks.rows);
+  }
   if (update.robots) showRobots(update.robots);
   if (update.moment) map.take(update.moment);
   if (update.alarms) alarms.update(update.alarms, link.known);
@@ -74,7 +80,10 @@ function show(update) {
   if (update.journal) showJournal(update.journal);
   if ("proposal" in update) showProposal();
   if ("notice" in update) showNote(get("notice"), update.notice);
-  if (update.refused) write(get("reply"), `Not sent: ${update.refused}`, "error");
+  if (update.refused) {
+    write(get("reply"), `Not sent: ${update.refused}`, "error");
+    prompt.reopen(`Not sent: ${update.refused}`);
+  }
   if (update.outcome) write(get("reply"), update.outcome.text, update.outcome.ok ? "ok" : "error");
 }
 
@@ -85,6 +94,8 @@ function showPlan(plan) {
   map.show(plan);
   list.show(plan.robots);
   get("read-journal").hidden = !plan.orders;
+  get("tasks").hidden = get("task-buttons").hidden = !plan.tasks;
+  get("order-buttons").hidden = Boolean(plan.tasks) && !plan.orders;
   onSelection();
 }
 
@@ -116,7 +127,7 @@ function showProposal() {
 }
 
 function showLogin() {
-  get("orders").disabled = !link.known;
+  get("orders").disabled = get("cancelling").disabled = !link.known;
   if (!link.known) prompt.close();
   showProposal();
 }

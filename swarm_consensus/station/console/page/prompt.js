@@ -6,9 +6,15 @@ import { get, make, write } from "./dom.js";
 const NUMBER = "-?\\d*\\.?\\d+";
 const CLOSE_PX = 16; // a click this close to a fence's first corner ends the drawing
 
-function inputFor({ name, choices, ...properties }) {
+function inputFor({ name, choices, suggestions, ...properties }) {
   if (choices?.length) return make("select", { name }, ...choices.map((choice) => new Option(choice)));
-  return make("input", { name, autocomplete: "off", ...properties });
+  const input = make("input", { name, autocomplete: "off", ...properties });
+  if (suggestions) input.setAttribute("list", suggestions);
+  return input;
+}
+
+function valuesOf(inputs) {
+  return Object.fromEntries([...inputs].map(({ name, value }) => [name, value]));
 }
 
 function pointsField({ least, most }) {
@@ -20,9 +26,10 @@ function pointsField({ least, most }) {
 
 export class Prompt {
   #task = null;
-  #inputs = new Map(); // of the task's fields, by name
+  #inputs = []; // of the task's fields
   #pointsInput = null;
   #opener = null;
+  #sent = null; // what `reopen` restores
 
   constructor(map) {
     this.map = map;
@@ -48,8 +55,10 @@ export class Prompt {
   }
 
   /**
-   * Start a task: `{question, verb, confirm, fields, points: {least, most, kind, hint, given}, send(points, values)}`.
-   * Without `confirm`, it is sent as soon as it is complete. Its scope is fixed: close it if the selection changes.
+   * Start a task: `{question, verb, confirm, fields, points: {least, most, kind, hint, given, fields}, send}`.
+   * `send(points, values, each)` gets the values of `fields`, and for each point those of `points.fields`.
+   * With `isKept`, it can be reopened. Without `confirm`, it is sent as soon as it is complete.
+   * Its scope is fixed: close it if the selection changes.
    */
   open(task) {
     this.close();
@@ -64,9 +73,11 @@ export class Prompt {
     const inputs = all.map(({ label, ...field }) => inputFor(field));
     get("fields").replaceChildren(...all.map(({ label }, i) => make("label", {}, label, inputs[i])));
     this.#pointsInput = points ? inputs.shift() : null;
-    this.#inputs = new Map(inputs.map((input) => [input.name, input]));
+    this.#inputs = inputs;
+    get("each-point").replaceChildren();
+    get("each-point").hidden = !points?.fields;
     write(get("question"), task.question);
-    write(get("hint"), points?.hint ?? task.hint ?? "");
+    write(get("hint"), points?.hint ?? task.hint ?? "", "");
     write(get("confirm"), task.verb);
     get("undo").hidden = !(points?.most > 1);
     get("prompt").hidden = false;
@@ -78,7 +89,17 @@ export class Prompt {
     (points || !inputs.length ? get("cancel") : inputs[0]).focus({ preventScroll: true });
   }
 
+  /** Open the task that was sent last again, with all its inputs, and say `why`. */
+  reopen(why) {
+    if (this.#task || !this.#sent) return;
+    const { task, inputs, points } = this.#sent;
+    this.open({ ...task, points: { ...task.points, given: points } });
+    [...get("prompt").querySelectorAll("input")].forEach((input, i) => (input.value = inputs[i]));
+    write(get("hint"), why, "error");
+  }
+
   close() {
+    this.#sent = null;
     if (!this.#task) return;
     if (get("prompt").contains(document.activeElement)) this.#opener.focus({ preventScroll: true });
     this.#task = null;
@@ -118,15 +139,31 @@ export class Prompt {
 
   #draw() {
     const points = this.#points();
+    if (this.#task?.points?.fields) this.#listPoints(points.length, this.#task.points.fields);
     this.map.draft = points.length ? { kind: this.#task.points.kind ?? "route", points } : null;
     this.map.draw();
   }
 
+  /** Give each point its own inputs. */
+  #listPoints(count, fields) {
+    const list = get("each-point");
+    while (list.children.length > count) list.lastChild.remove();
+    while (list.children.length < count) {
+      const number = list.children.length + 1;
+      const inputs = fields.map(({ label, ...field }) => inputFor({ ...field, placeholder: label, ariaLabel: `${label} ${number}` }));
+      list.append(make("li", {}, String(number), ...inputs));
+      list.scrollLeft = list.scrollWidth;
+    }
+  }
+
   #send() {
-    const { send } = this.#task;
+    const task = this.#task;
     const points = this.#points();
-    const values = Object.fromEntries([...this.#inputs].map(([name, input]) => [name, input.value]));
+    const values = valuesOf(this.#inputs);
+    const each = [...get("each-point").children].map((item) => valuesOf(item.children));
+    const inputs = [...get("prompt").querySelectorAll("input")].map((input) => input.value);
     this.close();
-    send(points, values);
+    if (task.isKept) this.#sent = { task, inputs, points };
+    task.send(points, values, each);
   }
 }

@@ -60,8 +60,8 @@ export function toggleJournal() {
 export function showJournal({ robot, wrong, lines }) {
   write(get("kept"), wrong ? `${robot}: ${wrong}` : `as ${robot} signed it`, wrong ? "error" : "");
   writeEntries(get("lines"), lines.map(({ time, who, what, allowed, why }) => ({
-    title: `${time} s, ${who}: ${what}: ${allowed ? "allowed" : "denied"}`,
+    title: `${time} s, ${[who, what, { true: "allowed", false: "denied" }[allowed]].filter(Boolean).join(": ")}`,
     note: why,
-    level: allowed ? "ok" : "error",
+    level: { true: "ok", false: "error" }[allowed], // neither for an event
   })));
 }

@@ -1,0 +1,83 @@
+"""The console's side of tasks: the queue for the page, the alarms, and the orders ``task`` and ``cancel``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+import msgspec
+
+from swarm_consensus.errors import InputError, try_decode
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.station.console.alarms import Concern
+from swarm_consensus.systems.operators.roles import Order
+from swarm_consensus.systems.tasks.board import OpenTask, Outcome, Part, TaskBoard
+from swarm_consensus.systems.tasks.listing import rows
+from swarm_consensus.systems.tasks.signed import at, cancellation, submission
+from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.validation import TaskValidator
+
+_PARTIAL = "No robot has sent the whole queue; these tasks are from their statuses."
+_decoder: Any = msgspec.json.Decoder(dict[str, Any])
+
+
+class TaskDesk:
+    """The tasks of a swarm. `board` is the copy that a robot has sent last; None if no robot answers."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self.board: TaskBoard | None = None
+        self.validator, self._is_signed = TaskValidator(scenario), bool(scenario.operators)
+        self._reported = TaskBoard()  # the part of the board that the statuses show
+        self._announced: set[Outcome] = set()
+        self._shown: tuple[TaskBoard | None, dict[str, Any]] = None, {}
+
+    def order(self, action: str, text: str, robots: Sequence[str]) -> tuple[str, Order]:
+        """Return a task's name and the order that submits or cancels it; raise `InputError` if it is invalid.
+
+        `text` is the task in JSON, or the name to cancel. Without operators, the order's data is JSON too.
+        """
+        content: Any = {"name": text} if action == "cancel" else try_decode(_decoder, text.encode())
+        if action == "cancel":
+            order = cancellation(text)
+        elif content is None:
+            raise InputError(["a task must be a JSON object with the keys of a task in a world file"])
+        else:
+            content |= {"robots": list(robots)} if robots else {}
+            order = submission(task := self.validator.parse_live(content))
+            if why := (self.board or self._reported).objection(task):
+                raise InputError([why])
+        return content["name"], order if self._is_signed else Order(action, msgspec.json.encode(content))
+
+    def review(self, statuses: Mapping[str, Status]) -> Iterator[Concern]:
+        """Take the recent statuses. Yield each stranded load, and once each find and each failure."""
+        reports = {name: each for name, status in statuses.items() for each in status.reports_of(TaskStatus)}
+        self._reported = board = TaskBoard()
+        for robot, each in reports.items():
+            yield from (Concern("", text.rpartition(" at [")[0], "error", text) for text in each.stranded)  # may move
+            if each.task is not None:
+                entry = board.open.setdefault(each.number, OpenTask(each.number, each.task, [], 0))
+                entry.parts.append(Part(each.progress, each.end, robot))
+        if newest := max(reports.values(), key=lambda each: each.done + each.failed + each.cancelled, default=None):
+            board.outcomes = list(newest.outcomes)
+        for ended in (*(self.board or board).outcomes, *board.outcomes):
+            if (ended.place or ended.ending == "failed") and ended not in self._announced:
+                self._announced.add(ended)
+                yield _event(ended)
+
+    def for_page(self) -> dict[str, Any]:
+        """Return the queue. It is the same object until it changes."""
+        board = self.board or self._reported
+        if board is not self._shown[0]:
+            counts = {"open": len(board.open), **board.counts} if self.board else {}
+            queue = {"rows": rows(board), "counts": counts, "problem": "" if self.board else _PARTIAL}
+            self._shown = board, self._shown[1] if queue == self._shown[1] else queue
+        return self._shown[1]
+
+
+def _event(ended: Outcome) -> Concern:
+    """Return the alarm for a find, a load that is left on board, or a failure. A failure replaces the previous one."""
+    if ended.place is None:
+        return Concern("", "task failed", "warning", f"task {ended.name} has failed: {ended.why}", is_event=True)
+    what = f"{ended.robot} reports a find" if ended.ending == "done" else f"{ended.ending}; {ended.why}"
+    return Concern("", f"place {ended.name}", "error", f"task {ended.name}: {what} {at(ended.place)}", is_event=True)
