@@ -16,21 +16,17 @@ from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.planning.passage import passage_width
 from swarm_consensus.robot.messages import Goal, VelocityCommand
 from swarm_consensus.robot.planning.lazy_situation import whole
-from swarm_consensus.robot.planning.progress_monitor import blocker
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import VehiclePose
-from swarm_consensus.safety.limits import Limit
+from swarm_consensus.systems.routes.leg import ProgressWatch
 
 TOLERANCE = 0.25  # m, from the goal to the nearest point that the robot can reach; Nav2's default
 HEADING_TOLERANCE = 0.05  # rad
 REPLACED = "a newer goal has replaced it"
 _THERE = 0.03  # m, from the setpoint to its target
 _SETTLES_S = 3.0  # s without progress after which a robot within the tolerance has arrived
-_STEP = 0.1  # m towards the goal, or rad, that count as progress
-_DETOUR = 0.5  # m in any direction that count as progress; Nav2's default
-_WAITING = 0.25  # weight of the time for which a robot waits for right of way, which usually ends by itself
 _TURN_GAIN = 2.0  # 1/s
 
 
@@ -90,10 +86,7 @@ class GoalTrip:
     def restart(self) -> None:
         """Forget the progress so far, because the robot is taken elsewhere."""
         self.turns = False  # it has reached the position
-        self._mark: Array = self.place + math.inf  # the position or the heading at the last progress
-        self._remaining = math.inf  # m, then
-        self._idle = 0.0  # ticks since then
-        self._blocker = ""  # what has held it up since then
+        self._watch = ProgressWatch(self._robot)
 
     def override(self, context: TickContext, situation: Situation) -> Override | None:
         """Return how to move; None once the trip has ended."""
@@ -103,45 +96,33 @@ class GoalTrip:
         target[:2] += robot.config.vehicle.offset * np.array((math.cos(pose.heading), math.sin(pose.heading)))
         off = math.dist(pose.position[: len(here)], self.place)
         is_near = off <= TOLERANCE + robot.config.vehicle.offset
-        settles = is_near and self._idle > _SETTLES_S * robot.config.rate
+        settles = is_near and self._watch.idle > _SETTLES_S * robot.config.rate
         if not self.turns and (settles or (is_near and math.dist(here, target) <= _THERE)):
-            self.turns, self._idle = True, 0.0
-        self._watch(np.array([pose.heading]) if self.turns else here, context.active)
-        if self._idle > self._patience:
-            self.end(GoalState.ABORTED, f"no progress: blocked by {self._blocker}" if self._blocker else "no progress")
+            self.turns = True
+            self._watch.restart()
+        if self._watch.idle > self._patience:
+            self.end(GoalState.ABORTED, ": ".join(filter(None, ("no progress", self._watch.blocker))))
             return None
         if self.turns:
             self.progress.remaining = off
-            return self._turn(pose, len(here))
+            return self._turn(context, pose, len(here))
         if context.tick % robot.config.rate == 0 or not self.progress.remaining:
             length = robot.planner.guidance.distance(here, self.place)
             self.progress.remaining = length if math.isfinite(length) else off
+        self._watch.update(context, max(self.progress.remaining, off))
         way = replace(whole(situation), waypoint=robot.planner.ahead, beside=straight)
         return Override(replace(go_to(way, target if is_near else self.place), arrived=False))
 
     def end(self, state: GoalState, reason: str = "") -> None:
         self.progress.state, self.progress.reason = state, reason
 
-    def _watch(self, state: Array, active: tuple[Limit, ...]) -> None:
-        step = math.dist(state, self._mark) if len(state) == len(self._mark) else math.inf
-        is_nearer = self.progress.remaining < self._remaining - _STEP  # a blocked robot also moves, back and forth
-        moved = step > (_STEP if self.turns or is_nearer else _DETOUR)
-        progress = self._robot.progress
-        self._idle += _WAITING if progress.waits else 1.0
-        if moved:
-            self._mark, self._idle, self._blocker = state, 0.0, ""
-            self._remaining = self.progress.remaining or math.inf
-        elif progress.waits:
-            self._blocker = progress.report()[1]
-        elif not self._blocker or any(limit.robot is not None for limit in active):  # a robot explains more than a wall
-            self._blocker = blocker(active, self._robot.config.names)
-
-    def _turn(self, pose: VehiclePose, dims: int) -> Override | None:
+    def _turn(self, context: TickContext, pose: VehiclePose, dims: int) -> Override | None:
         vehicle, heading = self._robot.config.vehicle, self.progress.goal.heading
         error = 0.0 if heading is None else math.remainder(heading - pose.heading, math.tau)
         if abs(error) <= HEADING_TOLERANCE:
             self.end(GoalState.SUCCEEDED)
             return None
+        self._watch.update(context, abs(error))
         rate = math.copysign(min(min(_TURN_GAIN, vehicle.gain) * abs(error), 0.5 * vehicle.yaw_rate), error)
         still = PreferredVelocity(np.zeros(dims), arrived=False, keeps_course=True)
         return Override(still, command=VelocityCommand(np.zeros(3), rate), yields=False)

@@ -283,7 +283,7 @@ class RightOfWay(SystemComponent):
         self._plan_end = math.inf, math.inf
         self._speed = speed
         plan = yield from planner.plan(trip, direct, speed, others, displaces=stay is not None or docks)
-        if planner.course is not None and len(situation.position) == 3 and not has_goal:
+        if planner.course is not None and len(situation.position) == 3 and not (has_goal or _is_shared(trip, others)):
             self._level = self._free_level(context, altitude, planner.blocker, plans)
         if self._level is not None:
             planner.clear()
@@ -417,6 +417,16 @@ class RightOfWay(SystemComponent):
         corner, edge = self._planner.paths.way(here, goal)[-2], goal.copy()  # the last corner, or the robot
         edge[:2] += (corner - goal[:2]) * min(radius / max(math.dist(corner, goal[:2]), THERE), 1.0)
         return edge
+
+
+def _is_shared(trip: Trip, others: list[Other]) -> bool:
+    """Return whether another robot is at the target or heads for it. Passing above that one would only trap both."""
+    return any(
+        math.dist(trip.target, place) < other.apart + MARGIN
+        for other in others
+        if other.plan is not None
+        for place in (other.plan.target, (other.x, other.y))
+    )
 
 
 def _is_idle(preferred: PreferredVelocity) -> bool:

@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
 
-from swarm_consensus.arrays import Array, length
-from swarm_consensus.motion.behaviour import Task
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.behaviour import Situation, Task
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import place_for
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import route_named
+from swarm_consensus.systems.routes.leg import THERE, Leg
+from swarm_consensus.systems.routes.status import SkippedWaypoints
 
-THERE = 0.3  # m, within which a waypoint is reached
+COVERED, COVERED_S = 2.0, 10.0  # m and s: an obstacle that stops a robot this near a waypoint for this long covers it
 
 
 def route_of(scenario: Scenario, robot: PlacedRobot) -> Route | None:
@@ -32,29 +38,57 @@ class Route:
 
 class RouteComponent(SystemComponent):
     def __init__(self, route: Route, robot: RobotContext) -> None:
-        self._route, self._active_orders, self._dims = route, robot.active_orders, robot.config.vehicle.dims
-        self._planner, self._stay = robot.planner, route.stay / robot.config.rate
-        self._mission = robot.active_orders.task
+        self._route, self._robot, self._mission = route, robot, robot.active_orders.task
         self._next, self._stayed = 0, 0  # the next waypoint, and the ticks spent there
+        self._leg = Leg(robot, route.places[0])
+        self._is_trying = False  # the behaviour steered in the last tick: no stop, dock or input came first
+        self._occupant: int | None = None  # the other robot that was last at the waypoint
+        self._turn_ends = 0  # tick by which that robot should leave
+        self._skipped: tuple[SkippedWaypoints, ...] = ()
 
     def act(self, position: Array | None) -> None:
-        """Advance to the next waypoint after the wait. The route pauses while an operator's order is in force."""
-        active_orders, places = self._active_orders, self._route.places
-        if position is None or not self._is_in_force(active_orders.task):
+        """Set the goal. The route pauses while an operator's order is in force."""
+        if position is not None and self._is_in_force(self._robot.active_orders.task):
+            self._leg.steer(self._route.stay / self._robot.config.rate)
+
+    def observe(self, context: TickContext) -> None:
+        """Advance to the next waypoint after the wait, or if the robot is blocked."""
+        leg, route, task = self._leg, self._route, self._robot.active_orders.task
+        is_trying, self._is_trying = self._is_trying, False
+        if not self._is_in_force(task):
+            leg.watch.restart()
             return
-        stop = places[self._next].copy()
-        if not self._planner.closed_at(float(stop[0]), float(stop[1])):  # else it waits until the area opens
-            stop[:2] = self._planner.guidance.nearest_free_point(stop)  # the waypoint may be too near a wall
-        dims = self._dims if active_orders.altitude is None else 2  # an ordered altitude replaces the waypoint's
-        if length((position - stop)[:dims]) < THERE:
-            self._stayed += 1
-            is_last = self._next == len(places) - 1 and not self._route.repeats
-            if self._stayed > self._route.stay and not is_last:
-                self._next, self._stayed = (self._next + 1) % len(places), 0
-        if active_orders.task.goal is not places[self._next]:
-            active_orders.change(
-                replace(active_orders.task, goal=places[self._next], stay=self._stay), active_orders.area
-            )
+        if self._queues(context):
+            leg.watch.restart()
+        # a leader that nothing blocks is waiting for its formation
+        leg.update(context, is_trying and (task.behaviour == "go_to" or bool(context.active)))
+        self._stayed += leg.is_there
+        at_wall = (
+            leg.remaining < COVERED and bool(context.active) and all(each.robot is None for each in context.active)
+        )
+        why = leg.watch.blocker if at_wall and leg.watch.idle > COVERED_S * self._robot.config.rate else leg.blocked
+        if (self._stayed > route.stay or why) and (route.repeats or self._next < len(route.places) - 1):
+            if why:
+                self._skipped = (SkippedWaypoints(sum(old.count for old in self._skipped) + 1, self._next, why),)
+            self._next, self._stayed, self._occupant, self._turn_ends = (self._next + 1) % len(route.places), 0, None, 0
+            self._leg = Leg(self._robot, route.places[self._next])
+            self.act(context.reference)
+
+    def prefer(self, situation: Situation) -> None:
+        self._is_trying = True
+
+    def status(self) -> Mapping[str, Any]:
+        return {"reports": self._skipped}
+
+    def _queues(self, context: TickContext) -> bool:
+        """Return whether another robot is taking its turn at the waypoint."""
+        places, there = context.neighbours.places, self._leg.place[: self._robot.config.vehicle.dims].tolist()
+        for other in context.neighbours.placed:
+            place = places.x[other], places.y[other], places.z[other]
+            if other != self._occupant and math.dist(place[: len(there)], there) < THERE:
+                self._occupant, self._turn_ends = other, context.tick + self._route.stay
+                break
+        return context.tick <= self._turn_ends
 
     def _is_in_force(self, task: Task) -> bool:
         """Return whether no order has replaced the mission's goal or behaviour.

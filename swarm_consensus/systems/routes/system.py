@@ -1,6 +1,6 @@
 """The system for routes of waypoints."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from swarm_consensus.robot.equipment import Equipment
@@ -40,7 +40,12 @@ class RoutesSystem(System):
         from swarm_consensus.systems.routes.judge import RoutesJudge
 
         if scenario.mission.routes_m:
-            yield RoutesJudge(scenario, robots)
+            yield RoutesJudge(scenario, robots, tell)
+
+    def read_status(self, entries: Mapping[str, str]) -> Iterable[Any]:
+        from swarm_consensus.systems.routes.status import read
+
+        return read(entries)
 
 
 SYSTEM = RoutesSystem()

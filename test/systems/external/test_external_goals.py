@@ -116,6 +116,13 @@ def test_goal_behind_a_robot_that_stays_in_the_only_door_is_aborted():
     assert (progress.state, progress.reason) == (GoalState.ABORTED, "no progress: blocked by r_2")
 
 
+@pytest.mark.slow
+def test_goal_on_which_another_robot_stands_is_aborted():
+    scenario = world("rover", [(0, 0), (2, 0.5)], 28, external={"blocked_s": 5})
+    _, progress = sending({1: ExternalInput(goal=Goal(2, 0.5))}, scenario)
+    assert (progress.state, progress.reason) == (GoalState.ABORTED, "no progress: blocked by r_2")
+
+
 def test_halt_aborts_a_goal_so_that_resuming_does_not_start_the_robot():
     def program(agent, time):
         if time in (2, 3):
