@@ -64,6 +64,7 @@ nav:
   - How-to:
       - fleet.md
       - network.md
+      - how-to/deliveries.md
       - how-to/scanner.md
       - how-to/explore.md
       - how-to/external.md
@@ -85,6 +86,7 @@ nav:
       - concepts.md
       - design.md
       - guarantees.md
+      - tasks.md
       - traffic.md
       - airtime.md
       - averaging.md
