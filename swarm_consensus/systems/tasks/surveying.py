@@ -14,7 +14,8 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
-from swarm_consensus.motion.potential import attraction
+from swarm_consensus.motion.behaviours.common.making_way import making_way
+from swarm_consensus.motion.potential import attraction, saturate
 from swarm_consensus.robot.planning.progress_monitor import blocker
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -25,11 +26,14 @@ from swarm_consensus.systems.tasks.task import Area
 
 BLOCKED_S = 30.0  # without progress, after which a robot reports that it is blocked
 PASS_S = 3.0  # without progress, beyond the time to turn round, after which it aims further along the lane
+_MET_S = 15.0  # for which it waits instead, if a robot that has not failed is near
 LEVEL = 0.6  # m from the altitude, within which a drone surveys
+_MEETING_S = 8.0  # of travel, within which another robot may get in the way
 _GAIN = 2.0  # 1/s, of the approach to the start and the end of a lane
 _STEP = 0.3  # m that count as progress
 _FAR = 10.0  # m by which a way must grow for the approach to be measured anew
-_SMALL = 3.0  # m, the size of an obstruction that is not a robot
+_SMALL = 3.0  # m from where it left the lane, within which a robot without progress has met an obstruction
+_WIDEST = 12.0  # m, the longest stretch that is left out for an obstacle, and the largest radius for a failed robot
 _FACING = 0.2  # rad from the lane's direction, within which a drone begins it
 
 
@@ -68,14 +72,15 @@ class LaneFollower:
         self.progress, self.on_lane, self.blocked = start, False, ""
         self.triggers: list[Trigger] = []
         self._here = np.zeros(2)  # m, the setpoint
-        self._is_steering = self._waits = False
+        self._is_steering = self._waits = self._is_alone = self._is_met = False
         self._enter(lanes.lane_at(start))
 
     def _enter(self, lane: int) -> None:
         """Make a lane the current one. Distances along it count from its start, m."""
         self._lane, self._has_begun, self.on_lane = lane, False, False
         self._done = self._stop = self._counted = 0.0  # covered; the end of this robot's part; the last progress
-        self._idle = self._turning = 0  # ticks of trying without progress, and of turning at the lane
+        self._idle = self._stalled = 0  # ticks without progress; those since it last met a robot or aimed further
+        self._turning = 0  # ticks of turning at the lane
         self._nearest, self._skip = math.inf, 0.0  # m: the shortest way to the lane so far; aimed beyond `_done`
         if lane < self._lanes.count:
             self._origin, end = self._lanes.ends[lane]
@@ -151,43 +156,65 @@ class LaneFollower:
             self.triggers, self._next_trigger = [Trigger(self._numbered + due, east, north, up, heading)], due + 1
 
     def _watch(self, context: TickContext) -> None:
-        """Count the ticks without progress, and aim past an obstruction."""
-        self._idle += 1
-        here, resume = context.reference[: self._vehicle.dims], self._place(self._done)
+        """Count the ticks in which the robot neither advances on the lane nor approaches it, and pass obstructions."""
+        here, patience = context.reference[: self._vehicle.dims], round(PASS_S * self._rate) + self._turn_ticks
+        self._idle, self.blocked = self._idle + 1, ""
+        self._stalled = -patience if self._is_met and self._idle < _MET_S * self._rate else self._stalled + 1
         if self._done >= self._counted + _STEP:
-            self._counted, self._idle, self._nearest = self._done, 0, 0.0
+            self._counted, self._nearest, self._idle, self._stalled = self._done, 0.0, 0, min(self._stalled, 0)
         elif not self.on_lane and context.tick % self._rate == 0:
-            way = self._robot.planner.guidance.distance(here, resume)
-            way = (way if way < math.inf else math.dist(here[:2], resume[:2])) + float(np.abs(here - resume)[2:].sum())
+            way = self._way(here)
             if way < self._nearest - _STEP:
-                self._idle, self._nearest, self._skip = 0, way, 0.0
-            elif way > self._nearest + _FAR + self._skip:
+                self._nearest, self._idle, self._stalled = way, 0, min(self._stalled, 0)
+            elif way > self._nearest + _FAR:
                 self._nearest = way
-        patience, self.blocked = round(PASS_S * self._rate) + self._turn_ticks, ""
         if self._idle >= BLOCKED_S * self._rate:
             cause = blocker(context.active, self._robot.config.names)
             self.blocked = (
-                f"no progress on lane {self._lane + 1} for {BLOCKED_S:g} s{f', blocked by {cause}' * bool(cause)}"
+                f"no progress on lane {self._lane + 1} for {BLOCKED_S:g} s{', blocked by ' * bool(cause)}{cause}"
             )
-        elif self._idle and self._idle % patience == 0 and all(limit.kind != "link" for limit in context.active):
-            self._pass(context, here, resume)
+        elif self._stalled >= patience and all(limit.kind != "link" for limit in context.active):
+            is_near = math.dist(here, self._place(self._done)) < _SMALL + self._skip
+            if is_near and self._skip < _WIDEST:
+                self._aim(self._skip + _SMALL / 3.0, here)
+        for robot in context.neighbours.lost:
+            if robot in context.neighbours.placed:
+                kept = float(context.neighbours.separation[robot] + context.view.rho[robot])
+                self._pass_failed(context.neighbours.positions([robot])[0], kept, here)
 
-    def _pass(self, context: TickContext, here: Array, resume: Array) -> None:
-        """Aim further along the lane. If an obstruction covers its end, go on to the next."""
-        lost = list(context.neighbours.lost)
-        kept = (context.neighbours.separation + context.view.rho)[lost] if lost else context.neighbours.separation
-        size = max(_SMALL, 2.5 * float(kept.max(initial=0.0)))
-        if math.dist(here, resume) > size + self._skip:
-            return
-        if self._done + self._skip > self._stop + 0.5 * size and self._stop - self._done < size:
+    def _pass_failed(self, place: Array, kept: float, here: Array) -> None:
+        """Aim past a failed robot at `place`, (3,) m, if the robot would join the lane within `kept` m of it."""
+        middle = float((place[:2] - self._origin) @ self._along)
+        aside = math.dist((*(self._origin + middle * self._along), self._altitude)[: len(here)], place[: len(here)])
+        if aside < kept + _STEP < _WIDEST:
+            half, joins = math.sqrt((kept + 2.0 * _STEP) ** 2 - aside**2), self._done + self._skip
+            if middle - half - _STEP < joins < middle + half:
+                self._aim(middle + half + self._tolerance - self._done, here)
+
+    def _aim(self, skip: float, here: Array) -> None:
+        """Leave out a stretch of the lane, m. If that reaches the end, the lane is finished."""
+        self._skip, self._stalled, self.on_lane = skip, 0, False
+        if self._done + skip > self._stop + self._tolerance:
             self._done, self._has_begun = self._stop, True
-        self._skip, self.on_lane = self._skip + 0.5 * size, False
+        else:
+            self._nearest = self._way(here)
+
+    def _way(self, here: Array) -> float:
+        """Return the length of the path to where the robot joins the lane, m."""
+        goal = self._place(self._done + self._skip)
+        way = self._robot.planner.guidance.distance(here, goal)
+        return (way if way < math.inf else math.dist(here[:2], goal[:2])) + float(np.abs(here - goal)[2:].sum())
 
     def override(self, situation: Situation) -> Override:
         """Return the velocity along the lane or towards it."""
         self._is_steering, here = True, situation.position
+        is_far = situation.distance > situation.separation + _MEETING_S * self._speed
+        self._is_alone = int(is_far.sum()) == situation.count - 1
+        self._is_met = bool((situation.distance < 2.0 * situation.separation).any())
         if self._waits:
-            return Override(PreferredVelocity(np.zeros_like(here), arrived=True), 0, waits=True)
+            return Override(
+                PreferredVelocity(saturate(making_way(situation), situation.speed), arrived=True), 0, waits=True
+            )
         if self.on_lane:
             goal, lead = self._place(self._stop), max(0.7 * situation.speed, self._tolerance)
             ahead = self._place(float((here[:2] - self._origin) @ self._along) + lead)
@@ -199,10 +226,14 @@ class LaneFollower:
         return Override(preferred, 1 + round(10.0 * left), heading=self._heading)
 
     def route(self) -> Array | None:
-        """Return the rest of the lane, or only the point at which the robot joins it, as `SystemComponent.route`."""
+        """Return the rest of the lane, or only the robot's target, as `SystemComponent.route`."""
         if self._waits:
             return None
-        if not self.on_lane:
-            return self._place(self._done + self._skip)[None, :2]
-        beside = self._place(float((self._here - self._origin) @ self._along))
-        return np.array([self._here, beside[:2], self._place(self._stop)[:2]])
+        here, end = self._here, self._place(self._stop)[:2]
+        if self.on_lane:  # a whole path costs right of way more time
+            beside = self._place(float((here - self._origin) @ self._along))[:2]
+            return end[None] if self._is_alone else np.array([here, beside, end])
+        # The way back is part of the same trip. On its own it would outrank the robot that this one makes way for.
+        joins = self._place(self._done + self._skip)[:2]
+        is_near = self._is_met and math.dist(here, joins) < _FAR and self._robot.planner.guidance.sees(here, joins)
+        return np.array([here, here, joins, end]) if is_near else joins[None]
