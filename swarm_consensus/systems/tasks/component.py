@@ -196,9 +196,10 @@ class TasksComponent(SystemComponent):
             for entry, part in board.held.values()
             if part.stranded
         ]
-        own: tuple[Any, ...] = (None, 0, 0, 0, False)
+        own: tuple[Any, ...] = (None, 0, 0, 0, False, 0)
         if execution is not None:
             own = execution.task, execution.number, execution.progress, execution.end, execution.is_loaded
+            own += (execution.token,)
         counts = len(board.open), board.counts["done"], board.counts["failed"], board.counts["cancelled"]
         shown = tuple(board.outcomes[-SHOWN:]), tuple(stranded[:SHOWN])
         return {"reports": (TaskStatus(self._worker.activity, *own, self._trigger_count, *counts, *shown),)}

@@ -34,7 +34,7 @@ class _Truth:
     coverage: Coverage | None
     served: int = 0  # stops
     stayed: float = 0.0  # s at the next one
-    token: int = 0  # the highest in a request for an action
+    token: int = 0  # the highest that a robot has held
     loaders: dict[int, int] = field(default_factory=dict)  # by stop: the robot that has loaded there
 
 
@@ -85,12 +85,12 @@ class TasksJudge(Judge):
         if truth.coverage is not None:
             truth.coverage.add(robot, position, report.activity == "surveying")
             return
+        truth.token = max(truth.token, report.token)
         for request in [each.request for each in own]:
             first = truth.loaders.setdefault(request.stop, robot) if request.action == LOAD else robot
             if first != robot or request.token < truth.token:
-                what = f"{request.robot} has run {request.action!r} of {task.name}, as has another robot"
+                what = f"{request.robot} has run {request.action!r} of {task.name}, which another robot has taken"
                 self._duplicates.setdefault((report.number, request.stop), f"{what}, at {self._time:.2f} s")
-            truth.token = max(truth.token, request.token)
         while truth.served < len(task.stops) and self._serves(robot, truth, position, own):
             truth.served, truth.stayed = truth.served + 1, 0.0
 

@@ -24,6 +24,7 @@ class TaskStatus(StatusReport):
     progress: int = 0  # stops served, or the position along the lanes
     end: int = 0  # the progress at which its part ends
     is_loaded: bool = False
+    token: int = 0  # the fencing token of its part
     triggers: int = 0  # camera triggers since the robot started
     # The board as this robot knows it
     open: int = 0
