@@ -12,11 +12,12 @@ from itertools import pairwise
 
 import numpy as np
 
+from swarm_consensus.arrays import Array
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.systems.charging.reserve import DETOUR
-from swarm_consensus.systems.tasks.board import MARGIN, OpenTask, Part, TaskBoard
+from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard
 from swarm_consensus.systems.tasks.commands import Bid
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.task import EXTENT, Task
@@ -26,7 +27,8 @@ CANDIDATES = 8  # tasks for which a round computes the path
 BIDS = 4  # in one update
 AGEING_S = 0.1  # by which a task gains on newer ones each time that another ends, so that none waits for ever
 EMPTY_S = 20.0  # that a bid costs more with an empty battery than with a full one
-STALE_S = 3.0  # by which the bid of an approaching robot may be out of date
+GAIN_S = 2.0  # that a robot must save to take a task from one that is under way
+NEAREST = 2  # idle robots that bid for a new task at once; the others wait for a round, which spares the log
 SHARE_S = 10.0  # least work that is worth taking over from another robot's part of a survey
 RETRY_S = 30.0  # for which a robot leaves a part to others after it was blocked there
 
@@ -37,6 +39,7 @@ class Bidder:
         self._robot, self._board, self._validator, self._name = robot, board, validator, config.names[config.index]
         self.speed = pace(config.vehicle, config.roster[config.index].speed, config.rate)
         self._can_do: dict[int, bool] = {}  # by number, for the tasks that were candidates
+        self.seen = 0  # number of the newest task at the last round
         self._lanes: dict[int, Lanes] = {}
         self._avoided: dict[tuple[int, int], int] = {}  # by number and end of a part: tick until which it is left
 
@@ -89,6 +92,7 @@ class Bidder:
             bid = self._bid(entry, context) if self._can_do[number] else None
             if bid is not None:
                 found.append((priority, bid.cost / 10.0 + AGEING_S * entry.ended_before, number, bid))
+        self.seen = board.submitted
         return tuple([bid for *_, bid in sorted(found)[:BIDS]])
 
     def _suits(self, entry: OpenTask) -> bool:
@@ -98,7 +102,8 @@ class Bidder:
         """Return whether a part is free, or this robot can begin it much sooner than its holder."""
         if part.robot == self._name or self._avoided.get((entry.number, part.end), 0) > tick:
             return False
-        return not part.robot or cost + MARGIN + 10.0 * STALE_S < part.cost
+        since = (tick - part.renewed) / self._robot.config.rate  # s that the holder has come nearer
+        return not part.robot or cost + 10.0 * (GAIN_S + since) < part.cost
 
     def _energy(self, task: Task, served: int, approach: float) -> float:
         """Estimate the energy for the rest of a task, J."""
@@ -112,6 +117,8 @@ class Bidder:
             return self._share_of_survey(entry, context)
         part, here = entry.parts[0], context.reference
         place = entry.task.stops[part.start].place()
+        if entry.number > self.seen and self._count_nearer(entry.task, place, context) >= NEAREST:
+            return None
         path = self._robot.planner.guidance.distance(place, here)  # backwards, so that one search serves all stops
         cost = self.cost(path if math.isfinite(path) else math.dist(place[:2], here[:2]), context.charge)
         return (
@@ -119,6 +126,13 @@ class Bidder:
             if self._is_available(entry, part, cost, context.tick)
             else None
         )
+
+    def _count_nearer(self, task: Task, place: Array, context: TickContext) -> int:
+        """Return how many idle robots are nearer to a place than this one."""
+        neighbours, names, idle = context.neighbours, self._robot.config.names, self._idle_robots(task, context)
+        own, places = math.dist(context.here.numbers[:2], place[:2]), neighbours.places
+        others = [robot for robot in neighbours.placed if names[robot] in idle]
+        return sum([math.dist((places.x[robot], places.y[robot]), place[:2]) < own for robot in others])
 
     def _share_of_survey(self, entry: OpenTask, context: TickContext) -> Bid | None:
         """Bid for the most work: an equal share of a free part, or the end of a part that another robot holds."""

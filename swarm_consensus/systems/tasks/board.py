@@ -22,7 +22,7 @@ KEPT = 100  # outcomes that are retained; older ones remain as counts
 FILED = 4096  # tasks of world files that are remembered, so that a restart does not submit them again
 PARTS = 256  # most parts of a survey
 ATTEMPTS = 4  # times that robots may be blocked without any progress before a task fails
-MARGIN = 20  # tenths of a second by which a bid must beat a robot that is approaching
+MARGIN = 2  # tenths of a second by which a bid must beat a robot that is approaching
 Ending: TypeAlias = Literal["done", "failed", "cancelled"]
 
 

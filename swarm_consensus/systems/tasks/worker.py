@@ -110,7 +110,8 @@ class TaskWorker:
         execution, client, (x, y, _) = self.execution, self._client, context.here.numbers
         sender = self._name, max(context.tick, 1), (centimetres(x), centimetres(y))
         if execution is None:
-            bids = self._bids(context) if is_available and client.is_current and context.tick >= self._next_bid else ()
+            is_due = context.tick >= self._next_bid or self._bidder.seen != self._board.submitted
+            bids = self._bids(context) if is_available and client.is_current and is_due else ()
             if bids or not client.is_current:
                 client.update(Update(*sender, bids=bids))
             return
