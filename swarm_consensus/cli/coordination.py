@@ -19,7 +19,7 @@ from swarm_consensus.errors import InputError, SwarmError
 if TYPE_CHECKING:
     from swarm_consensus.systems.operators.roles import Body, Ruling
 
-KEYS = "key folder (default: $SWARM_KEYS, else ~/.swarm/keys)"
+_KEYS = "key folder (default: $SWARM_KEYS, else ~/.swarm/keys)"
 
 
 def add_coordination(subcommands: Any) -> None:
@@ -43,7 +43,7 @@ def add_coordination(subcommands: Any) -> None:
     for each in (log, locks, jobs):
         each.add_argument("source", metavar="DIR|ROBOT", help="run folder, finished or not; with --live, a robot")
         add_live(each)
-        each.add_argument("--keys", metavar="DIR", help=f"with --live: {KEYS}")
+        each.add_argument("--keys", metavar="DIR", help=f"with --live: {_KEYS}")
     _add_keys(subcommands.add_parser("keys", help="create and list the keys of robots and operators"))
     _add_command(subcommands.add_parser("command", help="send a signed operator order to the robots"))
     _add_journal(subcommands.add_parser("journal", help="show and verify the audit journal of operator orders"))
@@ -63,12 +63,12 @@ def _add_keys(parser: argparse.ArgumentParser) -> None:
     show.add_argument("names", nargs="+", metavar="NAME", help="robot or operator name")
     shown = actions.add_parser("list", help="list the keys in a folder")
     for each in (new, show, shown):
-        each.add_argument("--dir", metavar="DIR", help=KEYS)
+        each.add_argument("--dir", metavar="DIR", help=_KEYS)
     parser.set_defaults(command=_keys)
 
 
 def _add_authentication(parser: argparse.ArgumentParser, simulation: str) -> None:
-    parser.add_argument("--keys", metavar="DIR", help=KEYS)
+    parser.add_argument("--keys", metavar="DIR", help=_KEYS)
     parser.add_argument("--swarm", default="", metavar="NAME", help="swarm name in signatures (default: the world's)")
     seal = f"frame authentication; use simulated with '{simulation}' (default: identity)"
     parser.add_argument("--seal", choices=("identity", "group", "none", "simulated"), default="identity", help=seal)

@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from swarm_consensus.cli.coordination import KEYS, add_sender, send_orders
+from swarm_consensus.cli.coordination import add_sender, send_orders
 from swarm_consensus.cli.live import add_live, is_live, print_status, print_tables, query
 from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser
 from swarm_consensus.errors import InputError
@@ -40,7 +40,7 @@ def add_task(subcommands: Any) -> None:
     shown = actions.add_parser("list", help="show the open and the recent tasks of a run or of a running robot")
     shown.add_argument("source", metavar="DIR|ROBOT", help="run folder, finished or not; with --live, a robot")
     shown.add_argument("--json", action="store_true", help="print the rows as JSON")
-    shown.add_argument("--keys", metavar="DIR", help=f"with --live: {KEYS}")
+    shown.add_argument("--keys", metavar="DIR", help="folder of public keys; not needed for simulated robots")
     add_live(shown)
     shown.set_defaults(command=_list)
 
@@ -146,8 +146,8 @@ def _list(args: argparse.Namespace) -> int:
         else:
             print_tables(tasks_table(board))
 
-    if not is_live(args):
-        show(read_board(args.source))
+    if not is_live(args, also=("swarm",)):
+        show(read_board(args.source, args.keys and Path(args.keys), args.swarm or ""))
         return SUCCESS
     _world(args.live)
     reply = query(args, args.source, "tasks")

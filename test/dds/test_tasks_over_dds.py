@@ -57,8 +57,10 @@ def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
     with yard(described(2), tmp_path) as site:
         for name in site.names:
             site.start(name)
-        actions, replies = [], []
-        site.node.create_subscription(String, "/rover_0/task/action", actions.append, 10)
+        actions, replies = [], []  # the body's place at each request for an action, and the replies
+        site.node.create_subscription(
+            String, "/rover_0/task/action", lambda _: actions.append(site.places["rover_0"]), 10
+        )
         site.node.create_subscription(String, "/rover_0/task/reply", replies.append, 10)
         garbage = site.node.create_publisher(String, "/rover_0/task/submit", 10)
         site.until(lambda: garbage.publish(b"\0\1\0\0\3\0\0\0\xff{\0\0") or replies)  # not UTF-8
@@ -79,7 +81,7 @@ def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
         site.stop(*site.names)
     assert [(row["name"], row["state"]) for row in rows] == [("spare", "cancelled"), ("parcel", "done")]
     assert (tmp_path / "executor.log").read_text() == "load parcel at [-6.8, -3.0]\nunload parcel at [-6.1, -3.0]\n"
-    assert abs(site.places["rover_0"] - complex(-6.1, -3)) < WITHIN  # it started 0.9 m from there
+    assert abs(actions[-1] - complex(-6.1, -3)) < WITHIN  # it started 0.9 m from there
 
     (_, second), _ = read_sessions(site.records("rover_0"))
     assert {event.topic for event in second.events() if isinstance(event, TextReceived)} == {"task/action_result"}
@@ -89,7 +91,7 @@ def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
 
 
 @pytest.mark.slow
-def test_signed_tasks_are_sent_one_by_one(tmp_path: Path) -> None:
+def test_signed_tasks_are_sent_one_by_one(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "tasks.yaml").write_text(TASKS.replace("rover_1", "rover_0"))
     filed = [{"name": "parcel", "stops": [{"at_m": [-7, -3], "stay_s": 999}]}]
     with yard(described(1, operators=[{"name": "ada", "role": "administrator"}], tasks=filed), tmp_path) as site:
@@ -98,3 +100,9 @@ def test_signed_tasks_are_sent_one_by_one(tmp_path: Path) -> None:
         denied, allowed = swarm(site, f"add {tmp_path}/tasks.yaml --operator ada --scenario world.yaml", 1).splitlines()
     assert re.match(r"ada: task parcel: denied, entry \d+ of the log: the name 'parcel' is that of an open", denied)
     assert allowed.startswith("ada: task spare: allowed, entry")
+
+    home = tmp_path / "fleet" / "rover_0"
+    assert main(["task", "list", str(home)]) == 2
+    assert "name the keys with --keys" in capfd.readouterr().err
+    assert main(["task", "list", str(home), "--keys", str(home / "keys"), "--json"]) == 0
+    assert [row["name"] for row in json.loads(capfd.readouterr().out)] == ["parcel", "spare"]

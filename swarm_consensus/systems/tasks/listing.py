@@ -10,8 +10,9 @@ import msgspec
 from rich.table import Table
 from rich.text import Text
 
-from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.errors import InputError
+from swarm_consensus.network import key_files
+from swarm_consensus.robot.identity import Person
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import founders, swarm_of
 from swarm_consensus.scenario.reading.find import load
@@ -97,16 +98,25 @@ def board_from(state: bytes) -> TaskBoard:
     return board
 
 
-def read_board(folder: str | Path) -> TaskBoard:
-    """Replay the committed log of a run folder. Raises `InputError` if it is none, or its world takes no tasks."""
+def read_board(folder: str | Path, keys: Path | None = None, swarm: str = "") -> TaskBoard:
+    """Replay the committed log of a run folder, or raise `InputError`.
+
+    The signed orders of real robots need the folder of public `keys`, and the `swarm` name if it is not the world's.
+    """
     log, scenario, board = read_log(folder), load(Path(folder) / "world.yaml"), TaskBoard()
     require_tasks(scenario)
-    machines: dict[str, Machine] = {TASKS: board}
-    if scenario.operators:
-        commands = Commands(founders(scenario), swarm_of(scenario), count=len(log.names), rate=log.rate)
-        machines[COMMANDS] = commands
-        SignedTasks(commands, board, lambda _: "")
-    log.replay(machines)
+    if not scenario.operators:
+        log.replay({TASKS: board})
+        return board
+    people = founders(scenario)
+    if keys is not None:
+        known = [(key_files.identity(keys, each.name), each) for each in people.values()]
+        people = {found.key.raw: Person(each.name, each.role, found.expires, 0) for found, each in known}
+    commands = Commands(people, swarm.encode() or swarm_of(scenario), count=len(log.names), rate=log.rate)
+    SignedTasks(commands, board, lambda _: "")
+    log.replay({TASKS: board, COMMANDS: commands})
+    if commands.strangers and not commands.roles.numbers and keys is None:
+        raise InputError([f"{folder}: its orders are not signed with a simulation's keys; name the keys with --keys"])
     return board
 
 
