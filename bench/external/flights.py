@@ -26,6 +26,7 @@ from sitl.programs import CONTACT, LOW, crossing, isolate, site
 from sitl.px4 import Px4
 from sitl.real_time import two_sorties
 from sitl.steps import Start, airborne, arrive, boot, land, sortie
+from sitl.survey import survey
 
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.safety.reasons import Reason
@@ -245,6 +246,8 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "px4_driver_restart": partial(restart, part="driver"),
     "px4_gnss_lost": partial(gnss_lost, px4=True),
     "px4_battery": partial(battery_above, px4=True, lower_moves=True),
+    "survey": partial(survey, kind=ArduCopter),
+    "px4_survey": partial(survey, kind=Px4),
     **{name: partial(case, kind=ArduCopter) for name, case in faults.CASES.items()},
     **{f"px4_{name}": partial(case, kind=Px4) for name, case in faults.CASES.items()},
     **{f"px4_{name}": case for name, case in px4_cases.CASES.items()},

@@ -12,6 +12,7 @@ from swarm_consensus.vehicles.mavlink.transport import Transport
 
 STREAMS = ((0, 1e5), (30, 2e5), (108, 2.5e4))  # HEARTBEAT, ATTITUDE, SIM_STATE, and their intervals in us
 GUIDED, LOITER = 4, 5
+BATTERY_RESET = 42651  # MAV_CMD_BATTERY_RESET
 BEFORE_4_7 = {
     "SIM_GPS1_GLTCH_X": "SIM_GPS_GLITCH_X",
     "SIM_GPS1_GLTCH_Y": "SIM_GPS_GLITCH_Y",
@@ -68,6 +69,7 @@ class ArduCopter(Sitl):
     with_fence: ClassVar = {"FENCE_ENABLE": 1, "FENCE_TYPE": 4, "AVOID_ENABLE": 0}
     with_rtk: ClassVar = {"SIM_GPS1_ACC": 0.02}
     with_plain_gnss: ClassVar = {"SIM_GPS1_ACC": 1.5}
+    with_battery: ClassVar = {"BATT_CAPACITY": 7000}
     with_gnss_height: ClassVar = {"EK3_SRC1_POSZ": 3}
     _line: SerialEnd | None = None
     _sticks: tuple[int, ...] = ()  # us: roll, pitch, throttle, yaw
@@ -116,6 +118,9 @@ class ArduCopter(Sitl):
     def lose_gnss(self, lost: bool) -> None:
         self.set(SIM_GPS1_ENABLE=not lost, SIM_GPS_DISABLE=lost)
 
+    def drain(self, percent: float) -> None:
+        self.command(BATTERY_RESET, 1, percent)
+
     def hold_switch(self, held: bool) -> None:
         self._send(self._mav.set_mode_encode(self._system, 128, held))
 
@@ -139,4 +144,5 @@ class ArduCopter(Sitl):
             for number, interval in STREAMS:
                 self.command(511, number, interval)
         elif kind == "SIM_STATE":
-            self._locate(message.lat_int, message.lon_int, message.alt - self.antenna)
+            attitude = message.q1, message.q2, message.q3, message.q4
+            self._locate(message.lat_int, message.lon_int, message.alt - self.antenna, attitude)

@@ -69,6 +69,7 @@ class Sitl:
     with_fence: ClassVar[Mapping[str, float]] = {}  # parameters that enable a polygon fence
     with_rtk: ClassVar[Mapping[str, float]] = {}  # parameters for a receiver that reports an accuracy of centimetres
     with_plain_gnss: ClassVar[Mapping[str, float]] = {}  # the same for metres
+    with_battery: ClassVar[Mapping[str, float]] = {}  # parameters for a battery that lasts for about 15 minutes
     with_gnss_height: ClassVar[Mapping[str, float]] = {}  # parameters that make GNSS the source of the height
 
     def __init__(
@@ -83,6 +84,7 @@ class Sitl:
         self.connection = f"udpin:127.0.0.1:{14540 + number}"  # for the driver
         self.ground = spot[2] if len(spot) > 2 else 0.0  # m, above the origin
         self.position: Array = np.array([*spot[:2], self.ground])  # m, ground truth
+        self.heading = 0.0  # rad, counter-clockwise from east; ground truth
         self.armed = self.alive = self.powered = False
         self.texts: list[str] = []
         self.clock = 0.0  # s, the autopilot's clock
@@ -156,6 +158,10 @@ class Sitl:
         """Take the receiver's fix away, or give it back."""
         raise NotImplementedError
 
+    def drain(self, percent: float) -> None:
+        """Let the battery's charge fall to this level at once."""
+        raise NotImplementedError
+
     def hold_switch(self, held: bool) -> None:
         """Engage or release the switch that keeps the motors from starting."""
         raise NotImplementedError
@@ -213,9 +219,11 @@ class Sitl:
             item = (message.seq, 0, INCLUSION, 0, 0, len(self._corners), 0, 0, 0, *place, 0, FENCE)
             self._send(self._mav.mission_item_int_encode(self._system, 1, *item))
 
-    def _locate(self, latitude: int, longitude: int, altitude: float) -> None:
-        """Set the ground truth from 1e-7 degrees, and the altitude of the drone's underside above sea level, m."""
+    def _locate(self, latitude: int, longitude: int, altitude: float, attitude: Sequence[float]) -> None:
+        """Set the ground truth from 1e-7 degrees, the underside's altitude above sea level, m, and a NED quaternion."""
         if latitude:
+            w, x, y, z = attitude
+            self.heading = math.atan2(1.0 - 2.0 * (y * y + z * z), 2.0 * (w * z + x * y))
             self.position = np.array(
                 [*from_origin(ORIGIN, latitude / 1e7, longitude / 1e7), altitude - ORIGIN.altitude]
             )

@@ -38,6 +38,7 @@ class Px4(Sitl):
     with_fence: ClassVar = {"GF_ACTION": 2}
     with_rtk: ClassVar = {"SIM_GPS_NOISE": 0.02}
     with_plain_gnss: ClassVar = {"SIM_GPS_NOISE": 1.0}
+    with_battery: ClassVar = {"SIM_BAT_DRAIN": 900.0, "SIM_BAT_MIN_PCT": 0.0}
     with_gnss_height: ClassVar = {"EKF2_HGT_REF": 1}
 
     def __init__(self, *arguments: Any) -> None:
@@ -112,6 +113,9 @@ class Px4(Sitl):
     def lose_gnss(self, lost: bool) -> None:
         self.set(SIM_GPS_USED=0 if lost else 10)
 
+    def drain(self, percent: float) -> None:
+        self.set(SIM_BAT_MIN_PCT=float(percent), SIM_BAT_DRAIN=1.0)
+
     def hold_switch(self, held: bool) -> None:
         self._killed = held
 
@@ -136,4 +140,5 @@ class Px4(Sitl):
         elif kind == "HIL_STATE_QUATERNION":
             if self._rest is None or not self.alive:  # SIH lets it sink by up to 0.15 m at the start
                 self._rest = message.alt * 1e-3
-            self._locate(message.lat, message.lon, message.alt * 1e-3 - self._rest + ORIGIN.altitude + self.ground)
+            altitude = message.alt * 1e-3 - self._rest + ORIGIN.altitude + self.ground
+            self._locate(message.lat, message.lon, altitude, message.attitude_quaternion)
