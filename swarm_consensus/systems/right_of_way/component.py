@@ -77,6 +77,7 @@ class RightOfWay(SystemComponent):
         self._blocked_at: tuple[float, float] | None = None  # where a robot that is otherwise silent was blocked
         self._level: float | None = None  # m, altitude at which a multirotor passes others
         self._keeps_course = False
+        self._is_wedged = False  # its course to a waypoint is free by the plans, but the safety filter disagrees
         self._limits: set[Limit] = set()  # the constraints that were active since the last decision
         self._tick = 0
         self._message: tuple[Raw, ...] = ()
@@ -141,6 +142,7 @@ class RightOfWay(SystemComponent):
         return PreferredVelocity(
             saturate(velocity, situation.speed),
             arrived=False,
+            pushing=preferred.pushing and self._is_wedged,
             left=None if waits else preferred.left,
             note=preferred.note,
             keeps_course=self._keeps_course or waits,
@@ -180,6 +182,7 @@ class RightOfWay(SystemComponent):
         self._steered = now
         situation = self._robot.situation(context)
         stalled = self._stalled(now, x, y, preferred)
+        self._is_wedged = stalled > STALLED and self._robot.active_orders.task.stay is not None
         plans = self._plans(context.tick)
         own = self._own_target(situation, preferred, plans) if route is None else route[0]
         if own is None and not self._is_involved(context, stalled, preferred, plans):

@@ -92,14 +92,18 @@ def test_random_faults_lose_and_duplicate_no_task(seed):
 
 
 def cut_off_holder():
-    """Return a world in which the holder is cut off during its stay, which ends after its lease."""
+    """Return a world in which the holder is cut off during a stay that outlasts its lease, and nothing else stops it."""
     tasks = [{"name": "order", "stops": [{"at_m": [1, 2], "stay_s": 20, "action": "inspect"}]}]
     radio = {"range_m": 20, "partitions": [{"from_s": 10, "until_s": 38, "groups": [["bot_1"]]}]}
-    return world(tasks, radio=radio, control={"rate_hz": 5, "lost_after_s": 3}, faults=[], duration_s=120)
+    return world(
+        tasks, radio=radio, control={"rate_hz": 5, "max_age_s": 40, "lost_after_s": 60}, faults=[], duration_s=120
+    )
 
 
 def failed_holder():
-    return world([visit("order", [8, 5])], faults=[{"robot": "bot_3", "crash_s": 7}], duration_s=60)
+    """Return a world in which the holder fails beside the next robot, which an idle one then has to let out."""
+    tasks = [visit("order", [8, 5], robots=["bot_2", "bot_3"], at_s=6)]
+    return world(tasks, faults=[{"robot": "bot_3", "crash_s": 7.6}], duration_s=70)
 
 
 @pytest.mark.parametrize(
