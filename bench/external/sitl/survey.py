@@ -29,8 +29,8 @@ AREA = {
 }
 LOW_PERCENT = 30.0  # above the reserve and the autopilots' own failsafes, but too little to go on
 COVERED, REPEATED = 0.99, 0.1  # least and greatest share
-FACING = 20.0  # degrees between the heading and the track, at most
-MOVING = 1.5  # m/s, from which the track has a direction
+FACING = 20.0  # degrees between the heading and the lane, at most
+MOVING = 1.5  # m/s, from which a drone must face forwards along its lane
 
 
 class Watch:
@@ -40,11 +40,10 @@ class Watch:
         area = TaskValidator(field.scenario).parse(field.scenario.tasks[0]).area
         assert area is not None
         self.coverage = Coverage(area, field.scenario)
-        self.askew: list[float] = []  # degrees between a surveying drone's heading and its track of the last second
+        self.askew = 0.0  # degrees, the greatest angle between a surveying drone's heading and its lane
         self.causes: list[Reason | None] = [None] * len(field.names)  # why each drone first returned
         self.surveyed = [0.0] * len(field.names)  # s
-        self._ticks = [0] * len(field.names)  # since each began its lane
-        self._field = field
+        self._field, self._angle = field, 1e-6 * area.angle_urad
 
     def reports(self) -> Sequence[TaskStatus | None]:
         """Return what each robot says of the tasks."""
@@ -57,12 +56,12 @@ class Watch:
             is_surveying = report is not None and report.activity == "surveying"
             self.coverage.add(i, program.position, is_surveying)
             self.surveyed[i] += is_surveying / rate
-            self._ticks[i] = self._ticks[i] + 1 if is_surveying else 0
             east, north, _ = field.track[-1][i] - field.track[-rate][i]
-            if self._ticks[i] >= rate and math.hypot(east, north) > MOVING:
-                self.askew.append(
-                    math.degrees(abs(math.remainder(program.heading - math.atan2(north, east), math.tau)))
-                )
+            along = east * math.cos(self._angle) + north * math.sin(self._angle)
+            if is_surveying:  # a drone that turns round at the start of a lane may still drift either way
+                forward = self._angle + math.pi * (along < 0.0)
+                off = math.remainder(program.heading - forward, math.tau if abs(along) > MOVING else math.pi)
+                self.askew = max(self.askew, math.degrees(abs(off)))
             if status and status.reason in (Reason.LOW_BATTERY, Reason.FINISHED):
                 self.causes[i] = self.causes[i] or status.reason
 
@@ -97,7 +96,7 @@ def survey(start: Start, kind: Kind) -> Field:
     judge.note("covered_percent", 100.0 * coverage.covered_share)
     judge.note("repeated_percent", 100.0 * coverage.repeated_share)
     judge.note("altitude_error_m", coverage.altitude_error)
-    judge.note("askew_deg", askew := max(watch.askew, default=180.0))
+    judge.note("askew_deg", watch.askew)
     judge.note("from_no_fly_m", clear)
     judge.note("from_pad_m", judge.farthest(field.pads))
     for seconds in watch.surveyed:
@@ -105,7 +104,7 @@ def survey(start: Start, kind: Kind) -> Field:
     judge.expect(coverage.covered_share >= COVERED, "too little is covered")
     judge.expect(coverage.repeated_share <= REPEATED, "too much is flown twice")
     judge.expect(coverage.altitude_error <= WITHIN, "a drone surveyed at the wrong altitude")
-    judge.expect(askew <= FACING, "a drone did not face along its lane")
+    judge.expect(watch.askew <= FACING, "a drone did not face along its lane")
     judge.expect(clear > 0.0, "a drone entered the no-fly zone")
     judge.expect(watch.causes == [Reason.FINISHED, Reason.LOW_BATTERY, Reason.FINISHED], f"returns: {watch.causes}")
     judge.expect(judge.landed() and judge.farthest(field.pads) < ON_PAD, "not all are on their pads")
