@@ -77,6 +77,12 @@ export class Pen {
     this.paint(style);
   }
 
+  // Much quicker than a path, for thousands of points.
+  dot(left, top, colour) {
+    this.context.fillStyle = colour;
+    this.context.fillRect(Math.round(left) - 2, Math.round(top) - 2, 4, 4);
+  }
+
   rectangle(left, top, width, height, style) {
     this.context.beginPath();
     this.context.rect(left, top, width, height);

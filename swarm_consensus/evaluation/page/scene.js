@@ -3,7 +3,7 @@
 const PARTS = ["#E69F00", "#56B4E9", "#CC79A7", "#009E73", "#D55E00"]; // network components other than the largest
 const PERSON = "#CC79A7";
 const TASK = "#9467d8";
-const NAMED_TASKS = 12; // open tasks up to which the waiting ones have lines and labels too
+const NAMED_TASKS = 20; // open tasks up to which all have lines and labels; held ones up to which those have
 const LEADS = 12; // robots of one order up to which each has a line to its goal
 const RANK = { chosen: 0, error: 1, warning: 2, order: 3, robot: 4, dock: 5 }; // of labels; the lowest is placed first
 
@@ -25,6 +25,7 @@ export function drawSurroundings(pen, plan, { time, obstacles = [], people = [] 
 export function drawTasks(pen, tasks) {
   const { bad, good, ground } = pen.colours;
   const isFew = tasks.filter((task) => task.kind).length <= NAMED_TASKS;
+  const isFewHeld = tasks.filter((task) => task.owners.length).length <= NAMED_TASKS;
   const stops = new Map(); // whether a robot is on its way, by place; many tasks may share one
   const labels = [];
   const label = (key, text, place, more) => labels.push({ key, text, at: pen.view.pixel(...place), radius: 6, rank: RANK.dock, colour: TASK, ...more });
@@ -35,12 +36,14 @@ export function drawTasks(pen, tasks) {
     if (outline.length && (isHeld || isFew)) pen.polygon(outline, { fill: TASK, opacity: 0.1 });
     for (const ring of outline.length ? [outline, ...holes] : []) pen.polygon(ring, style);
     for (const [x, y] of ahead) stops.set(`${x},${y}`, isHeld || stops.get(`${x},${y}`));
-    if (!(isHeld || isFew) || !(ahead[0] ?? outline[0])) continue;
+    if (!((isHeld && isFewHeld) || isFew) || !(ahead[0] ?? outline[0])) continue;
     pen.line(ahead, { ...style, opacity: 0.6 });
     label(`task ${name}`, name, ahead[0] ?? outline[0]);
   }
   for (const [place, isHeld] of stops) {
-    pen.circle(pen.view.pixel(...place.split(",").map(Number)), isHeld || isFew ? 4.5 : 2.5, { fill: isHeld ? TASK : ground, stroke: TASK });
+    const [left, top] = pen.view.pixel(...place.split(",").map(Number));
+    if (isHeld || isFew) pen.circle([left, top], 4.5, { fill: isHeld ? TASK : ground, stroke: TASK });
+    else pen.dot(left, top, TASK);
   }
   for (const { name, state, place_m: place } of tasks.filter((task) => task.place_m)) {
     const [colour, what] = state === "done" ? [good, "find"] : [bad, state === "stranded" ? "stranded" : "load"];
