@@ -63,6 +63,11 @@ def test_task_under_a_wreck_fails_visibly_and_blocks_no_other():
     assert "blocked has failed" in sim.step().status[1].report_of(TaskStatus).warnings()[0]
 
 
+def test_idle_robot_lets_out_one_that_is_wedged_between_it_and_a_wreck():
+    sim = Simulation(world([visit("order", [8, 5])], faults=[{"robot": "bot_3", "crash_s": 7}], duration_s=50))
+    assert [each.robot for each in run_until(sim, 1)] == ["bot_2"]
+
+
 def test_robot_whose_scanner_fails_gives_its_task_back():
     content = world([visit("far", [8, 5])], duration_s=70)
     content["vehicles"]["seeing"] = content["vehicles"]["cart"] | {"scanner": {"like": "rplidar_a1"}}
@@ -101,7 +106,6 @@ def cut_off_holder():
 
 
 def failed_holder():
-    """Return a world in which the holder fails beside the next robot, which an idle one then has to let out."""
     tasks = [visit("order", [8, 5], robots=["bot_2", "bot_3"], at_s=6)]
     return world(tasks, faults=[{"robot": "bot_3", "crash_s": 7.6}], duration_s=70)
 
