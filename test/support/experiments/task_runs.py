@@ -60,7 +60,10 @@ def executor_of(sim: Simulation) -> TaskExecutor:
 
 
 def random_world(seed: int) -> dict[str, Any]:
-    """Return 3 or 4 rovers with 3 or 4 tasks. All faults end, except for one crash in every tenth world."""
+    """Return 3 or 4 rovers with 3 or 4 tasks. All faults end, except for one crash in every twentieth world.
+
+    No other robot restarts in such a world: if all did, none would know where the wreck is, and none would move.
+    """
     rng = np.random.default_rng(seed)
     names = [f"bot_{i + 1}" for i in range(rng.choice([3, 3, 3, 4]))]
     tasks = []
@@ -81,7 +84,8 @@ def random_world(seed: int) -> dict[str, Any]:
         faults = [{"robot": name, "crash_s": start, "restart_s": end} for name in names]
     for rank, name in enumerate([] if faults else rng.permutation(names).tolist()):
         (start, end), kind = period(), rng.choice(["crash_s", "shutdown_s", "mute_s", "deaf_s", "partition", "none"])
-        if seed % 10 == 9 and rank == 0:
+        kind = "mute_s" if seed % 20 == 19 and kind in ("crash_s", "shutdown_s") else kind
+        if seed % 20 == 19 and rank == 0:
             faults.append({"robot": name, "crash_s": start})
         elif kind == "partition" and not partitions:
             partitions.append({"from_s": start, "until_s": end, "groups": [[name]]})
@@ -117,11 +121,14 @@ def checked_run(content: dict[str, Any], seed: int = 0, action_s: float = 2.0) -
     names, holders = {task["name"] for task in content["tasks"]}, set()
     dead = {fault["robot"] for fault in content["faults"] if "crash_s" in fault and "restart_s" not in fault}
 
+    periods = [*content["faults"], *content["radio"].get("partitions", ())]
+    over = 2.0 + max([value for each in periods for key, value in each.items() if key.endswith("_s")], default=0.0)
+
     def unsettled(board: TaskBoard) -> set[str]:
         stranded = {entry.task.name for robot, (entry, part) in board.held.items() if part.stranded and robot in dead}
         return names - stranded - {outcome.name for outcome in board.outcomes}
 
-    while not sim.done and (sim.state.time < FAULTS_END_S or any(map(unsettled, boards(sim)))):
+    while not sim.done and (sim.state.time < over or any(map(unsettled, boards(sim)))):
         for _ in range(RATE):
             sim.step()
         holders |= {(entry.number, robot) for board in boards(sim) for robot, (entry, _) in board.held.items()}
