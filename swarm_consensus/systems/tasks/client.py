@@ -46,6 +46,7 @@ class TaskClient(LogClient):
         self._board, self._lease, self._filed, self._largest, self._objection = board, lease, filed, largest, objection
         self._grantor, self._holder = Grantor(lease), Holder(lease)
         self._tick = -1
+        self.announced = -1  # tick up to which a simulation's operators are due to submit tasks
         self.queued: deque[Command] = deque()  # of this robot's user; the first may be in flight
         self._replies: dict[Command, Callable[[str], None]] = {}  # for those commands
         self.begin_anew()
@@ -75,7 +76,7 @@ class TaskClient(LogClient):
     @property
     def expects_tasks(self) -> bool:
         """Whether a task is scheduled, or waits here to be submitted."""
-        return bool(self.queued) or self._next_filed < len(self._filed)
+        return bool(self.queued) or self._next_filed < len(self._filed) or self._tick < self.announced
 
     def update(self, update: Update) -> bool:
         """Send the robot's state; return whether that was possible."""

@@ -72,6 +72,8 @@ class TasksComponent(SystemComponent):
         raft = log.config.settings
         lease = LeaseSettings(_LEASE * raft.election_ticks, _RENEWAL * raft.election_ticks, 0, raft.clock_drift)
         self._client = TaskClient(self.board, lease, settings.filed, self.validator.largest, self._objection)
+        scripted = [each.at_s for each in settings.scenario.commands if each.order == "task"]
+        self._client.announced = round(max(scripted) * config.rate) + lease.lease_ticks if scripted else -1
         bidder = Bidder(robot, self.board, self.validator)
         self._worker = TaskWorker(robot, self.board, self._client, bidder)
         log.machines[TASKS], log.clients[TASKS] = self.board, self._client
