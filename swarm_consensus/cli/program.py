@@ -143,7 +143,8 @@ def _add_run(parser: argparse.ArgumentParser) -> None:
 def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "Create a world file with a geofence, obstacles and a few rovers from a Nav2 map (its YAML file), "
-        "GeoJSON, KML, KMZ, or a geofence of QGroundControl or Mission Planner."
+        "GeoJSON, KML, KMZ, GML, or a geofence of QGroundControl or Mission Planner. The surveys of a "
+        "QGroundControl plan become tasks for drones."
     )
     parser.add_argument("map", metavar="FILE", help="map file")
     parser.add_argument(
@@ -162,6 +163,7 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--keep-out", "--keepout", action="append", default=[], metavar="FILE", help="YAML file of a Nav2 keep-out mask"
     )
+    parser.add_argument("--swath", type=metres, metavar="M", help="survey the map's polygons in lanes of this width, m")
     parser.add_argument("--out", metavar="FILE", help="write the world to this file instead of printing it")
     parser.set_defaults(command=_import)
 
@@ -328,7 +330,7 @@ def _import(args: argparse.Namespace) -> int:
     origin = None if args.origin is None else origin_at(*args.origin)
     inside = None if args.inside is None else (args.inside[0], args.inside[1])
     masks = [Path(mask) for mask in args.keep_out]
-    text, notes = imported(Path(args.map), args.tolerance, origin, inside, masks, out)
+    text, notes = imported(Path(args.map), args.tolerance, origin, inside, masks, out, args.swath)
     sys.stderr.writelines(f"swarm: note: {note}\n" for note in notes)
     if out is None:
         sys.stdout.write(text)

@@ -10,12 +10,14 @@ from typing import Any, Literal, NamedTuple
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.maps.limits import CORNERS, SHAPES, at_most
+from swarm_consensus.scenario.reading.degrees import FARTHEST
 from swarm_consensus.scenario.reading.form import spell
 from swarm_consensus.scenario.vehicles import Origin
 
 Degrees = tuple[float, float]  # latitude and longitude
 # An `area` is a polygon of which the file does not say whether it is the site or an obstacle.
-Role = Literal["inclusion", "exclusion", "area", "building", "wall"]
+# A `node` of a route graph is a point that the site must contain.
+Role = Literal["inclusion", "exclusion", "area", "building", "wall", "survey", "node"]
 
 _ZONE = re.compile(r"\b(no[-_ ]?(fly|go|flight)|keep[-_ ]?out|nfz|exclusion)(?![a-z])", re.IGNORECASE)
 _HEIGHT = re.compile(r"\s*(\d{1,4}(?:\.\d+)?)\s*m?\s*")
@@ -30,6 +32,7 @@ class Feature(NamedTuple):
     rings: Sequence[Sequence[Degrees]]  # the outline, then the holes; for a circle, only its centre
     radius: float = 0.0  # m, of a circle
     height: float | None = None  # m
+    settings: Mapping[str, float] = {}  # keys of a task's ``survey``
 
 
 class Features:
@@ -39,6 +42,7 @@ class Features:
         self.path = path
         self.shapes: list[Feature] = []
         self.home: Origin | None = None
+        self.is_metric = False  # corners are y and x in the world frame, m, instead of latitude and longitude
         self.ignored: Counter[str] = Counter()  # what the import does not use, by its name in the plural
         self._corners = 0
 
@@ -73,7 +77,8 @@ class Features:
         """Return the latitude and longitude at the start of a list, or raise `InputError` if they are invalid."""
         try:
             latitude, longitude = map(float, corner[:2] if isinstance(corner, list) else ())
-            if abs(latitude) <= 90.0 and abs(longitude) <= 180.0:
+            most = (1000.0 * FARTHEST,) * 2 if self.is_metric else (90.0, 180.0)
+            if abs(latitude) <= most[0] and abs(longitude) <= most[1]:
                 return latitude, longitude
         except (TypeError, ValueError, OverflowError):
             pass

@@ -1,4 +1,4 @@
-"""Detect the format of a map from its content, and read it: GeoJSON (RFC 7946), KML, or KMZ, which is zipped KML."""
+"""Detect the format of a map from its content, and read it: GeoJSON (RFC 7946), KML, KMZ (zipped KML) or GML."""
 
 from __future__ import annotations
 
@@ -29,9 +29,13 @@ _UNUSED = {
     "Model": "3D models",
     "Track": "tracks",
 }
+_NODE = 0.1  # m, radius of a node of a route graph
+_GML = "http://www.opengis.net/gml"
 _AFTER_COMMA = re.compile(r",\s+")
 _HEAD = 65_536  # characters that identify a format; the YAML file of a Nav2 map has about 150
-_KNOWN = "the YAML file of a Nav2 map, GeoJSON, KML, KMZ, or a geofence of QGroundControl or Mission Planner"
+_KNOWN = (
+    "the YAML file of a Nav2 map, GeoJSON, KML, KMZ, GML, or a plan or geofence of QGroundControl or Mission Planner"
+)
 _GEOMETRY = re.compile(r'"type"\s*:\s*"(?:Multi)?(?:Polygon|LineString)"')
 _IMAGES = (".pgm", ".pbm", ".ppm", ".pnm", ".png", ".bmp", ".jpg", ".jpeg", ".tif", ".tiff")
 
@@ -39,6 +43,8 @@ _IMAGES = (".pgm", ".pbm", ".ppm", ".pnm", ".png", ".bmp", ".jpg", ".jpeg", ".ti
 def read_geojson(content: dict[str, Any], path: Path) -> Features:
     """Return the polygons and lines of a GeoJSON object, or raise `InputError`."""
     features = Features(path)
+    # Nav2's route graphs name Web Mercator, but have the coordinates of the map frame. Real ones are far from zero.
+    features.is_metric = bool(re.search(r"EPSG\W+3857", str(content.get("crs"))))
     _collect(content, {}, features, 0)
     return features
 
@@ -51,6 +57,9 @@ def _collect(node: Any, properties: Mapping[str, Any], into: Features, depth: in
     elif kind == "Feature":
         given = node.get("properties")
         given = given if isinstance(given, dict) else {}
+        if into.is_metric and "startid" in given:
+            into.ignored["edges of the route graph, since robots plan their own paths"] += 1
+            return
         tags = given.get("tags")  # where some exports of OpenStreetMap put the properties
         _collect(node.get("geometry"), given | tags if isinstance(tags, dict) else given, into, depth + 1)
     elif isinstance(kind, str) and kind in _HOLDERS:
@@ -66,6 +75,9 @@ def _collect(node: Any, properties: Mapping[str, Any], into: Features, depth: in
 
 
 def _add(kind: str, coordinates: Any, properties: Mapping[str, Any], into: Features) -> None:
+    if kind == "Point" and into.is_metric and _list(coordinates, "a Point", into):
+        into.add("node", [[coordinates[1::-1]]], radius=_NODE)
+        return
     if kind == "Point" or coordinates == []:
         into.ignored["points" if coordinates else "features without geometry"] += 1
         return
@@ -83,7 +95,7 @@ def _list(value: Any, name: str, into: Features) -> list[Any]:
 
 
 def read_kml(document: str | bytes, path: Path) -> Features:
-    """Return the polygons and lines of a KML document, or raise `InputError`."""
+    """Return the polygons and lines of a KML document, or the polygons of a GML document; else raise `InputError`."""
     reader, parser = _Reader(path), expat.ParserCreate()
     parser.buffer_text = True
     parser.StartDoctypeDeclHandler = reader.refuse_doctype
@@ -125,6 +137,8 @@ class _Reader:
         self._properties: dict[str, str] = {}
         self._shapes: list[tuple[bool, list[list[list[str]]]]] = []  # whether it is a line, and its rings
         self._corners = 0
+        self._is_gml = False
+        self._system, self._dimensions = "", "2"  # GML's latest srsName and srsDimension
 
     def refuse_doctype(self, *_: object) -> NoReturn:
         """Refuse a document type, and with it all entity declarations."""
@@ -133,7 +147,11 @@ class _Reader:
     def start(self, name: str, attributes: dict[str, str]) -> None:
         tag, path = name.rpartition(":")[2], self.features.path
         if not self._open and tag not in ("kml", "Document", "Folder", "Placemark"):
-            raise InputError([f"{path}: is XML that begins with <{name[:40]}>, must be KML"])
+            self._is_gml = any(value.startswith(_GML) for value in attributes.values())
+            if not self._is_gml:
+                raise InputError([f"{path}: is XML that begins with <{name[:40]}>, must be KML or GML"])
+        self._system = attributes.get("srsName", self._system)
+        self._dimensions = attributes.get("srsDimension", self._dimensions)
         if tag == "Placemark":
             self._flush()
         elif tag in _UNUSED:
@@ -148,13 +166,18 @@ class _Reader:
     def end(self, _: str) -> None:
         tag, name = self._open.pop()
         parent, parent_name = self._open[-1] if self._open else ("", "")
-        if tag == "coordinates" and parent in ("LinearRing", "LineString") and self._shapes:
+        if tag in ("coordinates", "posList") and parent in ("LinearRing", "LineString") and self._shapes:
             corners = _AFTER_COMMA.sub(",", "".join(self.text)).split(maxsplit=CORNERS)
             self._corners += len(corners)
             at_most(self._corners, CORNERS, "corners", self.features.path)
             rings = self._shapes[-1][1]
-            position = 0 if self._within("outerBoundaryIs") else len(rings)
-            rings.insert(position, [corner.split(",", 2)[1::-1] for corner in corners])
+            position = 0 if self._within("outerBoundaryIs") or self._within("exterior") else len(rings)
+            step = 3 if self._dimensions == "3" else 2
+            listed = [corners[at : at + 2] for at in range(0, len(corners), step)]
+            pairs = listed if tag == "posList" else [corner.split(",", 2)[:2] for corner in corners]
+            # only an EPSG code in a URN or a URL puts the latitude first
+            is_swapped = self._is_gml and "def" in self._system and "EPSG" in self._system
+            rings.insert(position, pairs if is_swapped else [pair[::-1] for pair in pairs])
         elif tag == "SimpleData" or (parent, tag) in (("Data", "value"), ("Placemark", "name")):
             self._properties[name or parent_name or tag] = "".join(self.text)
         elif tag == "Placemark" or not self._open:
@@ -166,7 +189,10 @@ class _Reader:
     def _flush(self) -> None:
         """Add the shapes of a placemark, whose properties may follow its geometry."""
         for line, rings in self._shapes:
-            self.features.add_drawn(rings or [[]], self._properties, line=line)
+            if line and self._is_gml:  # such as the edges of a parcel
+                self.features.ignored["lines"] += 1
+            else:
+                self.features.add_drawn(rings or [[]], self._properties, line=line)
         self._properties, self._shapes = {}, []
 
 

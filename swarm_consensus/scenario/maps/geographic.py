@@ -14,7 +14,17 @@ import shapely
 from swarm_consensus.errors import InputError
 from swarm_consensus.geodesy import GeoPlace, apart, from_origin
 from swarm_consensus.scenario.maps.features import Feature, Features, Role
-from swarm_consensus.scenario.maps.outlines import Barrier, Outline, Place, chosen, cut_off, grown, polygons_of, shrunk
+from swarm_consensus.scenario.maps.outlines import (
+    Barrier,
+    Field,
+    Outline,
+    Place,
+    chosen,
+    cut_off,
+    grown,
+    polygons_of,
+    shrunk,
+)
 from swarm_consensus.scenario.reading.degrees import FARTHEST
 from swarm_consensus.scenario.vehicles import Origin
 
@@ -29,19 +39,37 @@ class _Shape(NamedTuple):
     height: float | None = None  # m
 
 
-def geographic(features: Features, tolerance: float, origin: Origin | None, inside: Place | None) -> Outline:
+def geographic(
+    features: Features, tolerance: float, origin: Origin | None, inside: Place | None, swath: float | None = None
+) -> Outline:
     """Return the site of a vector map, or raise `InputError`.
 
     `inside` is a point of the site, in degrees or in m from the origin. The free area only shrinks.
+    With a `swath`, m, the polygons that are not obstacles are fields to survey, unless the map has surveys of its own.
     """
     path = features.path
     if not features.shapes:
         raise InputError([f"{path}: has no Polygon or LineString; points cannot form a geofence or an obstacle"])
-    zero = origin or features.home or _middle(features.shapes)
-    centre = GeoPlace(zero.latitude_deg, zero.longitude_deg, zero.altitude_m)
+    zero = origin if features.is_metric else origin or features.home or _middle(features.shapes)
+    centre = (
+        None if zero is None or features.is_metric else GeoPlace(zero.latitude_deg, zero.longitude_deg, zero.altitude_m)
+    )
     shapes = [_Shape(feature.role, _local(feature, centre, path), feature.height) for feature in features.shapes]
-    point = None if inside is None else _in_metres(inside, centre, shapes)
-    home = from_origin(centre, features.home.latitude_deg, features.home.longitude_deg) if features.home else None
+    point = inside if inside is None or centre is None else _in_metres(inside, centre, shapes)
+    home = (
+        from_origin(centre, features.home.latitude_deg, features.home.longitude_deg)
+        if features.home and centre
+        else None
+    )
+    surveyed = "area" if swath and all(shape.role != "survey" for shape in shapes) else "survey"
+    fields = [
+        Field(_sound(shape.area, path), {**feature.settings, **({"swath_m": swath} if swath else {})})
+        for shape, feature in zip(shapes, features.shapes, strict=True)
+        if shape.role == surveyed
+    ]
+    if swath and not fields:
+        raise InputError([f"--swath {swath:g}: {path} has no survey, and no polygon that is not a zone or a building"])
+    shapes = [shape._replace(role="survey") if shape.role == surveyed else shape for shape in shapes]
     notes = [f"not imported: {what} ({count:,})" for what, count in features.ignored.items() if count]
     if any(shape.role == "inclusion" for shape in shapes):
         area = _included([_sound(shape.area, path) for shape in shapes if shape.role == "inclusion"], point, notes)
@@ -57,9 +85,9 @@ def geographic(features: Features, tolerance: float, origin: Origin | None, insi
     fence, others = chosen(parts, point or home)
     notes += cut_off(others, "are outside the geofence")
     barriers = list(_barriers(shapes, area, tolerance, notes))
-    if not zero.altitude_m:
+    if zero is not None and not zero.altitude_m:
         notes.append("origin.altitude_m is 0: set it to the ground elevation before flying")
-    return Outline(fence, barriers, notes, point or home, zero)
+    return Outline(fence, barriers, notes, point or home, zero, fields)
 
 
 def _middle(features: Sequence[Feature]) -> Origin:
@@ -71,15 +99,14 @@ def _middle(features: Sequence[Feature]) -> Origin:
     return Origin(latitude_deg=round(float(latitudes.mean()), 7), longitude_deg=round(float(longitude), 7))
 
 
-def _local(feature: Feature, origin: GeoPlace, path: Path) -> shapely.Geometry:
-    """Return a shape in m from the origin. An inclusion circle is inscribed, and any other circumscribed."""
+def _local(feature: Feature, origin: GeoPlace | None, path: Path) -> shapely.Geometry:
+    """Return a shape in m from the origin, if it has one. An inclusion circle is inscribed, others circumscribed."""
     for corner in (extreme(feature.rings[0], key=key) for extreme in (min, max) for key in (None, lambda at: at[1])):
-        away = apart(origin, GeoPlace(*corner, 0.0)) / 1000.0
-        if away > FARTHEST:
+        if origin is not None and (away := apart(origin, GeoPlace(*corner, 0.0)) / 1000.0) > FARTHEST:
             where = f"{list(corner)}, {away:.0f} km from the origin [{origin.latitude}, {origin.longitude}]"
             message = f"must be within {FARTHEST:g} km; cut the map to your site, or correct --origin LAT LON"
             raise InputError([f"{path}: a corner is at {where}, {message}"])
-    outer, *holes = ([from_origin(origin, *corner) for corner in ring] for ring in feature.rings)
+    outer, *holes = ([from_origin(origin, *at) if origin else at[::-1] for at in ring] for ring in feature.rings)
     if feature.radius:
         radius = feature.radius / (1.0 if feature.role == "inclusion" else math.cos(math.pi / (4 * _ROUND)))
         return shapely.Point(outer[0]).buffer(radius, quad_segs=_ROUND)
@@ -167,7 +194,7 @@ def _barriers(
     groups: defaultdict[tuple[float | None, bool], list[shapely.Geometry]] = defaultdict(list)
     shapely.prepare(site)
     outside = repaired = walls = 0
-    for role, drawn, height in shapes:
+    for role, drawn, height in (shape for shape in shapes if shape.role not in ("survey", "node")):
         area = drawn if drawn.is_valid else shapely.make_valid(drawn, method="structure")
         if not site.intersects(area):
             outside += 1

@@ -26,6 +26,13 @@ class Barrier(NamedTuple):
     keep_out: bool = False  # a zone, which is not solid
 
 
+class Field(NamedTuple):
+    """An area to survey."""
+
+    shape: shapely.Polygon  # m
+    settings: dict[str, float]  # keys of a task's ``survey``
+
+
 class Outline(NamedTuple):
     """The simplified geometry of a map."""
 
@@ -34,6 +41,8 @@ class Outline(NamedTuple):
     notes: Sequence[str]  # warnings for the user
     inside: Place | None = None  # a point near which the robots start
     origin: Origin | None = None  # geographic position of the world origin
+    fields: Sequence[Field] = ()
+    is_image: bool = False  # the map is a floor plan
 
 
 def grown(area: shapely.Geometry, tolerance: float) -> shapely.Geometry:

@@ -1,4 +1,4 @@
-"""Convert a map into a runnable world file: geofence, obstacles, and a few rovers in the widest free area."""
+"""Convert a map into a runnable world file: geofence, obstacles, and a few rovers, or drones that survey it."""
 
 from __future__ import annotations
 
@@ -6,7 +6,9 @@ import math
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
+from typing import Any
 
+import msgspec
 import numpy as np
 import shapely
 from msgspec import inspect
@@ -15,6 +17,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Expect, Obstacle, Radio, Robot, Scenario, Spawn
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.limits import CORNERS, OBSTACLES
+from swarm_consensus.scenario.maps import surveys
 from swarm_consensus.scenario.maps.features import Features
 from swarm_consensus.scenario.maps.formats import read_map
 from swarm_consensus.scenario.maps.geographic import geographic
@@ -35,7 +38,8 @@ from swarm_consensus.scenario.maps.outlines import (
     without_holes,
 )
 from swarm_consensus.scenario.reading.form import problems
-from swarm_consensus.scenario.reading.loading import dump, parse
+from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.scenario.reading.text import write
 from swarm_consensus.scenario.vehicles import Origin
 
 ROOMY = 1.2  # m, free radius that a group of rovers needs; with less, one rover is placed
@@ -53,6 +57,7 @@ def imported(
     inside: Place | None = None,
     keep_out: Sequence[Path] = (),
     out: Path | None = None,
+    swath: float | None = None,
 ) -> tuple[str, tuple[str, ...]]:
     """Return the text of a world file for a map, and notes on all that the import left out or had to assume.
 
@@ -70,6 +75,8 @@ def imported(
         The YAML files of Nav2 keep-out masks.
     out
         Where the world file will be saved. A Nav2 map in or below its folder is recorded by a relative path.
+    swath
+        Makes survey tasks of the map's polygons, with lanes of this width, m. It replaces the spacing of a plan.
 
     Raises
     ------
@@ -78,7 +85,7 @@ def imported(
     """
     if inside is not None and not all(abs(number) <= LARGEST for number in inside):
         raise InputError([f"--inside {inside[0]:g} {inside[1]:g}: must be two numbers within ±{LARGEST:,.0f}"])
-    site = _site(path, tolerance, origin, inside, keep_out)
+    site = _site(path, tolerance, origin, inside, keep_out, swath)
     obstacles = [obstacle for barrier in site.barriers for obstacle in _obstacles(barrier)]
     corners = len(site.fence.exterior.coords) + sum(len(obstacle.polygon_m) for obstacle in obstacles)
     at_most(len(obstacles), OBSTACLES, "obstacles", path)
@@ -104,9 +111,13 @@ def imported(
         expect=Expect(connected=True, contacts=0, inside_fence=True),
         duration_s=30.0,
         origin=site.origin,
-        floor_plan=_recorded(path, out) if site.origin is None else "",
+        floor_plan=_recorded(path, out) if site.is_image else "",
     )
-    text = dump(scenario)
+    content = msgspec.to_builtins(scenario)
+    if site.fields:
+        near = site.inside or site.fields[0].shape.exterior.coords[0]
+        content |= {"robots": [_drones(start, near, path)], **surveys.survey_sections(site.fields, site.fence, notes)}
+    text = write(content)
     parse(text, str(path))
     return text, tuple(notes)
 
@@ -120,14 +131,23 @@ def origin_at(latitude: float, longitude: float) -> Origin:
     return Origin(**given)
 
 
-def _site(path: Path, tolerance: float, origin: Origin | None, inside: Place | None, masks: Sequence[Path]) -> Outline:
+def _site(
+    path: Path,
+    tolerance: float,
+    origin: Origin | None,
+    inside: Place | None,
+    masks: Sequence[Path],
+    swath: float | None,
+) -> Outline:
     content = read_map(path)
     if isinstance(content, Features):
         if masks:
             raise InputError([f"{path}: --keep-out is for Nav2 maps, and this is a map in degrees"])
-        return geographic(content, tolerance, origin, inside)
-    if origin is not None:
-        raise InputError([f"{path}: --origin is for maps in degrees, and this is a floor plan in metres"])
+        return geographic(content, tolerance, origin, inside, swath)
+    if origin is not None or swath:
+        raise InputError(
+            [f"{path}: {'--swath' if swath else '--origin'} is for maps in degrees, and this is a floor plan in metres"]
+        )
     return floor_plan(read_cells(content, path), [_mask(mask) for mask in masks], path, tolerance, inside)
 
 
@@ -177,6 +197,21 @@ def _robots(area: shapely.Polygon, near: Place | None, path: Path) -> Robot:
     return Robot(group="rover", vehicle="rover", count=3, spawn=Spawn(polygon_m=_corners(about), spacing_m=SPACING))
 
 
+def _drones(area: shapely.Polygon, near: Place, path: Path) -> dict[str, Any]:
+    """Place drones on the ground, in the free square that is nearest to a point."""
+    half = 1.25 * surveys.SPACING
+    roomy = area.buffer(-half * math.sqrt(2.0) - 1.0)
+    if roomy.is_empty:
+        raise InputError([f"{path}: the free area is nowhere {3.0 * half + 2.0:g} m wide, as drones need to take off"])
+    x, y = shapely.shortest_line(roomy, shapely.Point(near)).coords[0]
+    spawn = {
+        "polygon_m": _corners(shapely.box(x - half, y - half, x + half, y + half)),
+        "spacing_m": surveys.SPACING,
+        "altitude_m": 5.0,
+    }
+    return {"group": "drone", "vehicle": "drone", "count": surveys.DRONES, "spawn": spawn}
+
+
 def floor_plan(free: Cells, masks: Sequence[Cells], path: Path, tolerance: float, inside: Place | None) -> Outline:
     """Return the free area at `inside`, by default the largest one, with the masks as keep-out zones.
 
@@ -212,7 +247,7 @@ def floor_plan(free: Cells, masks: Sequence[Cells], path: Path, tolerance: float
             barriers.append(Barrier(grown(shapely.GeometryCollection(zones), tolerance), keep_out=True))
         else:
             notes.append(f"keep-out mask {number} marks no free space of the site; check its origin and negate")
-    return Outline(fence, barriers, notes, inside)
+    return Outline(fence, barriers, notes, inside, is_image=True)
 
 
 def _is_outside(area: shapely.Polygon, frame: shapely.Polygon) -> bool:

@@ -14,6 +14,7 @@ from swarm_consensus.systems.tasks.task import Area
 
 WITHIN = 1.0  # m from the altitude, beyond which a flight covers nothing
 CELLS = 1_000_000  # most cells of the grid
+OUTSIDE = 255  # in a picture, a cell that needs no coverage
 _ACROSS = 16  # cells across the swath, if that limit allows
 _CORE = 0.4  # share of the swath in which a second pass is a repetition; neighbouring lanes overlap outside it
 
@@ -72,7 +73,7 @@ class Coverage:
             self._passes[rows, columns],
         )
         self._covered[rows, columns] |= away <= self._radius
-        passes += (away <= core) & (is_first | (np.hypot(east, north) > core)) & (passes < 255)
+        passes += (away <= core) & (is_first | (np.hypot(east, north) > core)) & (passes < OUTSIDE - 1)
 
     @property
     def covered_share(self) -> float:
@@ -87,6 +88,6 @@ class Coverage:
 
     def picture(self) -> tuple[NDArray[np.uint8], tuple[float, float, float, float]]:
         """Return the passes over each cell of the area, southern row first, and its west, south, east and north, m."""
-        counts = np.maximum(self._passes, self._covered) * self._wanted
+        counts = np.where(self._wanted, np.maximum(self._passes, self._covered), np.uint8(OUTSIDE))
         east, north = self._west + self._cell * len(self._xs), self._south + self._cell * len(self._ys)
         return counts, (self._west, self._south, east, north)

@@ -19,6 +19,7 @@ from swarm_consensus.systems.tasks.task import EXTENT, Area
 
 MOST_LANES = 500
 OVERLAP = 0.04  # least share of the swath that neighbouring lanes have in common, against tracking errors
+_INSET = 0.03  # m inside the free space, since the path planner may find no way to a point on its edge
 _DETOUR = 3.0  # assumed length of a way that an obstacle blocks, over that of the straight line
 _TRIED = 6  # nearest lane ends that are tested for obstacles
 _SHORTENED = 12  # longest ways that 2-opt tries to replace
@@ -66,7 +67,7 @@ class Lanes:
     def __init__(self, area: Area, free: shapely.Geometry) -> None:
         angle, swath, shape = 1e-6 * area.angle_urad, area.swath_cm / 100.0, area.shape
         self._swath, self._corner = swath, np.array(shape.bounds[:2])
-        rows, self._free = _Rows(_turned(shape, -angle), swath), _turned(free, -angle)
+        rows, self._free = _Rows(_turned(shape, -angle), swath), _turned(free.buffer(-_INSET), -angle)
         shapely.prepare(self._free)
         wanted, allowed = rows.spans(1, 0.49), rows.inside(self._free)
         lanes = _overlap(2, wanted, allowed)

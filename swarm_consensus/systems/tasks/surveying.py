@@ -33,7 +33,8 @@ _GAIN = 2.0  # 1/s, of the approach to the start and the end of a lane
 _STEP = 0.3  # m that count as progress
 _FAR = 10.0  # m by which a way must grow for the approach to be measured anew
 _SMALL = 3.0  # m from where it left the lane, within which a robot without progress has met an obstruction
-_WIDEST = 12.0  # m, the longest stretch that is left out for an obstacle, and the largest radius for a failed robot
+_WIDEST = 12.0  # m, the longest stretch that is left out for an obstacle
+_WALLS = ("obstacle", "fence")
 _FACING = 0.2  # rad from the lane's direction, within which a drone begins it
 
 
@@ -66,6 +67,8 @@ class LaneFollower:
         self._lanes, self._robot, self._vehicle, self._rate = lanes, robot, robot.config.vehicle, robot.config.rate
         self._wanted, self._interval = area.altitude_cm / 100.0, area.trigger_cm / 100.0
         self._tolerance = max(min(area.swath_cm / 800.0, 1.0), 0.5 * self._vehicle.tracking + self._vehicle.offset)
+        # The shield keeps a robot further from a wall than the lanes are, if its position is uncertain.
+        self._at_wall = max(min(area.swath_cm / 400.0, _SMALL), self._tolerance)
         self._speed = robot.config.roster[robot.config.index].speed
         self._turn_ticks = round(math.pi / self._vehicle.yaw_rate * self._rate)
         self._lengths = np.linalg.norm(lanes.ends[:, 1] - lanes.ends[:, 0], axis=1)
@@ -117,7 +120,8 @@ class LaneFollower:
         if self._waits or not was_steering or context.odometry is None:
             self.on_lane = False
             return
-        self._measure(context.odometry.position, heading_of(context.odometry.orientation))
+        tolerance = self._at_wall if any(limit.kind in _WALLS for limit in context.active) else self._tolerance
+        self._measure(context.odometry.position, heading_of(context.odometry.orientation), tolerance)
         self._watch(context)
         if self._has_begun and self._done >= self._stop:
             self.progress = min(self._last, end)
@@ -129,14 +133,15 @@ class LaneFollower:
             covered = self._first + int((self._last - self._first) * self._done / self._lengths[self._lane])
             self.progress = max(self.progress, min(covered, end - 1))
 
-    def _measure(self, body: Array, heading: float) -> None:
+    def _measure(self, body: Array, heading: float, within: float) -> None:
         """Advance by what the body has covered, and emit the trigger that is due."""
-        (x, y), (u, v), tolerance = (body[:2] - self._origin).tolist(), self._along.tolist(), self._tolerance
+        (x, y), (u, v) = (body[:2] - self._origin).tolist(), self._along.tolist()
         along, aside, is_drone = x * u + y * v, abs(y * u - x * v), self._vehicle.dims == 3
-        if self.on_lane:  # the body may have moved on by some ticks, if odometry was missing
-            tolerance = 2.0 * tolerance
+        tolerance = max(2.0 * self._tolerance, within) if self.on_lane else within
         ahead, slack = along - self._done, tolerance + self._speed * (0.5 if self.on_lane else 1.0 / self._rate)
-        is_there = tolerance < ahead <= self._skip + slack if self._skip else -slack <= ahead <= slack
+        is_there = (
+            min(tolerance, 0.5 * self._skip) < ahead <= self._skip + slack if self._skip else -slack <= ahead <= slack
+        )
         is_there = is_there and aside <= tolerance and not (is_drone and abs(body[2] - self._altitude) > LEVEL)
         if (
             is_there
@@ -150,7 +155,7 @@ class LaneFollower:
         if not is_there:
             return
         self._has_begun, self._skip = True, 0.0
-        self._done = self._stop if along >= self._stop - self._tolerance else max(self._done, along)
+        self._done = self._stop if along >= self._stop - within else max(self._done, along)
         if self._interval and (due := int(self._done // self._interval)) >= self._next_trigger:
             east, north, up = body.tolist()
             self.triggers, self._next_trigger = [Trigger(self._numbered + due, east, north, up, heading)], due + 1
@@ -186,7 +191,7 @@ class LaneFollower:
         """Aim past a failed robot at `place`, (3,) m, if the robot would join the lane within `kept` m of it."""
         middle = float((place[:2] - self._origin) @ self._along)
         aside = math.dist((*(self._origin + middle * self._along), self._altitude)[: len(here)], place[: len(here)])
-        if aside < kept + _STEP < _WIDEST:
+        if aside < kept + _STEP < _WIDEST + _MEETING_S * self._speed:
             half, joins = math.sqrt((kept + 2.0 * _STEP) ** 2 - aside**2), self._done + self._skip
             if middle - half - _STEP < joins < middle + half:
                 self._aim(middle + half + self._tolerance - self._done, here)

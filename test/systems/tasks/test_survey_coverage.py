@@ -57,6 +57,7 @@ def test_a_no_fly_zone_needs_no_coverage() -> None:
     truth = coverage(FIELD, Obstacle([[0, 20], [100, 20], [100, 40], [0, 40]], keep_out=True))
     fly(truth, 5.0)
     assert truth.covered_share == pytest.approx(0.5)
+    assert np.unique(truth.picture()[0][-1]).tolist() == [255]
 
 
 def test_the_grid_of_a_huge_area_is_bounded() -> None:

@@ -1,0 +1,129 @@
+"""Import of QGroundControl surveys, of fields in GeoJSON and GML, and of GeoJSON in metres."""
+
+from __future__ import annotations
+
+import json
+import math
+from pathlib import Path
+from typing import Any
+
+import pytest
+import shapely
+
+from swarm_consensus.cli.program import main
+from swarm_consensus.errors import InputError
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.maps.worlds import imported
+from swarm_consensus.scenario.reading.loading import parse
+
+# latitude and longitude; 0.001 degrees are 68.7 m east and 111.3 m north here
+FIELD = [[52.0, 4.0], [52.0, 4.001], [52.001, 4.001], [52.001, 4.0]]
+POND = [[52.0004, 4.0004], [52.0004, 4.0006], [52.0006, 4.0006], [52.0006, 4.0004]]
+AREA = 68.7 * 111.3
+CAMERA = {"AdjustedFootprintSide": 15.7, "AdjustedFootprintFrontal": 11.8, "DistanceToSurface": 50, "DistanceMode": 1}
+GRID = {"spacing": 15.7, "altitude": 50, "angle": 30, "relativeAltitude": True}
+
+
+def plan(item: dict[str, Any], **fence: Any) -> dict[str, Any]:
+    items = [{"type": "SimpleItem"}, {"type": "ComplexItem", "complexItemType": "survey", "polygon": FIELD} | item]
+    return {"fileType": "Plan", "geoFence": fence, "mission": {"plannedHomePosition": [52, 4, 3], "items": items}}
+
+
+def version_5(**camera: Any) -> dict[str, Any]:
+    return {"angle": 30, "TransectStyleComplexItem": {"CameraCalc": CAMERA | camera}}
+
+
+def polygon(*rings: list[list[float]], **properties: str) -> dict[str, Any]:
+    geometry = {"type": "Polygon", "coordinates": [[corner[::-1] for corner in ring] for ring in rings]}
+    return {"type": "Feature", "properties": properties, "geometry": geometry}
+
+
+def saved(folder: Path, content: Any) -> Path:
+    (path := folder / "site.map").write_text(content if isinstance(content, str) else json.dumps(content))
+    return path
+
+
+def world(folder: Path, content: Any, swath: float | None = None) -> tuple[Scenario, str]:
+    text, notes = imported(saved(folder, content), 0.1, swath=swath)
+    return parse(text, "site"), "\n".join(notes)
+
+
+@pytest.mark.parametrize("item", [version_5(), {"grid": GRID, "cameraTriggerDistance": 11.8}], ids=["5", "3"])
+def test_a_plan_keeps_its_spacing_altitude_angle_and_trigger_distance(tmp_path: Path, item: dict[str, Any]) -> None:
+    scenario, notes = world(tmp_path, plan(item))
+    survey = scenario.tasks[0].survey
+    assert (survey.swath_m, survey.altitude_m, survey.trigger_m) == (15.7, 50, 11.8)
+    assert survey.angle_rad == pytest.approx(math.radians(60), abs=1e-4)
+    assert shapely.Polygon(survey.polygon_m).area == pytest.approx(AREA, rel=0.002)
+    assert (scenario.obstacles, scenario.mission.behaviour) == ([], "tasks")
+    assert "mission items (1)" in notes
+
+
+def test_a_plan_keeps_its_zones_and_an_altitude_above_the_sea_is_not_flown(tmp_path: Path) -> None:
+    content = plan(version_5(DistanceMode=2, DistanceToSurface=540), polygons=[{"inclusion": False, "polygon": POND}])
+    scenario, notes = world(tmp_path, content)
+    assert (scenario.tasks[0].survey.altitude_m, [each.keep_out for each in scenario.obstacles]) == (20, [True])
+    assert "not above the ground" in notes
+
+
+@pytest.mark.parametrize(
+    ("content", "swath", "problem"),
+    [
+        (plan(version_5(AdjustedFootprintSide="wide")), None, "spacing is 'wide', must be from 0.05 to 1000"),
+        (plan({"angle": math.nan}), None, "a survey's angle is"),
+        (plan({"polygon": 3}), None, "a polygon has 0 corners"),
+        (plan({"polygon": [FIELD[index] for index in (0, 2, 1, 3)]}), None, "crosses itself"),
+        (polygon(FIELD, building="yes"), 5.0, "has no survey"),
+        (polygon(FIELD), 0.1, "must make at most 500"),
+        (polygon([[6.8e6, 4.4e5]] * 3) | {"crs": "EPSG:3857"}, None, "export the map in EPSG:4326"),
+    ],
+)
+def test_bad_input_is_refused_with_the_reason(tmp_path: Path, content: Any, swath: float | None, problem: str) -> None:
+    with pytest.raises(InputError, match=problem):
+        world(tmp_path, content, swath)
+
+
+def test_the_option_swath_makes_a_survey_of_each_field(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    fields = [polygon(FIELD, POND), polygon([[lat, lon + 0.002] for lat, lon in FIELD])]
+    assert (
+        main(["import", str(saved(tmp_path, {"type": "FeatureCollection", "features": fields})), "--swath", "9"]) == 0
+    )
+    scenario = parse(capsys.readouterr().out, "site")
+    assert [(each.survey.swath_m, len(each.survey.holes_m)) for each in scenario.tasks] == [(9, 1), (9, 0)]
+    assert scenario.obstacles == []
+
+
+def test_a_field_with_many_corners_grows_until_it_fits_a_log_entry(tmp_path: Path) -> None:
+    turns = [math.tau * step / 900 for step in range(900)]
+    corners = [[52 + 0.004 * math.sin(turn), 4 + 0.004 * math.cos(turn)] for turn in turns]
+    scenario, notes = world(tmp_path, polygon(corners), 20.0)
+    ellipse = math.pi * 16 * AREA
+    assert ellipse < shapely.Polygon(scenario.tasks[0].survey.polygon_m).area < 1.02 * ellipse
+    assert "has grown by" in notes
+    assert "agreement.message_bytes is 1000" in notes
+
+
+@pytest.mark.parametrize(
+    ("system", "boundary", "tag", "corners"),
+    [
+        ("EPSG:4258", "outerBoundaryIs", "coordinates", [f"{lon},{lat}" for lat, lon in FIELD]),
+        ("urn:ogc:def:crs:EPSG::4258", "exterior", "posList", [f"{lat} {lon}" for lat, lon in FIELD]),
+    ],
+    ids=["GML 2", "GML 3"],
+)
+def test_gml_has_its_axis_order(tmp_path: Path, system: str, boundary: str, tag: str, corners: list[str]) -> None:
+    listed = f"<g:{tag}>{' '.join(corners)}</g:{tag}>"
+    field = f'<g:Polygon srsName="{system}"><g:{boundary}><g:LinearRing>{listed}</g:LinearRing></g:{boundary}>'
+    edge = f"<g:LineString>{listed}</g:LineString>"
+    scenario, _ = world(tmp_path, f'<parcel xmlns:g="http://www.opengis.net/gml">{field}</g:Polygon>{edge}</parcel>', 9)
+    assert (scenario.origin.latitude_deg, scenario.origin.longitude_deg, scenario.obstacles) == (52.0005, 4.0005, [])
+
+
+def test_a_route_graph_is_read_in_metres_and_its_edges_are_no_walls(tmp_path: Path) -> None:
+    nodes = [{"type": "Feature", "geometry": {"type": "Point", "coordinates": at}} for at in ([1, 2], [209, 5])]
+    line = {"type": "MultiLineString", "coordinates": [[[1, 2], [209, 5]]]}
+    features = [*nodes, {"type": "Feature", "properties": {"startid": 0, "endid": 1}, "geometry": line}]
+    crs = {"type": "name", "properties": {"name": "urn:ogc:def:crs:EPSG::3857"}}
+    scenario, _ = world(tmp_path, {"type": "FeatureCollection", "crs": crs, "features": features})
+    assert shapely.Polygon(scenario.bounds_m).bounds == pytest.approx((-9, -8, 219, 15), abs=0.1)
+    assert (scenario.obstacles, scenario.origin, scenario.floor_plan) == ([], None, "")
