@@ -65,6 +65,7 @@ nav:
       - fleet.md
       - network.md
       - how-to/deliveries.md
+      - how-to/survey.md
       - how-to/scanner.md
       - how-to/explore.md
       - how-to/external.md
