@@ -20,6 +20,7 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.station.console import server
 from swarm_consensus.station.console.server import ConsoleServer
 from swarm_consensus.station.play.session import Session
+from swarm_consensus.systems.tasks.listing import TaskRow
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 
@@ -147,3 +148,16 @@ def test_a_queue_is_sent_once_and_a_viewer_cannot_change_it(in_browser: Any) -> 
             await shown()
             await shown()
             assert await browser.value("sent") == 1
+
+
+def test_a_find_is_listed_and_marked(in_browser: Any) -> None:
+    station = ScriptedStation(["one"])
+    found = TaskRow("keys", "done", share_done=1.0, robot="one", place_m=(1.0, -2.0))
+    station.plan["tasks"], station.panels["tasks"] = True, {"rows": [found], "counts": {"open": 0}, "problem": ""}
+
+    @in_browser
+    async def _(browser: Browser) -> None:
+        async with visit(browser, ConsoleServer(station.plan, station, CODE)):
+            await browser.shows("#queue", "foundkeysone at 1.0, -2.0")
+            assert "find: keys" in await browser.value(LABELS)
+            assert not await is_visible(browser, "#queue button")
