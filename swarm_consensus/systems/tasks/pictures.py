@@ -13,6 +13,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.drawing import LETTER, rows_of, tooltip
 from swarm_consensus.evaluation.plots import BLUE, GREY, ORANGE, PALETTE, RED, Series, obstacles
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.systems.tasks.coverage import OUTSIDE
 from swarm_consensus.systems.tasks.status import Activity
 
 if TYPE_CHECKING:
@@ -29,7 +30,6 @@ _SHADES = {
 _MOST_SHAPES = 5000  # more bars become an image, which bounds the size of the report
 _MOST_OUTLINES = 1500  # bars with an outline and a tooltip; more would be too narrow to point at
 _COVERAGE = {"missed": RED, "covered once": "#9fd0ee", "twice or more": BLUE}  # by the number of passes
-_OUTSIDE = 255
 
 
 def pictures(scenario: Scenario, series: Series) -> tuple[str, Sequence[Any]]:
@@ -80,13 +80,13 @@ def _bars(axes: Axes, spans: Array, height: float, **looks: Any) -> None:
 def _coverage(scenario: Scenario, series: Series, index: int, axes: Axes) -> None:
     """Draw how often each cell of a survey's area was covered, with the obstacles, the no-fly zones and the finds."""
     passes, (west, south, east, north) = series[f"coverage_{index}"], series[f"coverage_{index}_bounds"]
-    kinds = np.where(passes == _OUTSIDE, len(_COVERAGE), np.minimum(passes, len(_COVERAGE) - 1))
+    kinds = np.where(passes == OUTSIDE, len(_COVERAGE), np.minimum(passes, len(_COVERAGE) - 1))
     opaque = [list(bytes.fromhex(f"{colour[1:]}ff")) for colour in _COVERAGE.values()]
     image = np.array([*opaque, [0, 0, 0, 0]], dtype=np.uint8)[kinds]
     axes.imshow(image, origin="lower", extent=(west, east, south, north), interpolation="none")
-    inside = int(np.sum(passes != _OUTSIDE)) or 1
-    for kind, (label, colour) in enumerate(_COVERAGE.items()):
-        axes.fill([], [], color=colour, label=f"{label}, {100.0 * np.sum(kinds == kind) / inside:.1f} %")
+    cells = np.bincount(kinds[passes != OUTSIDE], minlength=len(_COVERAGE))
+    for (label, colour), share in zip(_COVERAGE.items(), cells / (cells.sum() or 1), strict=True):
+        axes.fill([], [], color=colour, label=f"{label}, {100.0 * share:.1f} %")
     obstacles(axes, scenario)
     if any(each.keep_out for each in scenario.obstacles):
         axes.fill([], [], fc="none", ec=GREY, hatch="////", label="no-fly zone")
