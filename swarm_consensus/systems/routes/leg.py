@@ -15,7 +15,7 @@ BLOCKED_S = 30.0  # without progress, after which a leg is blocked
 _SETTLES_S = 3.0  # for which the setpoint must be there if the body cannot get as near, as in wind
 _STEP = 0.1  # m by which the remaining path must shrink to count as progress
 _DETOUR = 0.5  # m in any direction that count as progress, the first time; Nav2's default
-_WAITING = 0.25  # weight of the time for which a robot waits for right of way, which usually ends by itself
+_WAITING = 0.25  # weight of the time for which a robot waits for right of way, unless it waits for a lost robot
 
 
 class ProgressWatch:
@@ -49,9 +49,10 @@ class ProgressWatch:
         elif max(math.dist(here, self._mark), remaining - self._left) > self._detour:
             self._detour *= 2.0
         elif remaining >= self._left - _STEP:
-            self.idle += _WAITING if progress.waits else 1.0
-            if progress.waits:
-                self._blocker = progress.report()[1]
+            awaited = progress.report()[1] if progress.waits else ""
+            self.idle += _WAITING if awaited and awaited not in context.neighbours.lost_names else 1.0
+            if awaited:
+                self._blocker = awaited
             elif not self._blocker or any(limit.robot is not None for limit in context.active):
                 self._blocker = blocker(context.active, self._robot.config.names)  # a robot explains more than a wall
             return

@@ -1,16 +1,17 @@
-"""Patrolling: the idlest point comes first, and the nearest robot takes it."""
+"""Patrolling: the idlest point comes first, and the nearest robot takes it; on a loop the robots stay spread."""
 
 from __future__ import annotations
 
 import msgspec
 import numpy as np
 import pytest
+from experiments import patrols
 from msgspec import Raw
 from situations import brief, seen
 
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.motion.behaviours.coverage import Coverage
-from swarm_consensus.motion.behaviours.patrol import POINTS, Patrol
+from swarm_consensus.motion.behaviours.patrol import POINTS, Loop, Patrol
 from swarm_consensus.network.decoded_frame import WORDS
 
 EAST, WEST = np.array([4.0, 0.0]), np.array([-4.0, 0.0])
@@ -104,3 +105,29 @@ def test_fallen_drone_climbs_back_to_its_starting_altitude(law: type) -> None:
     task = Task("patrol", points=np.array([EAST, WEST]), altitude=1.5)
     preferred = law(brief(task, dims=3))(seen(np.array([0.0, 1.0, 0.4]), np.zeros((0, 3))))
     assert preferred.velocity[2] > 0.0
+
+
+SQUARE = [[0.0, 0.0], [10.0, 0.0], [10.0, 10.0], [0.0, 10.0]]
+
+
+@pytest.mark.parametrize(
+    ("points", "changes", "suits"),
+    [
+        (SQUARE, {}, True),
+        ([SQUARE[k] for k in (0, 2, 1, 3)], {}, False),  # crosses itself
+        (SQUARE, {"speeds": (0.5, 1.0)}, False),
+        (SQUARE, {"link": 12.0}, False),  # two robots would be up to 14 m apart
+        (np.multiply(SQUARE, 0.02), {}, False),  # no room
+    ],
+)
+def test_robots_follow_a_loop_only_if_they_can_spread_on_it(points: list, changes: dict, suits: bool) -> None:
+    corners = np.array(points)
+    briefing = msgspec.structs.replace(brief(Task("patrol", points=corners)), **{"link": 20.0} | changes)
+    loop = Loop(briefing, np.linalg.norm(corners - np.roll(corners, 1, axis=0), axis=1))
+    assert loop.suits(seen(HERE, EAST[None])) == suits
+
+
+@pytest.mark.slow
+def test_robots_spread_out_on_a_loop_and_close_the_gap_of_a_crashed_one() -> None:
+    waits = patrols.patrol(3, "crash", seed=2, width=9.0, height=6.0)
+    assert max(waits.spread, waits.after) <= 1.25  # lap times over the number of robots

@@ -87,8 +87,8 @@ def test_slow_charge_on_a_coarse_gauge_is_no_stall(step: float, power: float) ->
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("limit", [0.9, 0.7])
-def test_robot_leaves_a_charger_that_stops_early_and_does_not_return(limit: float) -> None:
+def test_robot_leaves_a_charger_that_stops_early_and_does_not_return() -> None:
+    limit = 0.7  # below the charge from which an idle robot normally charges early
     yard = Yard("claims", [0.1], limit=limit)
     yard.parts[0].is_idle = True
     assert yard.until(yard.does(0, "leaves near"), 45)

@@ -1,0 +1,34 @@
+"""How long the points of a loop wait for a patrol, before and after one robot leaves.
+
+`patrols.py N` runs N seeds for each number of robots and each way of leaving.
+"""
+
+from __future__ import annotations
+
+import sys
+
+import _support  # noqa: F401
+import numpy as np
+from experiments.arguments import number
+from experiments.patrols import patrol
+from rich.console import Console
+from rich.table import Table
+
+TARGET = 1.25  # lap times over the number of robots
+
+
+def main() -> None:
+    """Print the worst seed of each case; fail if a settled patrol misses the target."""
+    seeds, held = number(__doc__, "seeds", 3), True
+    table = Table("robots", "one leaves by", "spread", "closing the gap", "afterwards")
+    for count in (3, 4, 6):
+        for leaves in ("crash", "charging"):
+            spread, leaving, after = np.max([patrol(count, leaves, seed) for seed in range(seeds)], axis=0)
+            table.add_row(str(count), leaves, f"{spread:.2f}", f"{leaving:.2f}", f"{after:.2f}")
+            held = held and max(spread, after) <= TARGET
+    Console().print(table)
+    sys.exit(not held)
+
+
+if __name__ == "__main__":
+    main()
