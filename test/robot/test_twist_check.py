@@ -93,3 +93,17 @@ def test_repeated_odometry_does_not_discredit_the_twist(stamped: bool) -> None:
     rig.run(20.0)
     assert rig.place[0] > 10.0
     assert not rig.replaced
+
+
+@pytest.mark.slow
+def test_two_poses_with_the_stamp_of_one_tick_do_not_discredit_the_twist() -> None:
+    """Poses that are measured about at the start of a tick get its stamp or that of the one before, in turn."""
+    rig = FaultRig(towards_wall("copter_450", 30))
+
+    def change(given: TickInput) -> None:
+        given.odometry = replace(given.odometry, tick=given.tick - given.tick % 2)
+
+    rig.change = change
+    rig.run(8.0)
+    assert rig.place[0] > 10.0
+    assert not rig.replaced

@@ -69,7 +69,9 @@ class TwistCheck:
         if not self._applies:
             return pose
         last, waited = self._last, (tick - self._tick) * self._period
-        if last is None or pose.position != last.position or waited >= DEADMAN_S:  # otherwise it may be a repetition
+        # A repetition is skipped, and so is a second pose with the stamp of one tick: no time lies between the stamps.
+        is_new = last is None or not (pose.position == last.position or 0 < pose.odometry.tick == last.odometry.tick)
+        if is_new or waited >= DEADMAN_S:
             self._last, self._tick = pose, tick
             if last is not None and 0.0 < waited <= 2.0 * DEADMAN_S:
                 stamped = (pose.odometry.tick - last.odometry.tick) * self._period  # some drivers never stamp
