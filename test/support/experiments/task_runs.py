@@ -76,7 +76,7 @@ def random_world(seed: int) -> dict[str, Any]:
 
     def period() -> tuple[float, float]:
         start = round(rng.uniform(2.0, 16.0), 1)
-        return start, round(start + rng.uniform(2.0, FAULTS_END_S - 16.0), 1)
+        return start, round(start + rng.uniform(4.5, FAULTS_END_S - 16.0), 1)
 
     faults, partitions = [], []
     if seed % 10 == 5:  # the whole fleet loses power
