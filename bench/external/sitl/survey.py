@@ -30,7 +30,7 @@ AREA = {
 LOW_PERCENT = 30.0  # above the reserve and the autopilots' own failsafes, but too little to go on
 COVERED, REPEATED = 0.99, 0.1  # least and greatest share
 FACING = 20.0  # degrees between the heading and the lane, at most
-MOVING = 1.5  # m/s, from which a drone must face forwards along its lane
+UNDER_WAY = 3.0  # m along a lane, from which the track shows which way is forwards
 
 
 class Watch:
@@ -43,6 +43,7 @@ class Watch:
         self.askew = 0.0  # degrees, the greatest angle between a surveying drone's heading and its lane
         self.causes: list[Reason | None] = [None] * len(field.names)  # why each drone first returned
         self.surveyed = [0.0] * len(field.names)  # s
+        self._joined = [each.position for each in field.programs]  # m, where each joined its lane
         self._field, self._angle = field, 1e-6 * area.angle_urad
 
     def reports(self) -> Sequence[TaskStatus | None]:
@@ -56,11 +57,13 @@ class Watch:
             is_surveying = report is not None and report.activity == "surveying"
             self.coverage.add(i, program.position, is_surveying)
             self.surveyed[i] += is_surveying / rate
-            east, north, _ = field.track[-1][i] - field.track[-rate][i]
-            along = east * math.cos(self._angle) + north * math.sin(self._angle)
-            if is_surveying:  # a drone that turns round at the start of a lane may still drift either way
+            if not is_surveying:
+                self._joined[i] = program.position
+            else:
+                east, north, _ = program.position - self._joined[i]
+                along = east * math.cos(self._angle) + north * math.sin(self._angle)
                 forward = self._angle + math.pi * (along < 0.0)
-                off = math.remainder(program.heading - forward, math.tau if abs(along) > MOVING else math.pi)
+                off = math.remainder(program.heading - forward, math.tau if abs(along) > UNDER_WAY else math.pi)
                 self.askew = max(self.askew, math.degrees(abs(off)))
             if status and status.reason in (Reason.LOW_BATTERY, Reason.FINISHED):
                 self.causes[i] = self.causes[i] or status.reason
