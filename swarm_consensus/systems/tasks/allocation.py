@@ -135,7 +135,7 @@ class Bidder:
         return sum([math.dist((places.x[robot], places.y[robot]), place[:2]) < own for robot in others])
 
     def _share_of_survey(self, entry: OpenTask, context: TickContext) -> Bid | None:
-        """Bid for the most work: an equal share of a free part, or the end of a part that another robot holds."""
+        """Bid for the most work: a share of a free part, or the end of a part that another robot holds."""
         lanes, here, offers = self.lanes(entry), context.reference[:2], []
         unit = lanes.length / EXTENT  # m
         least = SHARE_S * self.speed / unit
@@ -151,17 +151,35 @@ class Bidder:
                 if min(end - start, start - part.start) < least:
                     continue
             else:
-                count = max(min(len(idle), int(size / least)), 1)
-                cuts = [part.start, *[lanes.cut(part.start + size * k // count) for k in range(1, count)], part.end]
-                start, end = cuts[idle.index(self._name) % count :][:2]
-                if not part.start <= start < end <= part.end:
-                    start, end = part.start, part.end
+                # Each bids up to the end, and the board cuts that short, so different estimates leave no slivers.
+                # A returned part is taken whole, since the other free robots may have landed.
+                sharing = idle[: max(int(size / least), 1)] if size == EXTENT else []
+                start, end = self._start_of_share(lanes, part, sharing, context), part.end
             distance = math.dist(here, lanes.point(start))
             offers.append((not part.robot, (end - start) * unit - distance, start, end, distance))
         if not offers:
             return None
         *_, start, end, distance = max(offers)
         return Bid(entry.number, start, end, self.cost(distance, context.charge))
+
+    def _start_of_share(self, lanes: Lanes, part: Part, sharing: list[str], context: TickContext) -> int:
+        """Divide a free part so that the robots finish together, if each first travels to its share."""
+        if self._name not in sharing:
+            return part.start
+        robots = [self._robot.config.names.index(name) for name in sharing]
+        known = context.neighbours
+        places = [known.positions([each])[0] if each in known.placed else context.reference for each in robots]
+        size, ways = part.end - part.start, np.zeros(len(robots))
+        for step in range(4):
+            shares = np.maximum((size + ways.sum()) / len(robots) - ways, 0.25 * size / len(robots))
+            starts = part.start + (shares.cumsum() - shares) * size / shares.sum()
+            ways += [
+                math.dist(at[:2], lanes.point(start)) * EXTENT / lanes.length
+                for at, start in zip(places, starts, strict=True)
+            ]
+            ways *= 0.5 if step else 1.0  # damped, since the way depends on where along a lane a share begins
+        start = lanes.cut(round(starts[sharing.index(self._name)]))
+        return start if sharing[0] != self._name and part.start <= start < part.end else part.start
 
     def _idle_robots(self, task: Task, context: TickContext) -> list[str]:
         """Return the robots that will probably bid for a task too, with this one, in the order of the roster."""

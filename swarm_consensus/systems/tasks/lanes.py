@@ -186,7 +186,8 @@ class _Rows:
 
     def __init__(self, shape: shapely.Geometry, swath: float) -> None:
         self.shape = shape
-        west, self._south, _, north = (0.0,) * 4 if shape.is_empty else shape.bounds
+        west, south, _, north = (0.0,) * 4 if shape.is_empty else shape.bounds
+        self._south = float(south)
         self.count = max(1, math.ceil((north - self._south) / ((1.0 - OVERLAP) * swath) - 1e-3))
         self._west, self._half = west - 10.0 * swath, 0.5 * max(north - self._south, _MM) / self.count
 

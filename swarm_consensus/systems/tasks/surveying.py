@@ -96,7 +96,7 @@ class LaneFollower:
                 self._next_trigger = math.ceil(self._done / self._interval)
 
     def _distance_at(self, progress: int) -> float:
-        share = (progress - self._first) / max(self._last - self._first, 1)
+        share: float = (progress - self._first) / max(self._last - self._first, 1)
         return float(self._lengths[self._lane]) * min(max(share, 0.0), 1.0)
 
     @property
