@@ -13,10 +13,9 @@ import time
 
 import _support  # noqa: F401
 import numpy as np
-from experiments.task_runs import PLACES, RATE, boards, delivery, world
+from experiments.task_runs import PLACES, RATE, boards, delivery, unrecorded, world
 from experiments.week import memory_of
 
-from swarm_consensus import Simulation
 from swarm_consensus.systems.shared_log.component import LogComponent
 
 ROWS = 8
@@ -43,7 +42,7 @@ def main() -> None:
         expect={"contacts": 0, "run_dry": 0},
         duration_s=ROWS * seconds,
     )
-    sim, submitted, rows = Simulation(content), 0, []
+    sim, submitted, rows = unrecorded(content), 0, []
     agents = sim._loop.agents
     print("hours  done  least charge  memory, kB  log, kB  CPU per robot and tick, ms")
     for row in range(ROWS):

@@ -11,6 +11,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.charging.component import ChargingComponent
+from swarm_consensus.systems.routes.leg import Leg
 from swarm_consensus.systems.tasks.allocation import Bidder
 from swarm_consensus.systems.tasks.board import Part, TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient, shortened
@@ -45,6 +46,7 @@ class TaskWorker:
         self.is_leaving = False  # the robot shuts down
         self._reported: tuple[int, int, Phase] | None = None  # token, stops served and phase in the last update
         self._home: Array | None = None  # (3,) m, where it parks
+        self._parking: Leg | None = None  # the way there
         self._idle, self._next_bid = 0, 0  # ticks without work, and the tick of its next bids
         self._has_seen_work = False  # in this flight
 
@@ -146,7 +148,13 @@ class TaskWorker:
         if self.charging is not None:
             self.charging.is_idle = is_idle
         has_stop = self.is_working and isinstance(self.execution, StopsExecution)
-        goal = self._home if is_idle else None
+        if not is_idle or self._home is None:
+            self._parking = None
+        elif self._parking is None:
+            self._parking = Leg(self._robot, self._home)
+        elif not (self._parking.is_there or self._parking.blocked):  # a robot that cannot get there stays where it is
+            self._parking.update(context, self.activity == "idle")
+        goal = None if self._parking is None or self._parking.blocked else self._home
         if orders.task.behaviour == BEHAVIOUR and not has_stop and orders.task.goal is not goal:
             orders.change(replace(orders.task, goal=goal, stay=None), orders.area)
         if orders.motors == "disarmed" or orders.task.behaviour != BEHAVIOUR:

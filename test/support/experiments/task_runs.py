@@ -11,6 +11,7 @@ from unittest.mock import patch
 import numpy as np
 
 from swarm_consensus import Simulation
+from swarm_consensus.run.memory import infrequent_collection
 from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient
 from swarm_consensus.systems.tasks.component import TasksComponent
@@ -47,6 +48,13 @@ def world(tasks: list[dict], robots: int = 3, **more: Any) -> dict[str, Any]:
 
 def delivery(name: str, start: list[float], end: list[float], **more: Any) -> dict[str, Any]:
     return {"name": name, "stops": [{"at_m": start, "action": "load"}, {"at_m": end, "action": "unload"}]} | more
+
+
+def unrecorded(content: dict[str, Any], seed: int = 0) -> Simulation:
+    """Return a simulation that has a verdict, but spends no time on a recording."""
+    sim = Simulation(content, seed=seed)
+    sim._engine.observers.remove(sim._record.recorder)
+    return sim
 
 
 def boards(sim: Simulation) -> list[TaskBoard]:
@@ -114,7 +122,7 @@ class Result:
 
 def checked_run(content: dict[str, Any], seed: int = 0, action_s: float = 2.0) -> Result:
     """Run a world until the faults are over and nothing but stranded loads is open. Each action takes `action_s`."""
-    sim, began = Simulation(content, seed=seed), {}
+    sim, began = unrecorded(content, seed), {}
     executor_of(sim).callback = lambda request: (
         sim.state.time >= began.setdefault(request.key, sim.state.time) + action_s or None
     )
@@ -125,7 +133,7 @@ def checked_run(content: dict[str, Any], seed: int = 0, action_s: float = 2.0) -
     over = 2.0 + max([value for each in periods for key, value in each.items() if key.endswith("_s")], default=0.0)
 
     def unsettled(board: TaskBoard) -> set[str]:
-        stranded = {entry.task.name for robot, (entry, part) in board.held.items() if part.stranded and robot in dead}
+        stranded = {entry.task.name for entry, part in board.held.values() if part.stranded and dead}
         return names - stranded - {outcome.name for outcome in board.outcomes}
 
     while not sim.done and (sim.state.time < over or any(map(unsettled, boards(sim)))):
@@ -165,5 +173,5 @@ MUTANTS = {
 
 
 def random_run(seed: int, mutant: str = "") -> Result:
-    with MUTANTS[mutant]():
+    with MUTANTS[mutant](), infrequent_collection():
         return checked_run(random_world(seed), seed)

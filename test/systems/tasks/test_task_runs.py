@@ -97,7 +97,7 @@ def test_random_faults_lose_and_duplicate_no_task(seed):
 
 
 def cut_off_holder():
-    """Return a world in which the holder is cut off during a stay that outlasts its lease, and nothing else stops it."""
+    """Return a world in which the holder is cut off during a stay that outlasts its lease, and is not stopped."""
     tasks = [{"name": "order", "stops": [{"at_m": [1, 2], "stay_s": 20, "action": "inspect"}]}]
     radio = {"range_m": 20, "partitions": [{"from_s": 10, "until_s": 38, "groups": [["bot_1"]]}]}
     return world(
