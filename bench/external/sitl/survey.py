@@ -13,7 +13,7 @@ from sitl.faults import ON_PAD, Kind, world
 from sitl.lockstep import Field
 from sitl.steps import Start, boot, take_off
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.systems.tasks.coverage import WITHIN, Coverage
+from swarm_consensus.systems.tasks.coverage import WITHIN, SurveyCoverage
 from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.validation import TaskValidator
 
@@ -39,7 +39,7 @@ class Watch:
     def __init__(self, field: Field) -> None:
         area = TaskValidator(field.scenario).parse(field.scenario.tasks[0]).area
         assert area is not None
-        self.coverage = Coverage(area, field.scenario)
+        self.coverage = SurveyCoverage(area, field.scenario)
         self.askew = 0.0  # degrees, the greatest angle between a surveying drone's heading and its lane
         self.causes: list[Reason | None] = [None] * len(field.names)  # why each drone first returned
         self.surveyed = [0.0] * len(field.names)  # s

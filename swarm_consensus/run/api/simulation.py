@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
     from swarm_consensus.run.api.tasks import TaskRequests
-    from swarm_consensus.systems.tasks.actions import ActionRequest
+    from swarm_consensus.systems.tasks.actions import TaskAction
     from swarm_consensus.systems.tasks.listing import TaskRow
 
 Policy: TypeAlias = Callable[[Situation], ArrayLike | PreferredVelocity]
@@ -71,7 +71,7 @@ class Steering:
         """What connects a robot to this object, for `TickLoop`."""
         return Equipment(_SteeredRobot, self, keeps_files=False)
 
-    def guarded(self, executor: Callable[[ActionRequest], bool | None], request: ActionRequest) -> bool | None:
+    def guarded(self, executor: Callable[[TaskAction], bool | None], request: TaskAction) -> bool | None:
         """Call the user's executor. If it raises, the action stays pending, and `error` keeps the exception."""
         try:
             return executor(request)
@@ -178,7 +178,7 @@ class Simulation:
         duration: float | None = None,
         vehicle: str | None = None,
         policy: Policy | None = None,
-        executor: Callable[[ActionRequest], bool | None] | None = None,
+        executor: Callable[[TaskAction], bool | None] | None = None,
         gui: bool = False,
     ) -> None:
         options = Options(world, robots, seed, physics=physics, duration=duration, gui=gui, vehicle=vehicle)

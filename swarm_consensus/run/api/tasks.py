@@ -12,28 +12,29 @@ import msgspec
 
 from swarm_consensus.errors import UNREADABLE, InputError, nearest
 from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.systems.operators.device import GroundStations, SimulatedStation
 from swarm_consensus.systems.operators.schema import CommandSpec
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks.actions import ActionRequest
+from swarm_consensus.systems.tasks.actions import TaskAction
 from swarm_consensus.systems.tasks.board import KEPT, TaskBoard
 from swarm_consensus.systems.tasks.component import TasksComponent
 from swarm_consensus.systems.tasks.device import TaskExecutor
 from swarm_consensus.systems.tasks.listing import TaskRow, require_tasks, rows
 from swarm_consensus.systems.tasks.schema import TaskSpec
 from swarm_consensus.systems.tasks.signed import cancellation, submission
-from swarm_consensus.systems.tasks.task import Task
+from swarm_consensus.systems.tasks.task import StoredTask
 
 _HANDED = 4  # requests that one robot or station has at a time, and delays if it is cut off
-_Part = TypeVar("_Part")
+_Part = TypeVar("_Part", bound=SystemComponent)
 
 
 @dataclass(slots=True, eq=False)
 class _TaskRequest:
     name: str
     spec: TaskSpec | None = None  # None: a cancellation
-    task: Task | None = None
+    task: StoredTask | None = None
     holder: Agent | SimulatedStation | None = None  # that proposes it
 
 
@@ -50,7 +51,7 @@ class TaskRequests:
     station in range of all robots signs it as the first administrator whose key never expires.
     """
 
-    def __init__(self, loop: TickLoop, executor: Callable[[ActionRequest], bool | None] | None) -> None:
+    def __init__(self, loop: TickLoop, executor: Callable[[TaskAction], bool | None] | None) -> None:
         require_tasks(loop.engine.scenario)
         self._loop, devices = loop, loop.engine.devices
         self._executor = next(each for each in devices if isinstance(each, TaskExecutor))

@@ -16,7 +16,7 @@ from swarm_consensus.geodesy import GeoPlace, apart, from_origin
 from swarm_consensus.scenario.maps.features import Feature, Features, Role
 from swarm_consensus.scenario.maps.outlines import (
     Barrier,
-    Field,
+    FieldOutline,
     Outline,
     Place,
     chosen,
@@ -63,7 +63,7 @@ def geographic(
     )
     surveyed = "area" if swath and all(shape.role != "survey" for shape in shapes) else "survey"
     fields = [
-        Field(_sound(shape.area, path), {**feature.settings, **({"swath_m": swath} if swath else {})})
+        FieldOutline(_sound(shape.area, path), {**feature.settings, **({"swath_m": swath} if swath else {})})
         for shape, feature in zip(shapes, features.shapes, strict=True)
         if shape.role == surveyed
     ]

@@ -26,7 +26,7 @@ class Barrier(NamedTuple):
     keep_out: bool = False  # a zone, which is not solid
 
 
-class Field(NamedTuple):
+class FieldOutline(NamedTuple):
     """An area to survey."""
 
     shape: shapely.Polygon  # m
@@ -41,7 +41,7 @@ class Outline(NamedTuple):
     notes: Sequence[str]  # warnings for the user
     inside: Place | None = None  # a point near which the robots start
     origin: Origin | None = None  # geographic position of the world origin
-    fields: Sequence[Field] = ()
+    fields: Sequence[FieldOutline] = ()
     is_image: bool = False  # the map is a floor plan
 
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import shapely
 
-from swarm_consensus.scenario.maps.outlines import Field, grown, polygons_of
+from swarm_consensus.scenario.maps.outlines import FieldOutline, grown, polygons_of
 
 DRONES, VEHICLE, SPEED = 3, "copter_450", 3.0  # the preset's speed, m/s
 SPACING = 4.0  # m, between drones on the ground
@@ -17,7 +17,7 @@ DEFAULTS = {"swath_m": 12.0, "altitude_m": 20.0}
 _FEW_CORNERS, _MOST_CORNERS, _LONGEST_MESSAGE = 24, 70, 1000
 
 
-def survey_sections(fields: Sequence[Field], fence: shapely.Polygon, notes: list[str]) -> dict[str, Any]:
+def survey_sections(fields: Sequence[FieldOutline], fence: shapely.Polygon, notes: list[str]) -> dict[str, Any]:
     """Return the sections that replace those of a world for rovers, except ``robots``."""
     tasks, distance, most = [], 0.0, 0
     for key, value in DEFAULTS.items():

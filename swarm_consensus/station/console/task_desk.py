@@ -12,7 +12,7 @@ from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.station.console.alarms import Concern
 from swarm_consensus.systems.operators.roles import Order
-from swarm_consensus.systems.tasks.board import OpenTask, Outcome, Part, TaskBoard
+from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard, TaskOutcome
 from swarm_consensus.systems.tasks.listing import rows
 from swarm_consensus.systems.tasks.signed import at, cancellation, submission
 from swarm_consensus.systems.tasks.status import TaskStatus
@@ -29,7 +29,7 @@ class TaskDesk:
         self.board: TaskBoard | None = None
         self.validator, self._is_signed = TaskValidator(scenario), bool(scenario.operators)
         self._reported = TaskBoard()  # the part of the board that the statuses show
-        self._announced: set[Outcome] = set()
+        self._announced: set[TaskOutcome] = set()
         self._shown: tuple[TaskBoard | None, dict[str, Any]] = None, {}
 
     def order(self, action: str, text: str, robots: Sequence[str]) -> tuple[str, Order]:
@@ -75,7 +75,7 @@ class TaskDesk:
         return self._shown[1]
 
 
-def _event(ended: Outcome) -> Concern:
+def _event(ended: TaskOutcome) -> Concern:
     """Return the alarm for a find, a load that is left on board, or a failure. A failure replaces the previous one."""
     if ended.place is None:
         return Concern("", "task failed", "warning", f"task {ended.name} has failed: {ended.why}", is_event=True)

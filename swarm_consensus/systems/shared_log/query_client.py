@@ -68,7 +68,7 @@ class QueryClient:
         self.sent = 0  # requests, including retransmissions
         self._robot, self._number, self._accept, self._again = robot, number, accept, again
         self._first: QueriedSection = "state" if wanted == "log" else wanted
-        self._part = self._first
+        self._part: QueriedSection = self._first
         self._place = 0
         self._last_sent: float | None = None  # when the current request was last sent
         self._alive: float | None = None  # time of the latest page, or of the first request

@@ -19,7 +19,7 @@ from swarm_consensus.systems.tasks.task import Name
 TOPIC = "action"  # of the note in a robot's frame
 
 
-class ActionRequest(msgspec.Struct, array_like=True, frozen=True):
+class TaskAction(msgspec.Struct, array_like=True, frozen=True):
     """Asks the executor to run the action of a stop. The robot stands there until it gets the result."""
 
     task: Name
@@ -56,11 +56,11 @@ class Detection(msgspec.Struct, array_like=True, frozen=True, tag=1):
 
 
 Reply: TypeAlias = ActionResult | Detection
-_request_decoder = msgspec.msgpack.Decoder(ActionRequest)
+_request_decoder = msgspec.msgpack.Decoder(TaskAction)
 _reply_decoder: msgspec.msgpack.Decoder[Reply] = msgspec.msgpack.Decoder(Reply)
 
 
-def read_request(payload: msgspec.Raw) -> ActionRequest | None:
+def read_request(payload: msgspec.Raw) -> TaskAction | None:
     return try_decode(_request_decoder, payload)
 
 

@@ -20,7 +20,7 @@ from swarm_consensus.systems.charging.reserve import DETOUR
 from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard
 from swarm_consensus.systems.tasks.commands import Bid
 from swarm_consensus.systems.tasks.lanes import Lanes
-from swarm_consensus.systems.tasks.task import EXTENT, Task
+from swarm_consensus.systems.tasks.task import EXTENT, StoredTask
 from swarm_consensus.systems.tasks.validation import TaskValidator
 
 CANDIDATES = 8  # tasks for which a round computes the path
@@ -105,7 +105,7 @@ class Bidder:
         since = (tick - part.renewed) / self._robot.config.rate  # s that the holder has come nearer
         return not part.robot or cost + 10.0 * (GAIN_S + since) < part.cost
 
-    def _energy(self, task: Task, served: int, approach: float) -> float:
+    def _energy(self, task: StoredTask, served: int, approach: float) -> float:
         """Estimate the energy for the rest of a task, J."""
         battery, stops = self._robot.config.battery, task.stops[served:]
         assert battery is not None
@@ -127,7 +127,7 @@ class Bidder:
             else None
         )
 
-    def _count_nearer(self, task: Task, place: Array, context: TickContext) -> int:
+    def _count_nearer(self, task: StoredTask, place: Array, context: TickContext) -> int:
         """Return how many idle robots are nearer to a place than this one."""
         neighbours, names, idle = context.neighbours, self._robot.config.names, self._idle_robots(task, context)
         own, places = math.dist(context.here.numbers[:2], place[:2]), neighbours.places
@@ -181,7 +181,7 @@ class Bidder:
         start = lanes.cut(round(starts[sharing.index(self._name)]))
         return start if sharing[0] != self._name and part.start <= start < part.end else part.start
 
-    def _idle_robots(self, task: Task, context: TickContext) -> list[str]:
+    def _idle_robots(self, task: StoredTask, context: TickContext) -> list[str]:
         """Return the robots that will probably bid for a task too, with this one, in the order of the roster."""
         held, lost = self._board.held, context.neighbours.lost
         return [

@@ -15,7 +15,7 @@ from typing import Literal, TypeAlias
 import msgspec
 
 from swarm_consensus.systems.tasks.commands import Bid, Cancel, Expire, Fail, Find, Place, Submit, Update, read
-from swarm_consensus.systems.tasks.task import Task
+from swarm_consensus.systems.tasks.task import StoredTask
 
 OPEN = 1000  # most open tasks
 KEPT = 100  # outcomes that are retained; older ones remain as counts
@@ -43,7 +43,7 @@ class Part(msgspec.Struct, array_like=True, omit_defaults=True):
 
 class OpenTask(msgspec.Struct, array_like=True):
     number: int  # unique in this log
-    task: Task
+    task: StoredTask
     parts: list[Part]
     ended_before: int  # tasks that had ended at its submission: a measure of age that needs no clock
     why: str = ""  # a part has failed
@@ -59,7 +59,7 @@ class OpenTask(msgspec.Struct, array_like=True):
         return 1.0 - sum([part.end - part.start for part in self.parts]) / self.task.extent
 
 
-class Outcome(msgspec.Struct, array_like=True, frozen=True):
+class TaskOutcome(msgspec.Struct, array_like=True, frozen=True):
     number: int
     name: str
     ending: Ending
@@ -68,17 +68,17 @@ class Outcome(msgspec.Struct, array_like=True, frozen=True):
     why: str = ""
 
 
-class _State(msgspec.Struct, array_like=True):
+class _BoardState(msgspec.Struct, array_like=True):
     submitted: int
     token: int
     counts: dict[str, int]
     open: list[OpenTask]
-    outcomes: list[Outcome]
+    outcomes: list[TaskOutcome]
     filed: list[bytes]
     tick: int = 0
 
 
-_state_decoder = msgspec.msgpack.Decoder(_State)
+_state_decoder = msgspec.msgpack.Decoder(_BoardState)
 
 
 def _digest(name: str) -> bytes:
@@ -101,15 +101,15 @@ class TaskBoard:
     tick
         Of the robot that proposed the latest update, as the time of events in the journal.
     on_change
-        Called with the log index, a task's name, what has happened to it, and the `Outcome` if it has ended.
+        Called with the log index, a task's name, what has happened to it, and the `TaskOutcome` if it has ended.
     """
 
     def __init__(self) -> None:
-        self.on_change: Callable[[int, str, str, Outcome | None], None] = lambda *_: None
+        self.on_change: Callable[[int, str, str, TaskOutcome | None], None] = lambda *_: None
         self._index = 0
-        self._take(_State(0, 0, {"done": 0, "failed": 0, "cancelled": 0}, [], [], []))
+        self._take(_BoardState(0, 0, {"done": 0, "failed": 0, "cancelled": 0}, [], [], []))
 
-    def _take(self, state: _State) -> None:
+    def _take(self, state: _BoardState) -> None:
         self.submitted, self._token, self.counts, self.outcomes = (
             state.submitted,
             state.token,
@@ -142,11 +142,12 @@ class TaskBoard:
 
     # Submissions. An operator's signed order calls these too.
 
-    def objection(self, task: Task, waiting: Sequence[Task] = ()) -> str:
+    def objection(self, task: StoredTask, waiting: Sequence[StoredTask] = ()) -> str:
         """Return why the board would refuse a task after the `waiting` ones, or ''."""
         if bool(task.stops) == (task.area is not None):
             return f"task {task.name!r} must have either stops or an area"
-        if task.name in self.named or task.name in [each.name for each in (*self.outcomes, *waiting)]:
+        taken = [each.name for each in self.outcomes] + [each.name for each in waiting]
+        if task.name in self.named or task.name in taken:
             return f"the name {task.name!r} is that of an open or recent task; choose another"
         if len(self.open) + len(waiting) >= OPEN:
             return f"{OPEN} tasks are open, which is the limit; cancel some, or wait until they are done"
@@ -156,7 +157,7 @@ class TaskBoard:
         """Return whether a task of the world file has been submitted."""
         return _digest(name) in self._filed
 
-    def add(self, index: int, task: Task, from_file: bool = False) -> str:
+    def add(self, index: int, task: StoredTask, from_file: bool = False) -> str:
         """Add a task in the log entry `index`; return why it is refused, or ''."""
         if from_file and len(self.open) < OPEN:
             if self.is_filed(task.name):
@@ -211,7 +212,8 @@ class TaskBoard:
     def _award(self, bid: Bid, update: Update) -> bool:
         """Give a robot the part that it bids for, if that is free, the end of another's, or worth a change of hands."""
         entry = self.open.get(bid.task)
-        part = entry and next((each for each in entry.parts if each.start <= bid.start < each.end), None)
+        parts = [] if entry is None else entry.parts
+        part = next((each for each in parts if each.start <= bid.start < each.end), None)
         if entry is None or part is None:
             return False
         start, end = part.start, part.end
@@ -269,14 +271,14 @@ class TaskBoard:
         for part in entry.parts:
             self.held.pop(part.robot, None)
         del self.open[entry.number], self.named[entry.task.name]
-        outcome = Outcome(entry.number, entry.task.name, ending, robot, place, why)
+        outcome = TaskOutcome(entry.number, entry.task.name, ending, robot, place, why)
         self.outcomes = [*self.outcomes, outcome][-KEPT:]
         self.counts[ending] += 1
         self.on_change(self._index, outcome.name, ending, outcome)
 
     def snapshot(self) -> bytes:
         entries, filed = list(self.open.values()), list(self._filed)
-        state = _State(self.submitted, self._token, self.counts, entries, self.outcomes, filed, self.tick)
+        state = _BoardState(self.submitted, self._token, self.counts, entries, self.outcomes, filed, self.tick)
         return msgspec.msgpack.encode(state)
 
     def restore(self, state: bytes) -> None:

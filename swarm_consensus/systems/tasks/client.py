@@ -11,7 +11,7 @@ from swarm_consensus.agreement.semaphore import PermitGrant, Place
 from swarm_consensus.errors import InputError
 from swarm_consensus.systems.tasks.board import OPEN, Part, TaskBoard
 from swarm_consensus.systems.tasks.commands import REASON, TASKS, Cancel, Command, Expire, Fail, Submit, Update, pack
-from swarm_consensus.systems.tasks.task import Task, pack_task
+from swarm_consensus.systems.tasks.task import StoredTask, pack_task
 
 _UNSURE = "the log has not confirmed this; see `swarm task list` before you repeat it"
 _SKIPPED = 64  # tasks of the world file that are looked up in one tick
@@ -39,9 +39,9 @@ class TaskClient(LogClient):
         self,
         board: TaskBoard,
         lease: LeaseSettings,
-        filed: Sequence[tuple[int, Task]],
+        filed: Sequence[tuple[int, StoredTask]],
         largest: int,
-        objection: Callable[[Task], str],
+        objection: Callable[[StoredTask], str],
     ) -> None:
         self._board, self._lease, self._filed, self._largest, self._objection = board, lease, filed, largest, objection
         self._grantor, self._holder = Grantor(lease), Holder(lease)

@@ -9,7 +9,7 @@ from msgspec import Meta
 
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.errors import try_decode
-from swarm_consensus.systems.tasks.task import Centimetres, Name, Task
+from swarm_consensus.systems.tasks.task import Centimetres, Name, StoredTask
 
 TASKS = "tasks"  # name of the state machine
 REASON = 160  # most characters of a reason
@@ -22,7 +22,7 @@ Why: TypeAlias = Annotated[str, Meta(max_length=REASON)]
 class Submit(msgspec.Struct, array_like=True, frozen=True, tag=0, omit_defaults=True):
     """Adds tasks. One of the world file is added only once, however often the fleet restarts."""
 
-    tasks: tuple[Task, ...]
+    tasks: tuple[StoredTask, ...]
     from_file: bool = False
 
 

@@ -24,7 +24,7 @@ from swarm_consensus.scenario import LARGEST, Scenario
 from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks.actions import TOPIC, ActionRequest, ActionResult, read_reply
+from swarm_consensus.systems.tasks.actions import TOPIC, ActionResult, TaskAction, read_reply
 from swarm_consensus.systems.tasks.allocation import Bidder
 from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient, shortened
@@ -32,7 +32,7 @@ from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Fail, Find, Su
 from swarm_consensus.systems.tasks.execution import Execution, StopsExecution, SurveyExecution
 from swarm_consensus.systems.tasks.signed import SignedTasks, at
 from swarm_consensus.systems.tasks.status import TaskStatus
-from swarm_consensus.systems.tasks.task import NAME, Task, centimetres
+from swarm_consensus.systems.tasks.task import NAME, StoredTask, centimetres
 from swarm_consensus.systems.tasks.topics import TaskTopics
 from swarm_consensus.systems.tasks.validation import TaskValidator
 from swarm_consensus.systems.tasks.worker import TaskWorker
@@ -53,7 +53,7 @@ class TasksConfig:
         return TaskValidator(self.scenario)
 
     @cached_property
-    def filed(self) -> list[tuple[int, Task]]:
+    def filed(self) -> list[tuple[int, StoredTask]]:
         """The tasks of the world file, each with the tick from which it is due, in that order."""
         specs, rate = sorted(self.scenario.tasks, key=lambda spec: spec.at_s), self.scenario.control.rate_hz
         signed = {command.task for command in self.scenario.commands if command.order == "task"}
@@ -80,7 +80,7 @@ class TasksComponent(SystemComponent):
         log.anew.append(bidder.begin_anew)
         self._context: TickContext | None = None
         self._tick = 0
-        self._asked: tuple[ActionRequest | None, int] = None, 0  # the last request in a frame, and its tick
+        self._asked: tuple[TaskAction | None, int] = None, 0  # the last request in a frame, and its tick
         self._failed: Execution | None = None  # whose action has failed
         self.triggers: Sequence[Any] = ()  # of the camera, in this tick
         self._trigger_count = 0
@@ -92,13 +92,13 @@ class TasksComponent(SystemComponent):
         self._worker.charging = self._robot.components.find(ChargingComponent)
         self.validator.workers  # noqa: B018 - a tick has no time to compute the free space
 
-    def _objection(self, task: Task) -> str:
+    def _objection(self, task: StoredTask) -> str:
         knows_all = len(self._robot.config.roster) <= len(self.validator.names)  # an added robot may be able to do it
         return "".join(self.validator.problems(task)[:1]) if knows_all else ""
 
     # Requests of the user
 
-    def submit(self, task: Task, reply: Callable[[str], None] = lambda _: None) -> None:
+    def submit(self, task: StoredTask, reply: Callable[[str], None] = lambda _: None) -> None:
         """Submit a task from `validator.parse`. `reply` gets why the log has refused it, or ''."""
         waiting = [each.tasks[0] for each in self._client.queued if isinstance(each, Submit)]
         if why := self.board.objection(task, waiting):
@@ -127,7 +127,7 @@ class TasksComponent(SystemComponent):
             self._client.queued.append(find)
 
     @property
-    def action(self) -> ActionRequest | None:
+    def action(self) -> TaskAction | None:
         """The action that waits for its result."""
         execution = self._worker.execution
         return None if execution is None or execution is self._failed else execution.action
@@ -198,13 +198,20 @@ class TasksComponent(SystemComponent):
             for entry, part in board.held.values()
             if part.stranded
         ]
-        own: tuple[Any, ...] = (None, 0, 0, 0, False, 0)
+        report = TaskStatus(
+            self._worker.activity,
+            triggers=self._trigger_count,
+            open=len(board.open),
+            done=board.counts["done"],
+            failed=board.counts["failed"],
+            cancelled=board.counts["cancelled"],
+            outcomes=tuple(board.outcomes[-SHOWN:]),
+            stranded=tuple(stranded[:SHOWN]),
+        )
         if execution is not None:
-            own = execution.task, execution.number, execution.progress, execution.end, execution.is_loaded
-            own += (execution.token,)
-        counts = len(board.open), board.counts["done"], board.counts["failed"], board.counts["cancelled"]
-        shown = tuple(board.outcomes[-SHOWN:]), tuple(stranded[:SHOWN])
-        return {"reports": (TaskStatus(self._worker.activity, *own, self._trigger_count, *counts, *shown),)}
+            report.task, report.number, report.token = execution.task, execution.number, execution.token
+            report.progress, report.end, report.is_loaded = execution.progress, execution.end, execution.is_loaded
+        return {"reports": (report,)}
 
     def leave(self) -> bool:
         """Hand the task back, so that another robot need not wait for the lease to end. A load stays on board."""

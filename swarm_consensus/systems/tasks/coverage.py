@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.systems.tasks.task import Area
+from swarm_consensus.systems.tasks.task import SurveyArea
 
 WITHIN = 1.0  # m from the altitude, beyond which a flight covers nothing
 CELLS = 1_000_000  # most cells of the grid
@@ -19,14 +19,14 @@ _ACROSS = 16  # cells across the swath, if that limit allows
 _CORE = 0.4  # share of the swath in which a second pass is a repetition; neighbouring lanes overlap outside it
 
 
-class Coverage:
+class SurveyCoverage:
     """A robot covers a disc as wide as the swath. A cell counts by its centre.
 
     `altitude_error` is the greatest distance from the area's altitude at which a drone has surveyed, m. If the area has
     no altitude, each robot's is that at which it first surveys.
     """
 
-    def __init__(self, area: Area, scenario: Scenario) -> None:
+    def __init__(self, area: SurveyArea, scenario: Scenario) -> None:
         self._radius, self._altitude = area.swath_cm / 200.0, area.altitude_cm / 100.0
         self._west, self._south, east, north = area.shape.bounds
         width, height = east - self._west, north - self._south

@@ -13,14 +13,14 @@ from swarm_consensus.scenario.identities import verifier_of, voice_of
 from swarm_consensus.simulation.device import Device, Now, Site
 from swarm_consensus.systems.tasks.actions import (
     TOPIC,
-    ActionRequest,
     ActionResult,
     Detection,
     Reply,
+    TaskAction,
     pack_reply,
     read_request,
 )
-from swarm_consensus.systems.tasks.schema import Search, TaskSpec
+from swarm_consensus.systems.tasks.schema import SearchSpec, TaskSpec
 from swarm_consensus.systems.tasks.task import centimetres
 
 KEYS = 4096  # results that are retained
@@ -33,7 +33,7 @@ class ActionEffect:
     """A request that the executor has confirmed, for the first time or again."""
 
     robot: int
-    request: ActionRequest
+    request: TaskAction
 
 
 class TaskExecutor(Device):
@@ -51,9 +51,9 @@ class TaskExecutor(Device):
             scenario.radio.loss,
             [each.name for each in site.robots],
         )
-        self.callback: Callable[[ActionRequest], bool | None] = lambda _: True
+        self.callback: Callable[[TaskAction], bool | None] = lambda _: True
         self._results: dict[str, bool] = {}  # by key
-        self._searches: dict[str, Search] = {}  # those with a target, by name
+        self._searches: dict[str, SearchSpec] = {}  # those with a target, by name
         self._replies: list[tuple[int, Reply]] = []  # for the next tick, each with its robot
         self._effects: list[ActionEffect] = []  # of this tick
         for spec in scenario.tasks:
@@ -83,7 +83,7 @@ class TaskExecutor(Device):
                 if math.hypot(u - x, v - y) <= search.swath_m / 2 and abs(z - (search.altitude_m or z)) <= _LEVEL:
                     self._replies.append((robot, Detection(name, self._names[robot], (centimetres(x), centimetres(y)))))
 
-    def _execute(self, robot: int, request: ActionRequest) -> None:
+    def _execute(self, robot: int, request: TaskAction) -> None:
         result = self._results[request.key] if request.key in self._results else self.callback(request)
         if result is None:
             return

@@ -11,7 +11,7 @@ from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.routes.leg import THERE, Leg
-from swarm_consensus.systems.tasks.actions import ActionRequest
+from swarm_consensus.systems.tasks.actions import TaskAction
 from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.status import Activity
@@ -42,7 +42,7 @@ class Execution:
         self.progress, self.end, self.is_loaded = part.start, part.end, part.is_loaded
         self.remaining, self.blocked = math.inf, ""
         self.activity: Activity = "travelling"
-        self.action: ActionRequest | None = None  # waits for its result
+        self.action: TaskAction | None = None  # waits for its result
 
     @property
     def is_done(self) -> bool:
@@ -99,7 +99,7 @@ class StopsExecution(Execution):
         else:
             self.activity, self._acted = "acting", self._acted + 1
             names = self.task.name, self.number, self.progress, stop.action, part.robot
-            self.action = ActionRequest(*names, self.token, (stop.x, stop.y))
+            self.action = TaskAction(*names, self.token, (stop.x, stop.y))
             if self._acted > ACTION_S * rate:
                 self.blocked = f"the executor has not answered {stop.action!r} for {ACTION_S:g} s"
 

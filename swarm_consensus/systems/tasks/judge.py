@@ -13,11 +13,11 @@ from swarm_consensus.evaluation.judge import Expectation, Judge, Tell, at_most
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.systems.tasks.board import Outcome
-from swarm_consensus.systems.tasks.coverage import Coverage
+from swarm_consensus.systems.tasks.board import TaskOutcome
+from swarm_consensus.systems.tasks.coverage import SurveyCoverage
 from swarm_consensus.systems.tasks.device import ActionEffect
 from swarm_consensus.systems.tasks.status import Activity, TaskStatus
-from swarm_consensus.systems.tasks.task import LOAD, Task
+from swarm_consensus.systems.tasks.task import LOAD, StoredTask
 
 WITHIN = 0.6  # m from a stop, besides the vehicle's own errors: the arrival tolerance, and a stop near a wall
 COVERED = 0.85  # least covered share of a survey that counts as done; ``expect.covered_share`` asks for more
@@ -30,8 +30,8 @@ _ACTIVITIES = get_args(Activity)
 class _Truth:
     """What has really happened to a task."""
 
-    task: Task
-    coverage: Coverage | None
+    task: StoredTask
+    coverage: SurveyCoverage | None
     served: int = 0  # stops
     stayed: float = 0.0  # s at the next one
     token: int = 0  # the highest that a robot has held
@@ -43,19 +43,19 @@ class TasksJudge(Judge):
         self._scenario, self._robots, self._tell = scenario, robots, tell
         self._period, self._time = 1.0 / scenario.control.rate_hz, 0.0
         self._truths: dict[int, _Truth] = {}  # of the open tasks that a robot has held, by number
-        self._outcomes: dict[int, Outcome] = {}
+        self._outcomes: dict[int, TaskOutcome] = {}
         self._filed = {spec.name: 0 for spec in scenario.tasks}  # how often each is done
         self._done, self._makespan = 0, 0.0
         self._duplicates: dict[tuple[int, int], str] = {}  # by task number and stop
         self._untrue: list[str] = []  # tasks that the log has as done, although they are not
-        self._surveys: list[tuple[Task, Coverage]] = []
+        self._surveys: list[tuple[StoredTask, SurveyCoverage]] = []
         self._latest: dict[int, TaskStatus] = {}  # by robot
         self._names: dict[str, int] = {}
         self._spans: list[list[float]] = []  # robot, task, activity, from and until
         self._open_spans: dict[int, list[float]] = {}
 
     def look(self, record: TickRecord) -> None:
-        self._time, effects = record.time, record.observed(ActionEffect)
+        self._time = record.time
         for robot, status in enumerate(record.status):
             report = None if status is None else status.report_of(TaskStatus)
             if report is None:
@@ -63,7 +63,7 @@ class TasksJudge(Judge):
                 continue
             self._extend_span(robot, report)
             if report.task is not None and report.number not in self._outcomes:
-                self._watch(robot, report.task, report, record, [each for each in effects if each.robot == robot])
+                self._watch(robot, report.task, report, record)
             if robot not in self._latest or report.outcomes != self._latest[robot].outcomes:
                 for outcome in report.outcomes:
                     self._conclude(outcome)
@@ -77,15 +77,17 @@ class TasksJudge(Judge):
             self._spans.append(span)
         span[4] = self._time + self._period
 
-    def _watch(self, robot: int, task: Task, report: TaskStatus, record: TickRecord, own: list[ActionEffect]) -> None:
+    def _watch(self, robot: int, task: StoredTask, report: TaskStatus, record: TickRecord) -> None:
         truth, position = self._truths.get(report.number), record.truth.position[robot]
         if truth is None:
-            truth = self._truths[report.number] = _Truth(task, task.area and Coverage(task.area, self._scenario))
+            coverage = None if task.area is None else SurveyCoverage(task.area, self._scenario)
+            truth = self._truths[report.number] = _Truth(task, coverage)
             self._surveys += [] if truth.coverage is None else [(task, truth.coverage)]
         if truth.coverage is not None:
             truth.coverage.add(robot, position, report.activity == "surveying")
             return
         truth.token = max(truth.token, report.token)
+        own = [each for each in record.observed(ActionEffect) if each.robot == robot]
         for request in [each.request for each in own]:
             first = truth.loaders.setdefault(request.stop, robot) if request.action == LOAD else robot
             if first != robot or request.token < truth.token:
@@ -107,7 +109,7 @@ class TasksJudge(Judge):
         has_acted = not stop.action or any(each.request.stop == truth.served for each in effects)
         return has_acted and truth.stayed >= stop.stay_ms / 1000.0 - 1e-6
 
-    def _conclude(self, outcome: Outcome) -> None:
+    def _conclude(self, outcome: TaskOutcome) -> None:
         if outcome.number in self._outcomes:
             if self._outcomes[outcome.number] != outcome:
                 self._duplicates.setdefault((outcome.number, -1), f"robots disagree on the outcome of {outcome.name}")
@@ -130,7 +132,7 @@ class TasksJudge(Judge):
             self._filed[outcome.name] = 1
         self._done, self._makespan = self._done + 1, self._time
 
-    def _coverages(self) -> list[tuple[Task, Coverage]]:
+    def _coverages(self) -> list[tuple[StoredTask, SurveyCoverage]]:
         """Return those of the surveys and of the searches without a find, which alone must be complete."""
         found = {each.name for each in self._outcomes.values() if each.ending == "cancelled" or each.place is not None}
         return [(task, coverage) for task, coverage in self._surveys if task.name not in found]

@@ -15,7 +15,7 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.systems.tasks.task import EXTENT, Area
+from swarm_consensus.systems.tasks.task import EXTENT, SurveyArea
 
 MOST_LANES = 500
 OVERLAP = 0.04  # least share of the swath that neighbouring lanes have in common, against tracking errors
@@ -35,7 +35,7 @@ def best_angle(shape: shapely.Geometry, swath: float) -> float:
     longest = edges[np.argsort(-_norm(edges), kind="stable")[:_ANGLES]]
 
     def cost(angle: float) -> float:
-        rows = _Rows(_turned(shape, -angle), swath)
+        rows = _LaneRows(_turned(shape, -angle), swath)
         if rows.count > MOST_LANES:
             return 1e12 * rows.count
         return float((np.diff(rows.spans(1, 0.49)) * _MM + 3.0 * swath).sum())
@@ -43,9 +43,9 @@ def best_angle(shape: shapely.Geometry, swath: float) -> float:
     return float(min(np.unique(np.arctan2(longest[:, 1], longest[:, 0]).round(6) % np.pi).tolist(), key=cost))
 
 
-def lane_count(area: Area) -> int:
+def lane_count(area: SurveyArea) -> int:
     """Return the number of lanes without obstacles; beyond `MOST_LANES` only a lower bound, which is quick to find."""
-    rows = _Rows(_turned(area.shape, -1e-6 * area.angle_urad), area.swath_cm / 100.0)
+    rows = _LaneRows(_turned(area.shape, -1e-6 * area.angle_urad), area.swath_cm / 100.0)
     return rows.count if rows.count > MOST_LANES else len(rows.spans(1, 0.49))
 
 
@@ -64,10 +64,10 @@ class Lanes:
         The share of the area that the lanes cover, apart from the obstacles that `free` surrounds.
     """
 
-    def __init__(self, area: Area, free: shapely.Geometry) -> None:
+    def __init__(self, area: SurveyArea, free: shapely.Geometry) -> None:
         angle, swath, shape = 1e-6 * area.angle_urad, area.swath_cm / 100.0, area.shape
         self._swath, self._corner = swath, np.array(shape.bounds[:2])
-        rows, self._free = _Rows(_turned(shape, -angle), swath), _turned(free.buffer(-_INSET), -angle)
+        rows, self._free = _LaneRows(_turned(shape, -angle), swath), _turned(free.buffer(-_INSET), -angle)
         shapely.prepare(self._free)
         wanted, allowed = rows.spans(1, 0.49), rows.inside(self._free)
         lanes = _overlap(2, wanted, allowed)
@@ -103,7 +103,7 @@ class Lanes:
         near = starts[np.abs(starts - progress) * self.length < min(2.0 * self._swath, 0.01 * self.length) * EXTENT]
         return int(near[np.abs(near - progress).argmin()]) if len(near) else progress
 
-    def _share(self, rows: _Rows, flown: Stretches, free: Stretches) -> float:
+    def _share(self, rows: _LaneRows, flown: Stretches, free: Stretches) -> float:
         """Estimate `covered_share` along the lines. A lane covers its own line and the two beside it."""
         outlines = shapely.polygons(shapely.get_exterior_ring(shapely.get_parts(self._free)))
         obstacles = _overlap(1, rows.inside(outlines), free[:, ::-1])
@@ -178,7 +178,7 @@ def _turned(shape: shapely.Geometry, angle: float) -> shapely.Geometry:
     return shapely.transform(shape, lambda points: points @ _rotation(angle))
 
 
-class _Rows:
+class _LaneRows:
     """The strips of a shape, along x. Line 2 i + 1 is the middle of strip i, and the even lines are the strips' edges.
 
     Stretches of lines are intervals of whole numbers, (k, 2): `_LINE` times the line's number, plus x in millimetres.

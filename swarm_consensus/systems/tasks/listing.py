@@ -22,7 +22,7 @@ from swarm_consensus.systems.operators.roles import DELEGATED, Order, body_of
 from swarm_consensus.systems.shared_log.reading import read_log
 from swarm_consensus.systems.tasks.board import OpenTask, TaskBoard
 from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Expire, Fail, Find, Place, Submit, Update, read
-from swarm_consensus.systems.tasks.schema import Stop
+from swarm_consensus.systems.tasks.schema import StopSpec
 from swarm_consensus.systems.tasks.signed import SignedTasks, at, name_in, printable
 
 
@@ -36,7 +36,7 @@ class TaskRow(msgspec.Struct, frozen=True):
     priority: int = 0
     owners: tuple[str, ...] = ()
     share_done: float = 0.0
-    stops: list[Stop] = []
+    stops: list[StopSpec] = []
     polygon_m: list[list[float]] = []
     holes_m: list[list[list[float]]] = []
     robot: str = ""  # that finished it, made the find, or has its load
@@ -56,7 +56,7 @@ def rows(board: TaskBoard) -> list[TaskRow]:
 def _row(entry: OpenTask) -> TaskRow:
     task, part = entry.task, entry.parts[0]
     owners = tuple([each.robot for each in entry.parts if each.robot])
-    stops = [Stop(s.place().tolist()[: 2 if s.z is None else 3], s.stay_ms / 1000.0, s.action) for s in task.stops]
+    stops = [StopSpec(s.place().tolist()[: 2 if s.z is None else 3], s.stay_ms / 1000.0, s.action) for s in task.stops]
     outline, *holes = [[]] if task.area is None else [ring.tolist() for ring in task.area.corners]
     row = TaskRow(task.name, entry.state, task.kind, task.priority, owners, entry.share_done, stops, outline, holes)
     return _explained(row, part.robot, part.place, part.stranded) if part.stranded else row

@@ -7,7 +7,7 @@ from msgspec import Meta
 from swarm_consensus.scenario import NotNegative, Number, Point, Positive, Strict
 
 
-class Stop(Strict, frozen=True):
+class StopSpec(Strict, frozen=True):
     """A place that the robot goes to. It waits there, and then runs the action."""
 
     at_m: Point  # [x, y], or [x, y, z] for a drone; without z a drone uses its start altitude
@@ -15,7 +15,7 @@ class Stop(Strict, frozen=True):
     action: str = ""  # for the executor; the robot carries a load from ``load`` until ``unload`` or the task's end
 
 
-class Survey(Strict, frozen=True):
+class SurveySpec(Strict, frozen=True):
     """An area that robots cover in parallel lanes."""
 
     polygon_m: list[Point]
@@ -26,7 +26,7 @@ class Survey(Strict, frozen=True):
     trigger_m: Annotated[float, Meta(ge=0.05, le=1000.0)] | None = None  # between camera triggers; None: no triggers
 
 
-class Search(Survey, frozen=True):
+class SearchSpec(SurveySpec, frozen=True):
     """A survey that ends when a robot reports a find."""
 
     target_m: Point | None = None  # simulation only: found by the first robot whose swath reaches it
@@ -36,9 +36,9 @@ class TaskSpec(Strict, frozen=True):
     """A task. It has exactly one of `stops`, `survey` and `search`."""
 
     name: str
-    stops: list[Stop] = []
-    survey: Survey | None = None
-    search: Search | None = None
+    stops: list[StopSpec] = []
+    survey: SurveySpec | None = None
+    search: SearchSpec | None = None
     priority: Annotated[int, Meta(ge=-100, le=100)] = 0  # higher goes first
     robots: list[str] = []  # robots or groups that may do it; empty: all
     at_s: NotNegative = 0.0  # simulation only: when it is submitted

@@ -7,14 +7,14 @@ from collections.abc import Callable
 from swarm_consensus.systems.operators.commands import Commands
 from swarm_consensus.systems.operators.orders import AROUND, SPARE
 from swarm_consensus.systems.operators.roles import Order
-from swarm_consensus.systems.tasks.board import Outcome, TaskBoard
+from swarm_consensus.systems.tasks.board import TaskBoard, TaskOutcome
 from swarm_consensus.systems.tasks.commands import Place
-from swarm_consensus.systems.tasks.task import NAME, Task, pack_task, read_task
+from swarm_consensus.systems.tasks.task import NAME, StoredTask, pack_task, read_task
 
 OVERHEAD = AROUND + SPARE + 130  # bytes of a log entry besides the task; 130 are key, number, action and signature
 
 
-def submission(task: Task) -> Order:
+def submission(task: StoredTask) -> Order:
     return Order("task", pack_task(task))
 
 
@@ -42,7 +42,7 @@ def at(place: Place) -> str:
 class SignedTasks:
     """Makes itself the `OrderDelegate` of `commands`. `objection` returns why a task is impossible, or ''."""
 
-    def __init__(self, commands: Commands, board: TaskBoard, objection: Callable[[Task], str]) -> None:
+    def __init__(self, commands: Commands, board: TaskBoard, objection: Callable[[StoredTask], str]) -> None:
         self._commands, self._board, self._objection = commands, board, objection
         self._is_ordered = False  # an order is being carried out, and its ruling will be journalled
         commands.delegate, board.on_change = self, self._journal
@@ -64,7 +64,7 @@ class SignedTasks:
         self._is_ordered = False
         return why
 
-    def _journal(self, index: int, name: str, event: str, outcome: Outcome | None) -> None:
+    def _journal(self, index: int, name: str, event: str, outcome: TaskOutcome | None) -> None:
         robot, place, why = "", None, "from the world file"
         if outcome is not None:
             robot, place, why = outcome.robot, outcome.place, outcome.why

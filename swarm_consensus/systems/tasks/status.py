@@ -9,17 +9,17 @@ from typing import Literal, TypeAlias
 import msgspec
 
 from swarm_consensus.robot.messages import StatusReport
-from swarm_consensus.systems.tasks.board import Outcome
-from swarm_consensus.systems.tasks.task import Task
+from swarm_consensus.systems.tasks.board import TaskOutcome
+from swarm_consensus.systems.tasks.task import StoredTask
 
 # travelling: to a stop or a lane; staying: for ``stay_s``; acting: it waits for the executor; waiting: for the log
 Activity: TypeAlias = Literal["idle", "travelling", "staying", "acting", "surveying", "waiting", "charging", "paused"]
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class TaskStatus(StatusReport):
     activity: Activity
-    task: Task | None = None  # the one that it holds
+    task: StoredTask | None = None  # the one that it holds
     number: int = 0  # of that task
     progress: int = 0  # stops served, or the position along the lanes
     end: int = 0  # the progress at which its part ends
@@ -31,7 +31,7 @@ class TaskStatus(StatusReport):
     done: int = 0
     failed: int = 0
     cancelled: int = 0
-    outcomes: tuple[Outcome, ...] = ()  # the latest few, oldest first
+    outcomes: tuple[TaskOutcome, ...] = ()  # the latest few, oldest first
     stranded: tuple[str, ...] = ()  # a sentence for each of the first few stranded loads
 
     def entries(self) -> dict[str, str]:

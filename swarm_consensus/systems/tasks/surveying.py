@@ -22,7 +22,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import heading_of
 from swarm_consensus.systems.tasks.lanes import Lanes
-from swarm_consensus.systems.tasks.task import Area
+from swarm_consensus.systems.tasks.task import SurveyArea
 
 BLOCKED_S = 30.0  # without progress, after which a robot reports that it is blocked
 PASS_S = 3.0  # without progress, beyond the time to turn round, after which it aims further along the lane
@@ -63,7 +63,7 @@ class LaneFollower:
         The camera triggers of this tick.
     """
 
-    def __init__(self, area: Area, lanes: Lanes, robot: RobotContext, start: int) -> None:
+    def __init__(self, area: SurveyArea, lanes: Lanes, robot: RobotContext, start: int) -> None:
         self._lanes, self._robot, self._vehicle, self._rate = lanes, robot, robot.config.vehicle, robot.config.rate
         self._wanted, self._interval = area.altitude_cm / 100.0, area.trigger_cm / 100.0
         self._tolerance = max(min(area.swath_cm / 800.0, 1.0), 0.5 * self._vehicle.tracking + self._vehicle.offset)

@@ -11,7 +11,7 @@ from msgspec import Meta
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
-from swarm_consensus.systems.tasks.schema import Search, Stop, Survey, TaskSpec
+from swarm_consensus.systems.tasks.schema import SearchSpec, StopSpec, SurveySpec, TaskSpec
 
 NAME = 64  # most characters of a task's, an action's or a robot's name
 STOPS = 32  # most stops of a task
@@ -40,7 +40,7 @@ class TaskStop(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True)
         return np.array([self.x / 100.0, self.y / 100.0, altitude if self.z is None else self.z / 100.0])
 
 
-class Area(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
+class SurveyArea(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
     """The area of a survey or a search. The submitter fixes the angle, so that all robots derive the same lanes."""
 
     rings: Annotated[tuple[Ring, ...], Meta(min_length=1, max_length=64)]  # the outline, then the holes
@@ -62,12 +62,12 @@ class Area(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
         return outline.difference(shapely.union_all(holes)) if holes else outline
 
 
-class Task(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
+class StoredTask(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
     name: Name
     stops: Annotated[tuple[TaskStop, ...], Meta(max_length=STOPS)] = ()
     priority: Annotated[int, Meta(ge=-100, le=100)] = 0
     robots: Annotated[tuple[Name, ...], Meta(max_length=64)] = ()
-    area: Area | None = None
+    area: SurveyArea | None = None
 
     @property
     def kind(self) -> str:
@@ -85,37 +85,37 @@ class Task(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
         return actions[-1:] == [LOAD]
 
 
-_decoder = msgspec.msgpack.Decoder(Task)
+_decoder = msgspec.msgpack.Decoder(StoredTask)
 
 
-def pack_task(task: Task) -> bytes:
+def pack_task(task: StoredTask) -> bytes:
     return msgspec.msgpack.encode(task)
 
 
-def read_task(data: bytes) -> Task | None:
+def read_task(data: bytes) -> StoredTask | None:
     """Decode a task; return None if it is malformed."""
     return try_decode(_decoder, data)
 
 
-def task_of(spec: TaskSpec, angle: float = 0.0) -> Task:
+def task_of(spec: TaskSpec, angle: float = 0.0) -> StoredTask:
     """Convert a valid submission. `angle`, rad, is that of the lanes if it has none."""
     survey = spec.survey or spec.search
     area = None if survey is None else _area_of(survey, angle)
-    return Task(spec.name, tuple(map(_stop_of, spec.stops)), spec.priority, tuple(spec.robots), area)
+    return StoredTask(spec.name, tuple(map(_stop_of, spec.stops)), spec.priority, tuple(spec.robots), area)
 
 
-def _stop_of(stop: Stop) -> TaskStop:
+def _stop_of(stop: StopSpec) -> TaskStop:
     x, y, *z = map(centimetres, stop.at_m)
     return TaskStop(x, y, stop.action, round(1000.0 * stop.stay_s), *z)
 
 
-def _area_of(survey: Survey, angle: float) -> Area:
+def _area_of(survey: SurveySpec, angle: float) -> SurveyArea:
     rings = [np.rint(100.0 * np.array(ring)[:, :2]).astype(int) for ring in (survey.polygon_m, *survey.holes_m)]
-    return Area(
+    return SurveyArea(
         rings=tuple([tuple(np.diff(ring, axis=0, prepend=0).ravel().tolist()) for ring in rings]),
         swath_cm=centimetres(survey.swath_m),
         angle_urad=round(1e6 * ((angle if survey.angle_rad is None else survey.angle_rad) % np.pi)),
         altitude_cm=centimetres(survey.altitude_m or 0.0),
         trigger_cm=centimetres(survey.trigger_m or 0.0),
-        is_search=isinstance(survey, Search),
+        is_search=isinstance(survey, SearchSpec),
     )

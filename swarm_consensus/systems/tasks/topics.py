@@ -15,7 +15,7 @@ from swarm_consensus.scenario import Point, Strict
 from swarm_consensus.scenario.checks.fields import point_problems
 from swarm_consensus.scenario.limits import shortened
 from swarm_consensus.scenario.reading.form import problems
-from swarm_consensus.systems.tasks.actions import ActionRequest
+from swarm_consensus.systems.tasks.actions import TaskAction
 from swarm_consensus.systems.tasks.task import NAME
 
 if TYPE_CHECKING:
@@ -59,7 +59,7 @@ class TaskTopics:
         self._replies: list[str] = []  # of this tick
         self._coming: list[str] = []  # for the next
         self._known: dict[tuple[str, str], str] = {}  # replies by request and id; '' while the log has not answered
-        self._published: ActionRequest | None = None  # so recently that it is not due again
+        self._published: TaskAction | None = None  # so recently that it is not due again
 
     def subscriptions(self) -> Mapping[str, Subscriber]:
         requests = ("submit", "cancel", "action_result", "find")

@@ -30,9 +30,18 @@ from swarm_consensus.scenario.roster import is_external, is_listed, names_of, ro
 from swarm_consensus.scenario.world import top_of
 from swarm_consensus.systems.shared_log.schema import Agreement
 from swarm_consensus.systems.tasks.lanes import MOST_LANES, Lanes, best_angle, lane_count
-from swarm_consensus.systems.tasks.schema import Survey, TaskSpec
+from swarm_consensus.systems.tasks.schema import SurveySpec, TaskSpec
 from swarm_consensus.systems.tasks.signed import OVERHEAD
-from swarm_consensus.systems.tasks.task import NAME, STOPS, Area, Task, TaskStop, pack_task, read_task, task_of
+from swarm_consensus.systems.tasks.task import (
+    NAME,
+    STOPS,
+    StoredTask,
+    SurveyArea,
+    TaskStop,
+    pack_task,
+    read_task,
+    task_of,
+)
 
 SLACK = 0.25  # m, from a stop to the nearest point that the robot can reach
 CORNERS = 200  # most corners of a survey, with its holes
@@ -62,7 +71,7 @@ class TaskValidator:
     @cached_property
     def workers(self) -> dict[str, _Mobility]:
         """The robots that take tasks, by name."""
-        scenario, found = self._scenario, {}
+        scenario, found = self._scenario, dict[str, _Mobility]()
         for entry, (_, regions) in zip(scenario.robots, start_regions(scenario), strict=True):
             model = model_of(scenario, entry.vehicle)
             mobility = _Mobility(model, cruise_altitude(scenario, entry) if model.dims == 3 else 0.0, tuple(regions))
@@ -77,7 +86,7 @@ class TaskValidator:
         _refuse(form_problems(metres.content["tasks"][0], _SPEC, path))
         return msgspec.convert(metres.content["tasks"][0], TaskSpec)
 
-    def parse_live(self, content: Any, path: str = "task") -> Task:
+    def parse_live(self, content: Any, path: str = "task") -> StoredTask:
         """As `parse`, for a running swarm, which has no use for the keys of a simulation."""
         spec = self.spec(content, path)
         if spec.at_s or (spec.search is not None and spec.search.target_m is not None):
@@ -85,7 +94,7 @@ class TaskValidator:
             raise InputError([f"{path}.{key} is only for a world file or a Simulation; remove it"])
         return self.parse(spec, path)
 
-    def parse(self, content: Mapping[str, Any] | TaskSpec, path: str = "task") -> Task:
+    def parse(self, content: Mapping[str, Any] | TaskSpec, path: str = "task") -> StoredTask:
         """Return the task for a submission with the keys of the world file, or raise `InputError`."""
         content = content if isinstance(content, TaskSpec) else self.spec(content, path)
         _refuse(self.form_problems(content, path))
@@ -113,7 +122,7 @@ class TaskValidator:
         if spec.search is not None and spec.search.target_m is not None:
             yield from point_problems(f"{path}.search.target_m", spec.search.target_m)
 
-    def problems(self, task: Task, path: str = "task") -> list[str]:
+    def problems(self, task: StoredTask, path: str = "task") -> list[str]:
         """Return why no robot of this world can do a task, which may have come from the radio."""
         data = pack_task(task)
         found = [
@@ -134,20 +143,20 @@ class TaskValidator:
         objections = [self._objection(mobility, task, path) for mobility in eligible]
         return objections[:1] if all(objections) else []
 
-    def may_do(self, name: str, task: Task) -> bool:
+    def may_do(self, name: str, task: StoredTask) -> bool:
         """Return whether a task is meant for a robot. This is quick, and ignores the map."""
         mobility = self.workers.get(name)
         if mobility is None or (task.robots and not is_listed(name, task.robots)):
             return False
         return task.area is None or not task.area.altitude_cm or mobility.model.dims == 3
 
-    def can_do(self, name: str, task: Task) -> bool:
+    def can_do(self, name: str, task: StoredTask) -> bool:
         """Return whether a task is meant for a robot, and the map lets it do the task."""
         if not self.may_do(name, task):
             return False
         return not (self._objection(self.workers[name], task, "") if task.area is None else self.problems(task))
 
-    def lanes(self, task: Task) -> Lanes:
+    def lanes(self, task: StoredTask) -> Lanes:
         """Return the lanes of a valid survey. They lie where every eligible robot can go, so all derive the same."""
         assert task.area is not None
         spaces = []
@@ -158,7 +167,7 @@ class TaskValidator:
             ]
         return Lanes(task.area, shapely.intersection_all(list(dict.fromkeys(spaces))))
 
-    def _eligible(self, task: Task) -> list[_Mobility]:
+    def _eligible(self, task: StoredTask) -> list[_Mobility]:
         return list(dict.fromkeys([each for name, each in self.workers.items() if self.may_do(name, task)]))
 
     def _space(self, mobility: _Mobility, altitude: float) -> shapely.Geometry:
@@ -172,7 +181,7 @@ class TaskValidator:
             self._spaces[key] = free_space(solid, shapely.Polygon(fence), clearance)
         return self._spaces[key]
 
-    def _objection(self, mobility: _Mobility, task: Task, path: str) -> str:
+    def _objection(self, mobility: _Mobility, task: StoredTask, path: str) -> str:
         """Return why a robot cannot serve the stops of a task, or ''."""
         regions, flies = mobility.regions, mobility.model.dims == 3
         for index, stop in enumerate(task.stops):
@@ -205,7 +214,7 @@ class TaskValidator:
             return f"too near an obstacle or the geofence for the robot; move it to [{u:.2f}, {v:.2f}]"
         return "to which no path leads that is wide enough for the robot; move it, or open a way"
 
-    def _area_problems(self, task: Task, area: Area, path: str) -> Iterator[str]:
+    def _area_problems(self, task: StoredTask, area: SurveyArea, path: str) -> Iterator[str]:
         yield from _outline_problems(area, path)
         altitude = area.altitude_cm / 100.0
         for mobility in self._eligible(task) if altitude else ():
@@ -233,7 +242,7 @@ def _ring_path(path: str, index: int) -> str:
     return f"{path}.holes_m[{index - 1}]" if index else f"{path}.polygon_m"
 
 
-def _survey_problems(survey: Survey, path: str) -> Iterator[str]:
+def _survey_problems(survey: SurveySpec, path: str) -> Iterator[str]:
     rings = [survey.polygon_m, *survey.holes_m]
     if (corners := sum(map(len, rings))) > CORNERS or len(rings) > CORNERS // 4:
         yield f"{path} has {corners} corners in {len(rings)} polygons, at most {CORNERS} in {CORNERS // 4}; simplify it"
@@ -247,7 +256,7 @@ def _survey_problems(survey: Survey, path: str) -> Iterator[str]:
         yield from angle_problems(f"{path}.angle_rad", survey.angle_rad)
 
 
-def _outline_problems(area: Area, path: str) -> Iterator[str]:
+def _outline_problems(area: SurveyArea, path: str) -> Iterator[str]:
     for index, corners in enumerate(area.corners):
         if not (polygon := shapely.Polygon(corners)).is_valid or not polygon.area:
             yield f"{_ring_path(path, index)} crosses itself or has no area; list its corners in order around it"

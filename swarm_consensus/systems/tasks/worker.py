@@ -125,8 +125,8 @@ class TaskWorker:
             self._bidder.avoid(execution.number, execution.end, context.tick)
         cost = self._bidder.cost(min(execution.remaining, 1e6), context.charge) if phase == "approaching" else 0
         bids = self._bids(context) if is_available and execution.is_done else ()
-        progress = execution.token, execution.progress, phase, cost, bids, shortened(execution.blocked)
-        if client.update(Update(*sender, *progress)):
+        why = shortened(execution.blocked)
+        if client.update(Update(*sender, execution.token, execution.progress, phase, cost, bids, why)):
             self._reported = state
 
     def _bids(self, context: TickContext) -> tuple[Bid, ...]:

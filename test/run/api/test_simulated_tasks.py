@@ -14,7 +14,7 @@ from swarm_consensus import InputError, Simulation
 from swarm_consensus.cli import main
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks.actions import ActionRequest
+from swarm_consensus.systems.tasks.actions import TaskAction
 from swarm_consensus.systems.tasks.component import TasksComponent
 
 WORLD: dict[str, Any] = {
@@ -94,9 +94,9 @@ def test_other_mistakes_get_a_sentence() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("world", [WORLD, SIGNED], ids=["unsigned", "signed"])
 def test_tasks_are_done_failed_and_cancelled_and_a_reset_forgets_them(world: dict[str, Any]) -> None:
-    asked: list[ActionRequest] = []
+    asked: list[TaskAction] = []
 
-    def executor(request: ActionRequest) -> bool | None:
+    def executor(request: TaskAction) -> bool | None:
         asked.append(request)
         if len(asked) == 1:
             raise KeyError("the gripper is not ready")

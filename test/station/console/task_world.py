@@ -9,7 +9,7 @@ from small_world import small_world
 from swarm_consensus.systems.tasks.board import OPEN, TaskBoard
 from swarm_consensus.systems.tasks.commands import Bid, Update, pack
 from swarm_consensus.systems.tasks.listing import rows
-from swarm_consensus.systems.tasks.task import Task, TaskStop
+from swarm_consensus.systems.tasks.task import StoredTask, TaskStop
 
 MARKUP = '<img src=x onerror="throw 1">'
 
@@ -34,7 +34,7 @@ def long_queue(held: dict[str, int]) -> dict[str, Any]:
     board = TaskBoard()
     for number in range(1, OPEN + 1):
         x, y = 20 * (number % 40) - 400, 30 * (number // 40) - 400
-        board.add(number, Task(f"order_{number}", (TaskStop(x, y, "load"), TaskStop(y, x + 5))))
+        board.add(number, StoredTask(f"order_{number}", (TaskStop(x, y, "load"), TaskStop(y, x + 5))))
     for robot, number in held.items():
         board.apply(0, pack(Update(robot, 0, (0, 0), bids=(Bid(number, 0, 2, 0),))))
     return {"rows": rows(board), "counts": {"open": len(board.open), **board.counts}, "problem": ""}

@@ -23,12 +23,12 @@ from swarm_consensus.systems.operators.roles import Ruling
 from swarm_consensus.systems.operators.station import OperatorStation, listener
 from swarm_consensus.systems.shared_log.live import call
 from swarm_consensus.systems.shared_log.status import LogStatus
-from swarm_consensus.systems.tasks.board import Outcome, TaskBoard
+from swarm_consensus.systems.tasks.board import TaskBoard, TaskOutcome
 from swarm_consensus.systems.tasks.status import TaskStatus
-from swarm_consensus.systems.tasks.task import Task, TaskStop
+from swarm_consensus.systems.tasks.task import StoredTask, TaskStop
 
 WORLD = msgspec.convert(task_world(), Scenario)
-TASK = Task("crate", (TaskStop(0, 0), TaskStop(100, 0)))
+TASK = StoredTask("crate", (TaskStop(0, 0), TaskStop(100, 0)))
 ZERO = 0.0, 0.0, 0.0
 LED = LogStatus("a", 1, 1, 1, "")
 
@@ -64,9 +64,9 @@ class TaskRig:
 def test_a_find_and_a_failure_are_each_one_alarm_until_they_are_acknowledged() -> None:
     rig = TaskRig()
     ended = (
-        Outcome(1, "hiker", "done", "b", (150, -200)),
-        Outcome(2, "x", "failed", why="no way"),
-        Outcome(3, "y", "done"),
+        TaskOutcome(1, "hiker", "done", "b", (150, -200)),
+        TaskOutcome(2, "x", "failed", why="no way"),
+        TaskOutcome(3, "y", "done"),
     )
     rig.tasks = dict.fromkeys("abc", TaskStatus("idle", done=2, failed=1, outcomes=ended))
     rig.run(0.5)
@@ -84,7 +84,7 @@ def test_without_a_reply_the_queue_has_what_the_statuses_contain_and_another_rob
     rig = TaskRig()
     assert rig.asked == []  # no page is open
     rig.logs["a"] = replace(LED, leader="")
-    rig.tasks["c"] = TaskStatus("travelling", TASK, 4, 1, 2, done=1, outcomes=(Outcome(3, "old", "done", "c"),))
+    rig.tasks["c"] = TaskStatus("travelling", TASK, 4, 1, 2, done=1, outcomes=(TaskOutcome(3, "old", "done", "c"),))
     for _ in range(round(WAIT_S + PAUSE_S) + 2):
         queue = rig.station.lists()["tasks"]
         rig.run(1.0)

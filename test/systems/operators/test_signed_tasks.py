@@ -26,18 +26,18 @@ from swarm_consensus.systems.tasks.board import OPEN, TaskBoard
 from swarm_consensus.systems.tasks.commands import TASKS, Bid, Command, Fail, Find, Submit, Update
 from swarm_consensus.systems.tasks.listing import board_from, describe, rows
 from swarm_consensus.systems.tasks.signed import OVERHEAD, SignedTasks, cancellation, submission
-from swarm_consensus.systems.tasks.task import Area, Task, TaskStop, pack_task
+from swarm_consensus.systems.tasks.task import StoredTask, SurveyArea, TaskStop, pack_task
 
 ADA, VIC, SWARM, LARGEST = PrivateKey(b"a" * 32), PrivateKey(b"v" * 32), b"depot", 480
 PEOPLE = ((ADA.public.raw, Person("ada", "administrator", 0, 0)), (VIC.public.raw, Person("vic", "viewer", 0, 0)))
-PARCEL = Task("parcel", (TaskStop(100, 200, "load"), TaskStop(300, 200, "unload")))
-SEARCH = Task("hiker", area=Area(((0, 0, 400, 0, 0, 400),), 100, 0, is_search=True))
+PARCEL = StoredTask("parcel", (TaskStop(100, 200, "load"), TaskStop(300, 200, "unload")))
+SEARCH = StoredTask("hiker", area=SurveyArea(((0, 0, 400, 0, 0, 400),), 100, 0, is_search=True))
 
 
 class Member:
     """A robot's order desk and both state machines. Whatever it proposes is committed at once."""
 
-    def __init__(self, problems: Callable[[Task], str] | None = lambda _: "") -> None:
+    def __init__(self, problems: Callable[[StoredTask], str] | None = lambda _: "") -> None:
         self.desk, self.board = OrderDesk(CONFIG, Trust(SWARM, "identity", (), PEOPLE), LARGEST), TaskBoard()
         if problems is not None:
             SignedTasks(self.desk.machine, self.board, problems)
@@ -105,8 +105,8 @@ def test_a_replica_with_another_world_denies_what_the_proposer_objected_to(probl
 
 
 def test_the_largest_task_leaves_room_for_an_objection_and_a_larger_one_is_not_proposed() -> None:
-    def padded(size: int) -> Task:
-        tasks = (Task("x" * length, PARCEL.stops * 9) for length in range(65))
+    def padded(size: int) -> StoredTask:
+        tasks = (StoredTask("x" * length, PARCEL.stops * 9) for length in range(65))
         return next(task for task in tasks if len(pack_task(task)) == size)
 
     number, room = 2**45, LARGEST - OVERHEAD  # a station numbers its requests by the time
@@ -119,7 +119,7 @@ def test_the_largest_task_leaves_room_for_an_objection_and_a_larger_one_is_not_p
 def test_endings_finds_and_stranded_loads_are_journalled_alike_from_a_snapshot_too() -> None:
     robot, other = Member(), Member()
     robot.order(submission(PARCEL))
-    robot.say(Submit((SEARCH, Task("third", PARCEL.stops)), from_file=True))
+    robot.say(Submit((SEARCH, StoredTask("third", PARCEL.stops)), from_file=True))
     robot.say(Update("a", 70, (0, 0), bids=(Bid(1, 0, 2, 5),)))
     other.machines.restore(robot.machines.snapshot())
     other.log = [*robot.log]
@@ -147,7 +147,7 @@ def test_the_journal_in_memory_stays_bounded_although_nobody_gives_an_order() ->
     robot.desk.leads = True
     robot.apply(*robot.desk.wanted(0)[0])
     for number in range(1, MOST):
-        robot.say(Submit((Task(str(number), PARCEL.stops),), from_file=True))
+        robot.say(Submit((StoredTask(str(number), PARCEL.stops),), from_file=True))
         robot.say(Fail(number, "no way"))
     assert (robot.desk.machine.count, len(robot.desk.machine.lines)) == (2 * MOST - 2, MOST)
 
@@ -165,7 +165,7 @@ def test_the_log_describes_signed_and_unsigned_entries() -> None:
 def test_a_full_board_is_read_page_by_page_as_it_was_at_one_moment() -> None:
     board, state = TaskBoard(), State(0, Settings(), Saved(Vote(1), Snapshot(0, 0, members([0])), ()))
     for number in range(OPEN):
-        board.add(1, Task(f"order_{number}", PARCEL.stops))
+        board.add(1, StoredTask(f"order_{number}", PARCEL.stops))
     server = QueryServer(0, lambda: state, tuple, None, b"", {TASKS: board})
 
     def read(now: float) -> tuple[TaskBoard, int]:

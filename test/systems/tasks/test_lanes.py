@@ -10,16 +10,16 @@ import shapely
 
 from swarm_consensus.systems.tasks import lanes as module
 from swarm_consensus.systems.tasks.lanes import MOST_LANES, Lanes, best_angle, lane_count
-from swarm_consensus.systems.tasks.schema import Survey, TaskSpec
-from swarm_consensus.systems.tasks.task import EXTENT, Area, task_of
+from swarm_consensus.systems.tasks.schema import SurveySpec, TaskSpec
+from swarm_consensus.systems.tasks.task import EXTENT, SurveyArea, task_of
 
 OPEN = shapely.box(-1e4, -1e4, 1e4, 1e4)
 FIELD = shapely.box(0, 0, 200, 96)
 
 
-def area_of(shape: shapely.Polygon, swath: float, angle: float = 0.0) -> Area:
+def area_of(shape: shapely.Polygon, swath: float, angle: float = 0.0) -> SurveyArea:
     outline, *holes = (shapely.get_coordinates(ring)[:-1].tolist() for ring in shapely.get_rings(shape))
-    area = task_of(TaskSpec("field", survey=Survey(outline, swath, holes)), angle).area
+    area = task_of(TaskSpec("field", survey=SurveySpec(outline, swath, holes)), angle).area
     assert area is not None
     return area
 

@@ -6,14 +6,15 @@ import numpy as np
 import pytest
 
 from swarm_consensus.scenario import Obstacle, Radio, Scenario
-from swarm_consensus.systems.tasks.coverage import CELLS, Coverage
-from swarm_consensus.systems.tasks.task import Area
+from swarm_consensus.systems.tasks.coverage import CELLS, SurveyCoverage
+from swarm_consensus.systems.tasks.task import SurveyArea
 
-FIELD = Area(((0, 0, 10_000, 0, 0, 4000, -10_000, 0),), swath_cm=1000, angle_urad=0, altitude_cm=2000)  # 100 x 40 m
+# 100 x 40 m
+FIELD = SurveyArea(((0, 0, 10_000, 0, 0, 4000, -10_000, 0),), swath_cm=1000, angle_urad=0, altitude_cm=2000)
 
 
-def coverage(area: Area = FIELD, *obstacles: Obstacle) -> Coverage:
-    return Coverage(
+def coverage(area: SurveyArea = FIELD, *obstacles: Obstacle) -> SurveyCoverage:
+    return SurveyCoverage(
         area,
         Scenario(
             file_version=1,
@@ -27,7 +28,7 @@ def coverage(area: Area = FIELD, *obstacles: Obstacle) -> Coverage:
     )
 
 
-def fly(truth: Coverage, y: float, z: float = 20.0, robot: int = 0, is_surveying: bool = True) -> None:
+def fly(truth: SurveyCoverage, y: float, z: float = 20.0, robot: int = 0, is_surveying: bool = True) -> None:
     for x in np.linspace(0.0, 100.0, 301):
         truth.add(robot, np.array([x, y, z]), is_surveying)
     truth.add(robot, np.array([100.0, y, z]), False)
@@ -62,5 +63,5 @@ def test_a_no_fly_zone_needs_no_coverage() -> None:
 
 def test_the_grid_of_a_huge_area_is_bounded() -> None:
     side = 2_000_000  # cm
-    counts, _ = coverage(Area(((0, 0, side, 0, 0, side, -side, 0),), 5000, 0)).picture()
+    counts, _ = coverage(SurveyArea(((0, 0, side, 0, 0, side, -side, 0),), 5000, 0)).picture()
     assert counts.size <= 1.01 * CELLS

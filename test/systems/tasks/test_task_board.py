@@ -6,11 +6,12 @@ from hypothesis import strategies as st
 
 from swarm_consensus.systems.tasks.board import ATTEMPTS, KEPT, MARGIN, OPEN, TaskBoard
 from swarm_consensus.systems.tasks.commands import Bid, Cancel, Expire, Fail, Find, Submit, Update, pack
-from swarm_consensus.systems.tasks.task import EXTENT, Area, Task, TaskStop
+from swarm_consensus.systems.tasks.task import EXTENT, StoredTask, SurveyArea, TaskStop
 
-DELIVERY = Task("order", (TaskStop(0, 0, "load"), TaskStop(500, 0, "unload")))
+DELIVERY = StoredTask("order", (TaskStop(0, 0, "load"), TaskStop(500, 0, "unload")))
 SQUARE = ((0, 0, 1000, 0, 0, 1000, -1000, 0),)
-SURVEY, SEARCH = Task("field", area=Area(SQUARE, 100, 0)), Task("hiker", area=Area(SQUARE, 100, 0, is_search=True))
+SURVEY = StoredTask("field", area=SurveyArea(SQUARE, 100, 0))
+SEARCH = StoredTask("hiker", area=SurveyArea(SQUARE, 100, 0, is_search=True))
 
 
 def board_with(*tasks):
@@ -103,8 +104,8 @@ def test_first_find_ends_a_search_but_no_survey():
 
 
 def test_duplicate_name_and_too_many_tasks_are_refused():
-    board = board_with(*[Task(str(number), DELIVERY.stops) for number in range(OPEN)])
-    assert "open or recent task" in apply(board, Submit((Task("7", DELIVERY.stops),)))
+    board = board_with(*[StoredTask(str(number), DELIVERY.stops) for number in range(OPEN)])
+    assert "open or recent task" in apply(board, Submit((StoredTask("7", DELIVERY.stops),)))
     assert "limit" in apply(board, Submit((DELIVERY,)))
     assert "no open task" in apply(board, Cancel("order"))
 
@@ -114,7 +115,7 @@ def test_ended_tasks_are_compacted_and_those_of_the_file_never_return():
     apply(board, Submit((DELIVERY,), from_file=True))
     apply(board, Cancel("order"))
     for number in range(1000, 1000 + 5 * KEPT):
-        apply(board, Submit((Task(str(number), DELIVERY.stops),)))
+        apply(board, Submit((StoredTask(str(number), DELIVERY.stops),)))
         apply(board, Cancel(str(number)))
         sizes.append(len(board.snapshot()))
     assert sizes[-1] == sizes[-KEPT]
