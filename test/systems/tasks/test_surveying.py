@@ -119,4 +119,7 @@ def test_all_robots_agree_on_the_finder_and_the_place():
     sim = simulation("copter", [[0, -4, 3], [20, -4, 3], [40, -4, 3]], area, "search")
     while not sim.done and not all(board.outcomes for board in boards(sim)):
         sim.step()
-    assert {(board.outcomes[0].robot, board.outcomes[0].place) for board in boards(sim)} == {("bot_2", (2000, 1400))}
+    ((finder, place),) = {(board.outcomes[0].robot, board.outcomes[0].place) for board in boards(sim)}
+    assert place == (2000, 1400)
+    nearest = np.linalg.norm(sim.state.positions[:, :2] - [20, 14], axis=1).argmin()
+    assert finder == sim.state.names[nearest]
