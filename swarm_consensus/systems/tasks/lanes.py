@@ -52,6 +52,8 @@ def lane_count(area: SurveyArea) -> int:
 class Lanes:
     """The lanes of an area within `free`, where a robot's centre may be.
 
+    The strips are narrower by the robots' position `error`, m, but at most by a quarter of the swath.
+
     Attributes
     ----------
     ends
@@ -64,10 +66,11 @@ class Lanes:
         The share of the area that the lanes cover, apart from the obstacles that `free` surrounds.
     """
 
-    def __init__(self, area: SurveyArea, free: shapely.Geometry) -> None:
+    def __init__(self, area: SurveyArea, free: shapely.Geometry, error: float = 0.0) -> None:
         angle, swath, shape = 1e-6 * area.angle_urad, area.swath_cm / 100.0, area.shape
         self._swath, self._corner = swath, np.array(shape.bounds[:2])
-        rows, self._free = _LaneRows(_turned(shape, -angle), swath), _turned(free.buffer(-_INSET), -angle)
+        rows = _LaneRows(_turned(shape, -angle), max(swath - error, 0.75 * swath))
+        self._free = _turned(free.buffer(-_INSET), -angle)
         shapely.prepare(self._free)
         wanted, allowed = rows.spans(1, 0.49), rows.inside(self._free)
         lanes = _overlap(2, wanted, allowed)

@@ -159,13 +159,14 @@ class TaskValidator:
     def lanes(self, task: StoredTask) -> Lanes:
         """Return the lanes of a valid survey. They lie where every eligible robot can go, so all derive the same."""
         assert task.area is not None
-        spaces = []
+        spaces, error = [], 0.0
         for each in self._eligible(task):
+            error = max(error, each.model.localisation[0])
             spaces += [
                 shapely.union_all(each.regions),
                 self._space(each, task.area.altitude_cm / 100.0 or each.altitude),
             ]
-        return Lanes(task.area, shapely.intersection_all(list(dict.fromkeys(spaces))))
+        return Lanes(task.area, shapely.intersection_all(list(dict.fromkeys(spaces))), error)
 
     def _eligible(self, task: StoredTask) -> list[_Mobility]:
         return list(dict.fromkeys([each for name, each in self.workers.items() if self.may_do(name, task)]))

@@ -39,6 +39,13 @@ def test_an_area_narrower_than_the_swath_has_one_lane_along_its_middle() -> None
     assert Lanes(area_of(shapely.box(0, 0, 30, 2), 10.0), OPEN).ends.tolist() == [[[0, 1], [30, 1]]]
 
 
+def test_lanes_overlap_by_the_position_error_up_to_a_quarter_of_the_swath() -> None:
+    area = area_of(FIELD, 10.0)
+    assert covered(Lanes(area, OPEN), FIELD, 10.0 - 1.5) < 0.9
+    assert covered(Lanes(area, OPEN, 1.5), FIELD, 10.0 - 1.5) > 0.999
+    assert Lanes(area, OPEN, 50.0).count == Lanes(area, OPEN, 2.5).count == 14
+
+
 def test_too_many_lanes_are_recognised_without_building_them() -> None:
     assert lane_count(area_of(shapely.box(0, 0, 1e6, 1e6), 0.05)) > MOST_LANES  # 20 million
 
