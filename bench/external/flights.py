@@ -248,6 +248,7 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "px4_battery": partial(battery_above, px4=True, lower_moves=True),
     "survey": partial(survey, kind=ArduCopter),
     "px4_survey": partial(survey, kind=Px4),
+    "px4_survey_rtk": partial(survey, kind=Px4, rtk=True),
     **{name: partial(case, kind=ArduCopter) for name, case in faults.CASES.items()},
     **{f"px4_{name}": partial(case, kind=Px4) for name, case in faults.CASES.items()},
     **{f"px4_{name}": case for name, case in px4_cases.CASES.items()},

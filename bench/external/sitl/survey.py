@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 import shapely
 
-from sitl.faults import ON_PAD, Kind, world
+from sitl.faults import ON_PAD, RTK, Kind, world
 from sitl.lockstep import Field
 from sitl.steps import Start, boot, take_off
 from swarm_consensus.safety.reasons import Reason
@@ -69,15 +69,19 @@ class Watch:
                 self.causes[i] = self.causes[i] or status.reason
 
 
-def survey(start: Start, kind: Kind) -> Field:
-    """The only order is `arm`. When half of the field is covered, the charge of drone_2 falls."""
-    site: dict[str, Any] = world(kind, PADS) | {
+def survey(start: Start, kind: Kind, rtk: bool = False) -> Field:
+    """The only order is `arm`. When half of the field is covered, the charge of drone_2 falls.
+
+    With `rtk`, the height follows GNSS and the drivers run with ``level:=false``.
+    """
+    site: dict[str, Any] = world(kind, PADS, **(RTK if rtk else {})) | {
         "radio": {"range_m": 180},
         "obstacles": [{"polygon_m": NO_FLY, "keep_out": True}],
         "mission": {"behaviour": "tasks"},
         "tasks": [{"name": "field", "survey": AREA}],
     }
-    field = start(kind, site, [kind.with_battery] * len(PADS))
+    parameters = {**kind.with_battery, **({**kind.with_rtk, **kind.with_gnss_height} if rtk else {})}
+    field = start(kind, site, [parameters] * len(PADS), grounds=[0.0] * len(PADS) if rtk else ())
     judge, watch = field.judge, Watch(field)
     boot(field)
     field.each_tick, began = watch.tick, field.now
