@@ -33,7 +33,7 @@ FACING = 20.0  # degrees between the heading and the lane, at most
 UNDER_WAY = 3.0  # m along a lane, from which the track shows which way is forwards
 
 
-class Watch:
+class SurveyWatch:
     """Measures a survey by the ground truth. Only whether a drone claims to be surveying comes from its status."""
 
     def __init__(self, field: Field) -> None:
@@ -48,7 +48,7 @@ class Watch:
 
     def reports(self) -> Sequence[TaskStatus | None]:
         """Return what each robot says of the tasks."""
-        return [status and status.report_of(TaskStatus) for status in self._field.status]
+        return [status.report_of(TaskStatus) if status else None for status in self._field.status]
 
     def tick(self) -> None:
         """Record one tick."""
@@ -74,7 +74,7 @@ def survey(start: Start, kind: Kind, rtk: bool = False) -> Field:
 
     With `rtk`, the height follows GNSS and the drivers run with ``level:=false``.
     """
-    site: dict[str, Any] = world(kind, PADS, **(RTK if rtk else {})) | {
+    site: dict[str, Any] = world(kind, PADS, (), **(RTK if rtk else {})) | {
         "radio": {"range_m": 180},
         "obstacles": [{"polygon_m": NO_FLY, "keep_out": True}],
         "mission": {"behaviour": "tasks"},
@@ -82,7 +82,7 @@ def survey(start: Start, kind: Kind, rtk: bool = False) -> Field:
     }
     parameters = {**kind.with_battery, **({**kind.with_rtk, **kind.with_gnss_height} if rtk else {})}
     field = start(kind, site, [parameters] * len(PADS), grounds=[0.0] * len(PADS) if rtk else ())
-    judge, watch = field.judge, Watch(field)
+    judge, watch = field.judge, SurveyWatch(field)
     boot(field)
     field.each_tick, began = watch.tick, field.now
     take_off(field)
