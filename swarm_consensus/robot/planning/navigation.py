@@ -215,7 +215,8 @@ class PathPlanner:
         )
         if context.tick % self._config.rate:
             return
-        if self._paths is None and len(context.neighbours.lost) > 1 and len(self._config.fence):
+        tolerated = 0 if len(self._settings[0].points) else 1  # a robot that revisits points passes it in every lap
+        if self._paths is None and len(context.neighbours.lost) > tolerated and len(self._config.fence):
             self._paths = self._among_dead()
         if self._paths is not None:
             self._paths.mind(context.neighbours, context.view)
