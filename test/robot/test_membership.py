@@ -67,7 +67,7 @@ def test_a_robot_in_the_parking_area_waits_for_one_that_may_stand_beside_it():
 
 @pytest.mark.slow
 def test_a_parking_area_does_not_cover_a_robot_that_lost_power_at_work():
-    fleet = running(4, parking_m=BAY).run(6).cut_power(0, 1, 2, 3)
+    fleet = running(4, parking_m=BAY).run(13).cut_power(0, 1, 2, 3)  # once the patrol has left the bay
     assert not fleet.switch_on(0, 1, 2).movers(6)
     assert fleet.say("parked", 3) == DONE
     assert fleet.run(1).movers() == {0, 1, 2}
