@@ -26,7 +26,12 @@ MISSIONS: dict[str, dict[str, Any]] = {
     "rendezvous": {"goal_m": [5, 0]},
     "seek": {"agreed_goal": "gas", "spread_s": 2},
     "external": {},
+    "tasks": {},
 }
+TASKS = [
+    {"name": "order", "stops": [{"at_m": [-5, 0], "action": "load"}, {"at_m": [5, 0]}]},
+    {"name": "field", "survey": {"polygon_m": [[-6, -4], [-1, -4], [-1, 4], [-6, 4]], "swath_m": 2}},
+]
 GAS = {"name": "gas", "kind": "map", "bump_m": 2, "field": {"peaks": [{"at_m": [4, 2], "width_m": 2.2, "weight": 8}]}}
 
 
@@ -63,6 +68,7 @@ def world(behaviour: str, obstacles: bool, rng: np.random.Generator) -> str:
             "choices": [GAS] if behaviour == "seek" else [],
             "duration_s": 8,
         }
+        | ({"agreement": {}, "tasks": TASKS} if behaviour == "tasks" else {})
     )
 
 

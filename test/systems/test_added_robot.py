@@ -29,6 +29,7 @@ from swarm_consensus.systems.files.status import BundleStatus
 from swarm_consensus.systems.operators import configuration
 from swarm_consensus.systems.shared_log.status import LogStatus
 from swarm_consensus.systems.shared_map.component import SharedMapComponent
+from swarm_consensus.systems.tasks.status import TaskStatus
 
 RATE, NEW = 10, -1
 SEEING = {"seeing": {"kind": "rover", "like": "rover", "speed_m_s": 0.45, "scanner": {"range_m": 4, "beams": 90}}}
@@ -183,6 +184,12 @@ CASES: dict[str, tuple[dict[str, Any], Callable[[Story], bool] | str]] = {
             docks=[{"name": "west", "position_m": [-4.5, -3], "reach_m": 0.8, "power_w": 25}],
         ),
         lambda story: story.status[NEW].errand == "charging at west",
+    ),
+    "tasks": (
+        world(
+            **mission("tasks"), agreement={}, tasks=[{"name": "a", "robots": ["r_4"], "stops": [{"at_m": [-4, -4]}]}]
+        ),
+        lambda story: all(each.done == 1 for each in story.until(20).reports(TaskStatus)),
     ),
     "user behaviour": (world(**mission(f"{__name__}:Counting")), has_set_off),
     "user behaviour with grow": (
