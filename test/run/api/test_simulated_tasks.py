@@ -39,7 +39,7 @@ SIGNED = WORLD | {
 SEARCH = {"polygon_m": [[-4, -4], [-1, -4], [-1, 4], [-4, 4]], "swath_m": 1}
 
 
-def errand(name: str, x: float = 1.0, **stop: Any) -> dict[str, Any]:
+def visit(name: str, x: float = 1.0, **stop: Any) -> dict[str, Any]:
     return {"name": name, "stops": [{"at_m": [x, 0], **stop}]}
 
 
@@ -58,15 +58,15 @@ def until(sim: Simulation, holds: Callable[[], object]) -> None:
         ("x", "task is 'x'"),
         ({"name": "x", "stops": object()}, "must be a dictionary of text, numbers and lists"),
         ({"name": "x", "stop": []}, "did you mean 'stops'"),
-        (errand("x", float("nan")), r"task.stops\[0\].at_m\[0\]"),
+        (visit("x", float("nan")), r"task.stops\[0\].at_m\[0\]"),
         ({"name": "x", "stops": [{"at_m": (3.5, 3.5)}]}, r"inside obstacles\[0\]"),
         ({"name": "x", "stops": [{"at_m": {"latitude_deg": 8, "longitude_deg": 50}}]}, r"task.stops\[0\].*swapped"),
-        (errand("first"), "the name 'first' is that of an open or recent task"),
-        (errand("filed"), "a task in the world file"),
+        (visit("first"), "the name 'first' is that of an open or recent task"),
+        (visit("filed"), "a task in the world file"),
     ],
 )
 def test_a_bad_task_is_refused_at_once(task: Any, why: str) -> None:
-    sim = Simulation(WORLD | {"tasks": [errand("filed") | {"at_s": 50}]})
+    sim = Simulation(WORLD | {"tasks": [visit("filed") | {"at_s": 50}]})
     sim.submit({"name": "first", "stops": [{"at_m": np.array([1.0, 0.0])}]})
     with pytest.raises(InputError, match=why):
         sim.submit(task)
@@ -88,7 +88,7 @@ def test_other_mistakes_get_a_sentence() -> None:
             call()
     sim.close()
     with pytest.raises(SwarmError, match="is closed"):
-        sim.submit(errand("x"))
+        sim.submit(visit("x"))
 
 
 @pytest.mark.slow
@@ -103,11 +103,11 @@ def test_tasks_are_done_failed_and_cancelled_and_a_reset_forgets_them(world: dic
         return request.action == "ring"
 
     sim = Simulation(world, executor=executor)
-    for task in errand("good", action="ring"), errand("bad", -1, action="knock"), errand("long", 2, stay_s=500):
+    for task in visit("good", action="ring"), visit("bad", -1, action="knock"), visit("long", 2, stay_s=500):
         sim.submit(task)
-    sim.submit(errand("never"))
+    sim.submit(visit("never"))
     sim.cancel("never")
-    sim.submit(errand("later") | {"at_s": 59})
+    sim.submit(visit("later") | {"at_s": 59})
     with pytest.raises(KeyError, match="gripper"):
         sim.run()
     until(sim, lambda: states(sim)["long"] == "active")
@@ -118,7 +118,7 @@ def test_tasks_are_done_failed_and_cancelled_and_a_reset_forgets_them(world: dic
     assert sim.verdict().metrics["tasks_done"] == 1
     sim.reset()
     assert sim.tasks() == []
-    sim.submit(errand("good", action="ring"))
+    sim.submit(visit("good", action="ring"))
     until(sim, lambda: len(asked) == 4)
 
 
@@ -128,7 +128,7 @@ def test_a_task_is_added_once_although_the_robot_that_got_it_crashes(ticks: int)
     sim = Simulation(WORLD)
     agents, engine = sim._loop.agents, sim._engine
     until(sim, lambda: any(each.part(LogComponent).log_node.leads for each in agents))
-    sim.submit(errand("parcel", stay_s=500))
+    sim.submit(visit("parcel", stay_s=500))
     sim._tasks.hand_over()
     leader = agents.index(sim._tasks._pending[0].holder)
     for _ in range(ticks):
@@ -160,7 +160,7 @@ def test_scripted_orders_show_in_the_list_the_journal_and_the_log(
     def command(operator: str, order: str, task: str | None, at: float = 0.0) -> dict[str, Any]:
         return {"at_s": at, "operator": operator, "order": order, "task": task, "heard_by": ["c" if task else "a"]}
 
-    tasks = [errand("[b]filed"), errand("one", -1, stay_s=99), errand("two", -2, stay_s=99), errand("viewed")]
+    tasks = [visit("[b]filed"), visit("one", -1, stay_s=99), visit("two", -2, stay_s=99), visit("viewed")]
     commands = [command("ada", "task", "one"), command("ada", "task", "two"), command("vic", "task", "viewed")]
     commands += [command("ada", "resume", None), command("ada", "cancel", "two", 5)]  # the resume overtakes a task
     sim = Simulation(SIGNED | {"tasks": tasks, "commands": commands})
@@ -216,6 +216,6 @@ def test_swarm_task_checks_before_it_sends(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     Path("world.yaml").write_text(json.dumps(world))
-    Path("tasks.json").write_text(json.dumps([errand("x"), errand("x"), errand("y") | {"at_s": 3}]))
+    Path("tasks.json").write_text(json.dumps([visit("x"), visit("x"), visit("y") | {"at_s": 3}]))
     assert main(["task", *words.split(), "--scenario", "world.yaml"]) == 2
     assert why in capsys.readouterr().err
