@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from test_simulated_tasks import SEARCH, SIGNED, WORLD, errand, states
+from test_simulated_tasks import SEARCH, SIGNED, WORLD, states, visit
 
 from swarm_consensus import Simulation, System
 from swarm_consensus.robot.plugins.component import SystemComponent
@@ -45,10 +45,10 @@ BAD = [
     ("submit", '{"stops": ' + "[" * 30_000, "must be one JSON object"),
     ("submit", '{"stops": ' + "[" * 900 + "]" * 900 + "}", "task.stops[0]"),
     ("submit", {"name": 7, "id": [None]}, "task.name"),
-    ("submit", errand("x", 10**400), "must be"),
-    ("submit", errand("x", 1e300), "task.stops[0].at_m"),
-    ("submit", errand("x", stay_s=1e300), "task.stops[0].stay_s"),
-    ("submit", errand("x\0"), "printable"),
+    ("submit", visit("x", 10**400), "must be"),
+    ("submit", visit("x", 1e300), "task.stops[0].at_m"),
+    ("submit", visit("x", stay_s=1e300), "task.stops[0].stay_s"),
+    ("submit", visit("x\0"), "printable"),
     ("submit", {"name": "x", "search": SEARCH | {"target_m": [0, 0]}}, "only for a world file"),
     ("submit", {"name": "x", "survey": SEARCH | {"polygon_m": [[0, 0], [1, 1], [1, 0], [0, 1]]}}, "crosses itself"),
     ("submit", {"name": "x", "survey": SEARCH | {"polygon_m": [[], [], []]}}, "polygon_m[0]"),
@@ -68,14 +68,14 @@ def test_bad_messages_get_a_reply_with_the_reason() -> None:
         assert (reply["request"], reply["accepted"], why in reply["reason"]) == (request, False, True), reply
 
 
-@pytest.mark.parametrize(("topic", "content"), [("submit", errand("x")), ("cancel", {"name": "x"})])
+@pytest.mark.parametrize(("topic", "content"), [("submit", visit("x")), ("cancel", {"name": "x"})])
 def test_unsigned_requests_are_refused_where_there_are_operators(topic: str, content: Any) -> None:
     assert "takes only signed orders" in Wires(SIGNED).reply(topic, content)["reason"]
 
 
 @pytest.mark.slow
 def test_a_request_is_answered_by_the_log_and_its_repetition_alike() -> None:
-    wires, task = Wires(WORLD), errand("parcel", stay_s=99)
+    wires, task = Wires(WORLD), visit("parcel", stay_s=99)
     wires.send("submit", task | {"id": "1"})
     accepted = {"request": "submit", "id": "1", "name": "parcel", "accepted": True, "reason": ""}
     assert wires.reply("submit", task | {"id": "1"}) == accepted
@@ -89,7 +89,7 @@ def test_a_request_is_answered_by_the_log_and_its_repetition_alike() -> None:
 
 @pytest.mark.slow
 def test_an_action_is_repeated_until_its_own_result_comes() -> None:
-    wires = Wires(WORLD | {"tasks": [errand("parcel", action="ring") | {"robots": ["b"]}]})
+    wires = Wires(WORLD | {"tasks": [visit("parcel", action="ring") | {"robots": ["b"]}]})
     wires.sim._tasks._executor.callback = lambda _: None
     actions = wires.heard["action"]
     wires.until(lambda: actions)
