@@ -16,7 +16,7 @@ from swarm_consensus.motion.behaviours.common.partition import density, free_sam
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import prisms
-from swarm_consensus.scenario.roster import base_of
+from swarm_consensus.scenario.roster import is_worker, robot_names
 from swarm_consensus.simulation.record import TickRecord
 
 SAMPLES = 20_000  # ten times as fine as the robots' own grid
@@ -58,13 +58,11 @@ class Covered:
 
 
 def covered(scenario: Scenario, position: Array, alive: NDArray[np.bool_]) -> Covered | None:
-    """Measure the planar coverage of the free area by the live robots, excluding the base; None if there are none.
+    """Measure the planar coverage of the free area by the live workers; None if there are none.
 
     `position` is the ground truth, shape (n, 3), m, and `alive` has shape (n,).
     """
-    base = base_of(scenario)
-    if base is not None:
-        alive = alive & (np.arange(len(alive)) != base)
+    alive = alive & np.array([is_worker(scenario.mission, name) for name in robot_names(scenario)])
     if not alive.any():
         return None
     samples = free_samples(fence_corners(scenario.bounds_m), prisms(scenario, known_only=False), 0.0, SAMPLES)

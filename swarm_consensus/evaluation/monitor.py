@@ -35,7 +35,7 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
-from swarm_consensus.scenario.roster import base_of
+from swarm_consensus.scenario.roster import base_of, is_worker
 from swarm_consensus.scenario.world import top_of
 from swarm_consensus.simulation.physics.ground import TakeOff
 from swarm_consensus.simulation.record import TickRecord
@@ -125,7 +125,7 @@ class Monitor:
         self._pairs = all_pairs(self._graph.living)
         self._goals, self._goalless = _goals(scenario, robots)
         self._base = base_of(scenario)
-        self._moves: NDArray[np.bool_] = np.arange(count) != (-1 if self._base is None else self._base)
+        self._moves: NDArray[np.bool_] = np.array([is_worker(scenario.mission, robot.name) for robot in robots])
         self._formation = FormationJudge(scenario, robots)
         self._fence = shapely.Polygon(fence_corners(scenario.bounds_m))
         self._is_box = len(scenario.bounds_m) == 2

@@ -108,6 +108,8 @@ class Task:
         Cruise speed of a flock, m/s. None means each robot's own speed limit.
     stay : float or None
         Time to spend at the goal if it is a waypoint of a route, s. None for any other goal.
+    relays : tuple of int
+        Indices of the robots that do no work, and keep the others connected to the base.
     """
 
     behaviour: str
@@ -129,6 +131,11 @@ class Task:
     sight: float | None = None
     cruise: float | None = None
     stay: float | None = None
+    relays: tuple[int, ...] = ()
+
+    def workers(self, situation: Situation) -> NDArray[np.bool_]:
+        """Return the mask of the other robots that share the work, shape (k,): neither the base nor relays."""
+        return situation.moving & ~np.isin(situation.others, self.relays) if self.relays else situation.moving
 
     def above(self, place: Array, position: Array) -> Array:
         """Return `place`, (d,) m, at the altitude of `position`, but no lower than the starting altitude.

@@ -191,4 +191,5 @@ def task_of(mission: Mission, robot: PlacedRobot, robots: Sequence[PlacedRobot])
         options=mission.options,
         centre=None if led_by(mission) is None else index[str(mission.leader)],
         shapes=tuple(Shape(shape.at_s, slots_of(shape.slots_m)) for shape in mission.shapes),
+        relays=tuple([place for name, place in index.items() if is_listed(name, mission.relays)]),
     )

@@ -43,14 +43,20 @@ def is_listed(name: str, labels: Sequence[str]) -> bool:
     return name in labels or group_of(name) in labels
 
 
+def is_worker(mission: Mission, name: str) -> bool:
+    """Return whether a robot does the mission's work: it is neither the base nor a relay."""
+    return name != mission.base and not is_listed(name, mission.relays)
+
+
 def is_external(scenario: Scenario, name: str) -> bool:
     """Return whether a robot runs the behaviour ``external``."""
-    return scenario.mission.behaviour == "external" or is_listed(name, scenario.external.robots)
+    takes_input = scenario.mission.behaviour == "external" or is_listed(name, scenario.external.robots)
+    return takes_input and not is_listed(name, scenario.mission.relays)
 
 
 def route_named(mission: Mission, name: str) -> list[Point]:
-    """Return a robot's waypoints: its own or its group's. The base has none."""
-    if name == mission.base:
+    """Return a robot's waypoints: its own or its group's. The base and relays have none."""
+    if not is_worker(mission, name):
         return []
     return mission.routes_m.get(name, mission.routes_m.get(group_of(name), []))
 
@@ -58,9 +64,9 @@ def route_named(mission: Mission, name: str) -> list[Point]:
 def goal_named(mission: Mission, name: str) -> Point | None:
     """Return a robot's goal as the file has it: its route's end, its own, its group's or the common one, or None.
 
-    The base has none.
+    The base and relays have none.
     """
-    if name == mission.base:
+    if not is_worker(mission, name):
         return None
     route = route_named(mission, name)
     if route:

@@ -299,6 +299,7 @@ class Mission(Strict, frozen=True):
     agreed_speed: str | None = None  # the policy that limits the speed; robots wait until it has converged
     spread_s: Positive | None = None  # seek: time for which the swarm spreads before it gathers
     options: dict[str, Any] = {}  # for a behaviour of your own
+    relays: list[str] = []  # robots or groups that do no work, and keep the others connected to the base
 
 
 class SortieFault(Strict, frozen=True):

@@ -76,7 +76,7 @@ class Coverage:
     def _expected(self, situation: Situation) -> tuple[Array, Array]:
         """Return the expected positions of this robot, (2,) m, and of the others, (k, 2) m."""
         here = situation.position[:2]
-        others = situation.moving
+        others = self._task.workers(situation)
         robots = np.array([self._index, *situation.others[others].tolist()])
         now = np.concatenate((here[None], here - situation.offset[others, :2]))
         if not self._at_once:

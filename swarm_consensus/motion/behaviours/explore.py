@@ -119,8 +119,7 @@ class Explore:
             self._survey.avoid(blocking_walls(self._lost, self._task.altitude, self._clearance))
         frontier = self._survey.viewpoints()
         frontier = frontier[self._shunned[frontier] <= situation.tick]
-        moving = situation.others != (-1 if self._base is None else self._base)  # the base takes no target
-        others = here - situation.offset[moving, :2]
+        others = here - situation.offset[self._task.workers(situation), :2]
         self._target = None
         if len(frontier):
             lengths = self._survey.distances(np.concatenate((here[None], others)), frontier)

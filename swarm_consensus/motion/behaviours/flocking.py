@@ -34,7 +34,7 @@ class Flocking:
     """Keep `Task.spacing`, align with the neighbours and travel to the goal, if any. The base is not a neighbour."""
 
     def __init__(self, briefing: Briefing) -> None:
-        self._period, self._cruise = briefing.period, briefing.task.cruise or math.inf
+        self._task, self._period, self._cruise = briefing.task, briefing.period, briefing.task.cruise or math.inf
         self._spacing = briefing.task.spacing or max(briefing.link / LINK_SHARE, 2.5 * briefing.clearance)
         self._previous = np.zeros(2)  # m/s, preferred velocity of the previous tick
         self.grow(briefing)
@@ -45,7 +45,7 @@ class Flocking:
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
         velocity = situation.velocity[:2]
-        near = np.flatnonzero((situation.distance < SIGHT * self._spacing) & situation.moving)
+        near = np.flatnonzero((situation.distance < SIGHT * self._spacing) & self._task.workers(situation))
         offset = situation.offset[near, :2]
         push = flock_acceleration(offset, velocity - situation.other_velocity[near, :2], self._spacing)
         # compensate for vehicle lag, which would otherwise be lost again at every tick

@@ -31,8 +31,8 @@ _STILL = 1e-9  # m/s, avoids division by zero while the swarm has not yet agreed
 
 @behaviour("formation")
 def formation(briefing: Briefing) -> Law:
-    """Return the behaviour for the robot's role. The base takes no slot."""
-    if briefing.task.base == briefing.index:
+    """Return the behaviour for the robot's role. The base and relays take no slot."""
+    if briefing.index in (briefing.task.base, *briefing.task.relays):
         return AuctionRelay(briefing)
     return Formation(briefing) if briefing.task.centre is None else LedFormation(briefing)
 
@@ -44,8 +44,10 @@ class AuctionRelay:
         self._places = Places(briefing) if len(briefing.task.slots) else None
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
-        note = None if self._places is None else self._places.trade(situation)
-        return PreferredVelocity(np.zeros_like(situation.position), arrived=True, note=note)
+        return PreferredVelocity(np.zeros_like(situation.position), arrived=True, note=self.meanwhile(situation))
+
+    def meanwhile(self, situation: Situation) -> bytes | None:
+        return None if self._places is None else self._places.trade(situation)
 
 
 class Formation:
@@ -186,7 +188,7 @@ class LedFormation:
         speeds = self._briefing.speeds
         slowest = min([situation.speed, *[speeds[other] for other in situation.others.tolist() if speeds]])
         theirs = self._places.taken[situation.others]
-        due = min(len(self._places.slots), int((situation.others != self._briefing.task.base).sum()))
+        due = min(len(self._places.slots), int(self._briefing.task.workers(situation).sum()))
         placed = theirs >= 0
         worst = SLOWEST_AT_S
         if int(placed.sum()) >= due:

@@ -62,20 +62,21 @@ class Loop:
         self.passed: dict[int, int] = {}  # by point: tick at which a robot last went on from it, visited or not
         self.legs, self.along, self.length = legs, legs.cumsum(), float(legs.sum())
         self._width = math.hypot(*np.ptp(self._points, axis=0)) if len(legs) else 0.0  # m, at least its diameter
-        speeds = {speed for robot, speed in enumerate(briefing.speeds) if robot != briefing.task.base}
+        task = self._task = briefing.task
+        speeds = {speed for robot, speed in enumerate(briefing.speeds) if robot not in (task.base, *task.relays)}
         is_ring = len(legs) > 2 and math.isfinite(self.length) and shapely.LinearRing(self._points).is_simple
         self._is_possible = is_ring and len(speeds) <= 1 and not (briefing.walls_block and briefing.obstacles)
 
     def suits(self, situation: Situation) -> bool:
         """Return whether the robots can spread evenly: with room between them, and within reach of their links."""
-        gap = self.length / (1 + int(situation.moving.sum()))
+        gap = self.length / (1 + int(self._task.workers(situation).sum()))
         if not self._is_possible or gap < CROWDED * situation.widest:
             return False
         for offset in situation.offset[~situation.moving]:  # the base
             away = length(self._points - (situation.position - offset)[:2])
-            if min(away.max(), away.min() + 0.5 * gap) > self._link:
+            if min(away.max(), away.min() + 0.5 * gap) > (1 + len(self._task.relays)) * self._link:
                 return False
-        return not situation.moving.any() or min(gap, self._width) <= self._link
+        return not self._task.workers(situation).any() or min(gap, self._width) <= self._link
 
     def pace(self, own: _Place, others: list[_Place], tick: int, step: float) -> float:
         """Return the share of its speed at which a robot moves, `step` metres per tick, to even out its two gaps."""

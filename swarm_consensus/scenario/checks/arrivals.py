@@ -25,7 +25,7 @@ from swarm_consensus.scenario.checks.paths import POCKET, free_regions, half_wid
 from swarm_consensus.scenario.checks.starts import nearest_parted
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import blocking, link_length, separation, start_gap
-from swarm_consensus.scenario.roster import goal_named, led_by, names_of, shapes_of
+from swarm_consensus.scenario.roster import goal_named, is_worker, led_by, names_of, shapes_of
 
 _TURN = np.linspace(0.0, 2.0 * math.pi, 720, endpoint=False)
 _NORMALS = np.stack((np.cos(_TURN), np.sin(_TURN)), axis=1)
@@ -193,11 +193,11 @@ def _separation_problems(ends: Sequence[_End]) -> Iterator[str]:
 def _centroid_problems(scenario: Scenario, within: float) -> Iterator[str]:
     """Report rovers without a goal that cannot all be that near their centroid."""
     models = {name: model_of(scenario, entry.vehicle) for entry in scenario.robots for name in names_of(entry)}
-    failed, base = _failed(scenario), scenario.mission.base
+    failed, mission = _failed(scenario), scenario.mission
     rovers = [
         model
         for name, model in models.items()
-        if model.dims == 2 and name not in failed and name != base and goal_named(scenario.mission, name) is None
+        if model.dims == 2 and name not in failed and is_worker(mission, name) and goal_named(mission, name) is None
     ]
     if not rovers:
         return

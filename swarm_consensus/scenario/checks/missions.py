@@ -24,7 +24,7 @@ from swarm_consensus.scenario.checks.vehicles import rounded_up
 from swarm_consensus.scenario.models import model_of, models_of, pace_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import cruise_altitude, link_length, separation, start_gap
-from swarm_consensus.scenario.roster import led_by, members, names_of, robot_names, route_named, shapes_of
+from swarm_consensus.scenario.roster import is_worker, led_by, members, names_of, robot_names, route_named, shapes_of
 from swarm_consensus.scenario.world import top_of
 
 NEAR = 0.5  # m; no behaviour needs a robot nearer to its target than this
@@ -41,7 +41,7 @@ READS = {  # fields that each behaviour reads; an unlisted behaviour accepts any
     "seek": {"agreed_goal", "goal_m", "spread_s"},
     "tasks": set(),
 }
-ANY = {"agreed_speed", "base"}  # fields that all behaviours read
+ANY = {"agreed_speed", "base", "relays"}  # fields that all behaviours read
 NEEDS = {  # required fields, with their meaning
     "explore": {"base": "the stationary robot that the others stay connected to"},
     "follow": {"leader": "the robot that the others follow", "goal_m": "the leader's goal"},
@@ -297,9 +297,11 @@ def formation_problems(scenario: Scenario) -> Iterator[str]:
         return
     first = None if leader is None else robots.pop(leader)
     base = mission.base if robots.pop(str(mission.base), None) else None
+    robots = {name: entry for name, entry in robots.items() if is_worker(mission, name)}
     for path, slots in shapes_of(mission):
         if not 1 <= len(slots) <= len(robots):
             roles = [f"the leader, {leader!r}"] * (leader is not None) + [f"the base, {base!r}"] * (base is not None)
+            roles += ["the relays"] * bool(mission.relays)
             beside = f" besides {' and '.join(roles)}" if roles else ""
             many = f"{len(slots)} slots for {len(robots)} robots{beside}"
             yield f"{path} has {many}, must have at least one, and at most one per robot"

@@ -33,7 +33,7 @@ from swarm_consensus.scenario.checks.paths import (
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import blocking, cruise_altitude, distances, place
-from swarm_consensus.scenario.roster import goal_named, group_of, is_located, members, names_of, robot_names
+from swarm_consensus.scenario.roster import goal_named, group_of, is_located, is_worker, members, names_of, robot_names
 from swarm_consensus.scenario.world import stop_of, top_of
 
 _Links = NDArray[np.bool_]  # (n, n), which robots receive each other
@@ -201,7 +201,7 @@ def _walls(
 
 def _targets(mission: Mission, entry: Robot) -> dict[str, Point]:
     """Return the points that the robots of an entry are sent to, by their paths in the file."""
-    names = [name for name in names_of(entry) if name != mission.base]
+    names = [name for name in names_of(entry) if is_worker(mission, name)]
     found = {f"mission.points_m[{index}]": point for index, point in enumerate(mission.points_m) if names}
     routes = {_label(mission.routes_m, name) for name in names}
     for label in sorted(filter(None, routes)):

@@ -58,7 +58,9 @@ class Bidder:
         self._avoided[number, end] = tick + round(RETRY_S * self._robot.config.rate)
 
     def has_work(self) -> bool:
-        """Return whether any open task may still fall to this robot."""
+        """Return whether any open task may still fall to this robot, or need it as a relay."""
+        if self._robot.config.index in self._robot.config.task.relays:
+            return bool(self._board.open)
         return any(self._suits(entry) and not entry.parts[0].is_loaded for entry in self._board.open.values())
 
     def cost(self, distance: float, charge: float | None) -> int:

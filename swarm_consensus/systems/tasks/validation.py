@@ -26,7 +26,7 @@ from swarm_consensus.scenario.placement import cruise_altitude
 from swarm_consensus.scenario.reading.degrees import InMetres
 from swarm_consensus.scenario.reading.form import problems as form_problems
 from swarm_consensus.scenario.reading.form import spell
-from swarm_consensus.scenario.roster import is_external, is_listed, names_of, robot_names
+from swarm_consensus.scenario.roster import is_external, is_listed, is_worker, names_of, robot_names
 from swarm_consensus.scenario.world import top_of
 from swarm_consensus.systems.shared_log.schema import Agreement
 from swarm_consensus.systems.tasks.lanes import MOST_LANES, Lanes, best_angle, lane_count
@@ -75,7 +75,7 @@ class TaskValidator:
         for entry, (_, regions) in zip(scenario.robots, start_regions(scenario), strict=True):
             model = model_of(scenario, entry.vehicle)
             mobility = _Mobility(model, cruise_altitude(scenario, entry) if model.dims == 3 else 0.0, tuple(regions))
-            names = [name for name in names_of(entry) if name != scenario.mission.base]
+            names = [name for name in names_of(entry) if is_worker(scenario.mission, name)]
             found |= {name: mobility for name in names if not is_external(scenario, name)}
         return found
 
@@ -137,7 +137,7 @@ class TaskValidator:
         eligible = self._eligible(task)
         if not eligible:
             kind = "robot" if task.area is None or not task.area.altitude_cm else "drone"
-            return [f"{path} can be done by no robot: it needs a {kind} that is neither the base nor external"]
+            return [f"{path} can be done by no robot: it needs a {kind} that is not the base, a relay or external"]
         if task.area is not None:
             return list(islice(self._area_problems(task, task.area, f"{path}.{task.kind}"), 1))
         objections = [self._objection(mobility, task, path) for mobility in eligible]
