@@ -219,7 +219,10 @@ class _Replay:
         """Return the recorded result. Further writes and signatures succeed, so that modified code can be compared."""
         answer = next((each for each in self._answers if each.call == name), None)
         if answer is None:
-            if kind not in (None, PENDING) and name != "sign":
+            if kind not in (None, PENDING) and name not in (
+                "sign",
+                "disk.load territories",
+            ):  # old records lack the second
                 raise _Unanswered(name)
             return bytes(SIGNATURE) if name == "sign" else None
         self._answers.remove(answer)

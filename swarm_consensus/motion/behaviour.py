@@ -28,6 +28,7 @@ from msgspec import Raw
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, Vector
+from swarm_consensus.motion.excursion import Excursion
 from swarm_consensus.motion.planning.guidance import PathGuide
 from swarm_consensus.motion.potential import repelled
 from swarm_consensus.safety.obstacles import Prism
@@ -190,6 +191,8 @@ class Briefing(msgspec.Struct, frozen=True):
         Scanners of this robot.
     walls_block : bool
         Whether walls, known or not, block the radio.
+    excursion : Excursion
+        Takes the robot out of radio range, if the world has ``control.apart_s``.
     """
 
     task: Task
@@ -209,6 +212,7 @@ class Briefing(msgspec.Struct, frozen=True):
     map: SiteMap | None = None
     scanners: tuple[ScannerModel, ...] = ()
     walls_block: bool = False
+    excursion: Excursion = msgspec.field(default_factory=Excursion)
 
 
 def straight(ahead: Array, goal: Array) -> Array:

@@ -28,7 +28,22 @@ from swarm_consensus.network.frame import (
 )
 
 # the topics of notes that only the robot itself may send
-RESERVED: Final = frozenset({"bounds", "come", "echo", "here", "members", "replies", "sight", "view", "wants", "world"})
+RESERVED: Final = frozenset(
+    {
+        "bounds",
+        "come",
+        "echo",
+        "here",
+        "members",
+        "replies",
+        "sight",
+        "territories",
+        "territory",
+        "view",
+        "wants",
+        "world",
+    }
+)
 WANTS: Final = "wants"
 _wants_decoder: Final = msgpack.Decoder(tuple[Bitmap, Bitmap])
 WORDS: Final = 720  # bytes, limit of a behaviour's message; the beacon, relayed states and values need the rest

@@ -78,7 +78,12 @@ class Agent:
         pose = tracking.observe(given, admission.started)
         notes = robot.radio.receive(given.frames, tick, robot.guidance.arbiter.topic)
         sortie.vehicle.observe(given, pose)
-        if pose is not None and admission.place(pose, robot.neighbours, shield.filter.perception, sortie, tick):
+        is_apart = robot.neighbours.is_apart  # it may go on after a restart, without being admitted
+        if (
+            pose is not None
+            and not is_apart
+            and admission.place(pose, robot.neighbours, shield.filter.perception, sortie, tick)
+        ):
             tracking.body.begin(pose)
         robot.systems.act(shield.setpoint if admission.started else None)
         robot.guidance.follow_orders(admission.fleet)
@@ -93,6 +98,7 @@ class Agent:
         shield.supervise(admission.started and admission.out, admission.hold)
         robot.guidance.observe(now, admission.started)
         sortie.observe(now, admission.unfit, robot.radio.stop(shield.cut_off), admission.unacknowledged())
+        robot.excursions.observe(now)
         robot.guidance.look_out()
 
     def act(self, *, report: bool = True) -> TickOutput:

@@ -61,11 +61,7 @@ class AgentConfig(SafetyConfig):
     parking: tuple[Prism, ...] = ()  # where robots are that are switched off and not heard of
     additions: tuple[bytes, ...] = ()  # the notices that added the last robots of the roster
     fingerprint: Fingerprint | None = None  # of the world file; None: it is neither sent nor compared
-
-    @property
-    def restarted(self) -> bool:
-        """Whether the robot rejoins a mission that it was part of."""
-        return self.start is None and not self.begins
+    apart: float = 0.0  # s for which it may work out of radio range, in a territory
 
     @property
     def readings(self) -> int:

@@ -11,8 +11,10 @@ import msgspec
 import numpy as np
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.territory import Territory
 
 MOVING = "moving"  # the one value of `Status.mode` that is a released code rather than a text
 Motors: TypeAlias = Literal["armed", "disarming", "disarmed"]
@@ -186,6 +188,8 @@ class Status:
     awaited: tuple[str, ...] = ()  # with ``starts: anywhere``, the robots that it waits for
     longest_tick: float | None = None  # s, of the last 10 s; None in lockstep, where ticks have no deadline
     link_fault: str | None = None  # why its network link carries no frames; '' if it does, None without a network
+    excursion: ExcursionPhase = ExcursionPhase.TOGETHER
+    territories: tuple[Territory, ...] = ()  # its own and the others' that are claimed or held, as far as it knows
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.admission.start_up import admission_for
+from swarm_consensus.robot.admission.territory_store import load_territories, save_territories
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.guidance.guidance import MotionGuidance
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.excursions import ExcursionControl
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.plugins.components import Components
@@ -21,6 +24,7 @@ from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tracking.tracking import VehicleTracking
 from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.shield import Shield
+from swarm_consensus.safety.territories import Territories
 
 
 class Parts:
@@ -37,17 +41,45 @@ class Parts:
         orders, geofence = self.orders, self.geofence = ActiveOrders(config.task), Geofence(config, clearance)
         planner, systems = self.planner, self.systems = PathPlanner(config, clearance), Components()
         self.neighbours = Neighbours(config, 0, planner.map, fleet if config.anywhere else None)
-        self.shield = shield(config, self.neighbours)
+        stored, save = load_territories(config, disk), partial(save_territories, config, disk)
+        territories = Territories(config, self.neighbours, stored, save)
+        self.shield = shield(config, self.neighbours, territories)
         self.tracking = VehicleTracking(config, self.shield)
         self.sortie = SortieControl(config, self.shield, orders, geofence, planner, disk)
+        self.excursions = ExcursionControl(
+            config, territories, self.neighbours, planner, self.sortie, orders, systems, self.admission
+        )
         guidance = self.guidance = MotionGuidance(
-            config, self.shield, self.neighbours, self.tracking, self.sortie, systems, orders, geofence, planner
+            config,
+            self.shield,
+            self.neighbours,
+            self.tracking,
+            self.sortie,
+            systems,
+            orders,
+            geofence,
+            planner,
+            self.excursions,
         )
         requests, people = guidance.deadlock.requests, self.shield.filter.perception.people
-        self.radio = Transceiver(config, secrets, self.neighbours, systems, requests, self.admission, people)
+        self.radio = Transceiver(
+            config, secrets, self.neighbours, systems, requests, self.admission, people, territories
+        )
         situation, progress = guidance.arbiter.situation, guidance.progress
         shared = RobotContext(
-            config, orders, geofence, planner, situation, clearance, disk, storage, secrets, systems, progress, fleet
+            config,
+            orders,
+            geofence,
+            planner,
+            situation,
+            clearance,
+            disk,
+            storage,
+            secrets,
+            systems,
+            progress,
+            fleet,
+            territories,
         )
         systems.make(config.systems, shared)
 

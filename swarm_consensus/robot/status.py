@@ -34,6 +34,9 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
     for name, reported in robot.systems.status().items():
         setattr(status, name, reported)
     status.members, status.state, status.armed = robot.admission.status(), life.state, life.motors
+    if shield.territories.is_used:
+        status.excursion = robot.planner.excursion.phase
+        status.territories = tuple([entry for entry in shield.territories.table.entries.values() if entry.rings])
     if cause is not None:
         status.reason, status.detail, status.awaited = cause.reason, cause.detail, cause.awaited
         status.faulty = cause.reason is Reason.FAULT

@@ -80,8 +80,12 @@ def _no_scan(robot: Parts) -> Hold | None:
     return None if robot.guidance.is_urgent or robot.sortie.has_goal else robot.shield.filter.perception.fault
 
 
+def _parting(robot: Parts) -> Hold | None:
+    return None if robot.sortie.is_forced or robot.sortie.sinks else robot.excursions.hold
+
+
 def _alone(robot: Parts) -> Hold | None:
-    seeks_link = robot.neighbours.aside is not None
+    seeks_link = robot.neighbours.aside is not None or robot.excursions.goal is not None
     is_alone = robot.shield.is_unlinked and not (seeks_link or robot.guidance.is_urgent or robot.sortie.has_goal)
     return ALONE if is_alone and robot.geofence.within else None
 
@@ -117,6 +121,7 @@ TABLE: Final[tuple[tuple[Callable[[Parts], Hold | None], bool], ...]] = (
     (_cut_off, False),
     (_not_admitted, True),
     (_no_scan, False),
+    (_parting, False),
     (_alone, False),
     (_system, False),
     (_stalled, False),

@@ -75,8 +75,15 @@ class SafetyConfig:
     walls_block: bool
     walls: tuple[Prism, ...]
     people: PeopleModel | None
+    start: Array | None
     anywhere: bool
+    begins: bool
     parking: tuple[Prism, ...]
+
+    @property
+    def restarted(self) -> bool:
+        """Whether the robot rejoins a mission that it was part of."""
+        return self.start is None and not self.begins
 
     @property
     def names(self) -> tuple[str, ...]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
@@ -170,12 +170,15 @@ class SafetyFilter:
         outline.measure(own, self.clearance + self._horizon)
         outline.keep_clear(into, self.clearance, self._gain)
 
-    def limits(self, peers: PeerTable, closed: Sequence[Closed] = ()) -> Constraints:
+    def limits(self, peers: PeerTable, closed: Sequence[Closed] = (), territories: Any = None) -> Constraints:
         """Return the constraints that can be active in this tick. `peers` must be up to date."""
         into, own = Constraints(self._dims, self._speed), peers.here
         self.keep_on_site(into, own)
         step = self._speed * self._ahead
-        keep_others(into, peers, self._horizon, step, self._gain)
+        if territories is not None:
+            territories.keep(into, peers.footprint(self._config.index) + CLEARANCE, self._horizon, step, self._gain)
+        if territories is None or not territories.holds:
+            keep_others(into, peers, self._horizon, step, self._gain)
         if peers.walls is not None and peers.links.maintained:
             self._keep_in_sight(into, peers, peers.walls)
         if peers.sensed is not None:

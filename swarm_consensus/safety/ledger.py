@@ -72,6 +72,10 @@ class Ledger:
     def is_retired(self, robot: int) -> bool:
         return self.seats[robot].retired
 
+    def is_revoked(self, robot: int) -> bool:
+        """Return whether a robot is retired and off the site, so that its key no longer counts."""
+        return self.seats[robot].retired and self.seats[robot].stage is Stage.AWAY
+
     def is_forced(self, robot: int) -> bool:
         """Return whether an operator has removed a robot with ``force``, and it has not returned."""
         return self.seats[robot].forced

@@ -59,6 +59,9 @@ class PeerTable:
         self._epochs: vec[i64] = vec[i64]([NEVER] * ROWS)  # epoch of that list
         self._floors: vec[i64] = vec[i64]([0] * ROWS)  # older states are obsolete: the robot was taken elsewhere
         self._departed: dict[int, int] = {}  # robots that have left or are away, with a tick by which they had stopped
+        self._accounted: set[int] = set()  # robots that need no state: they are in their territories, or off the site
+        self.is_confined = False  # the others may take this robot to be in its territory, and then ignore its states
+        self.is_apart = False  # it is there, and ignores theirs
         self.parking_closed = False  # a robot whose position is unknown may be in a parking area
         self.extra_errors = [0.0] * ROWS  # m, extra tracking error that each robot reports
         self.apart: vec[float] = vec[float]([0.0] * ROWS)  # m, minimum separation at equal altitude: contact + wide
@@ -102,7 +105,7 @@ class PeerTable:
     def note_departure(self, robot: int, stopped: int, place: Vector | None) -> None:
         """Treat a robot that has stood since a tick as lost. `place` is avoided if no state of it is known, m."""
         self._departed[robot] = stopped
-        if place is not None and self.newest(robot) < 0:
+        if place is not None and self.newest(robot) < 0 and robot not in self._accounted:
             self.absent[robot] = place
             self._put(robot, place)
         self.links.drop((robot,))
@@ -110,7 +113,7 @@ class PeerTable:
 
     def forget(self, robot: int, tick: int) -> None:
         """Drop what is known of a robot until this tick, also if others still relay it."""
-        self._floors[robot] = tick + 2  # a frame carries the state of the next tick
+        self._floors[robot] = max(self._floors[robot], tick + 2)  # a frame carries the state of the next tick
         self.places.forget(robot)
         self.absent.pop(robot, None)
         self.heard_bits &= ~(1 << robot)
@@ -120,8 +123,28 @@ class PeerTable:
     def note_return(self, robot: int, started: int) -> None:
         """Note that a robot has been running again since a tick."""
         self._departed.pop(robot, None)
-        self._floors[robot] = min(self._floors[robot], started)
+        if self._floors[robot] < FOR_EVER:
+            self._floors[robot] = min(self._floors[robot], started)
         self._is_noted = False
+
+    def account_for(self, robot: int, until: int) -> None:
+        """Treat a robot as lost, and as known to all, although it has no state. Ignore its states until a tick."""
+        self._accounted.add(robot)
+        self._floors[robot] = 0
+        self.forget(robot, until)
+        self.links.drop((robot,))
+
+    def readmit(self, robot: int, tick: int, ends: tuple[Anchor, Anchor] | None) -> None:
+        """Require a state of a robot from this tick or later; `ends` are its segment then, mm, if it is recent."""
+        self._accounted.discard(robot)
+        self._floors[robot], self._is_noted = 0, False
+        if self.newest(robot) < tick:
+            self.forget(robot, tick - 2)
+            if ends is not None:
+                (x, y, z), (u, v, w) = ends
+                self.places.trail(robot, 0.001 * u, 0.001 * v, 0.001 * w)
+                self._place(robot, tick, 0.001 * x, 0.001 * y, 0.001 * z, ROUNDING)
+                self.lease.last[robot] = max(self.lease.last[robot], tick)
 
     def update(self, frame: DecodedFrame) -> None:
         """Read an accepted frame: the sender's own state, and the states that it relays."""
@@ -228,6 +251,11 @@ class PeerTable:
         roster = self._config.roster
         return float(self.contact[robot] + roster[robot].localisation[0] + roster[self._own].localisation[0])
 
+    def footprint(self, robot: int) -> float:
+        """Return how far a robot's body may be from its segment in the plane, with its reported errors, m."""
+        peer = self._config.roster[robot]
+        return float(peer.radius + peer.reach + self.extra_errors[robot] + self._errors(robot)[0])
+
     def descends(self, robot: int) -> bool:
         """Return whether a drone may descend without notice: its autopilot is in control, or it is lost."""
         peer = self._config.roster[robot]
@@ -264,10 +292,13 @@ class PeerTable:
         self.places.trail(robot, x, y, z)
 
     def _learn(self, robot: i64, tick: i64, x: float, y: float, z: float, rounding: float) -> None:
+        self.lease.note_alive(robot, tick)
+        self._place(robot, tick, x, y, z, rounding)
+
+    def _place(self, robot: i64, tick: i64, x: float, y: float, z: float, rounding: float) -> None:
         places = self.places
         first = places.ticks[robot] < 0
         places.ticks[robot], places.max_travel[robot], places.rounding[robot] = tick, math.inf, rounding
-        self.lease.note_alive(robot, tick)
         places.put(robot, x, y, z)
         if first:
             self.absent.pop(int(robot), None)
@@ -288,12 +319,15 @@ class PeerTable:
         if tail is not None:
             x, y, z = tail
             self.here.trail(x, y, z)
+        if self.is_apart and self.links.maintained:
+            self.links.drop_all()
         self._mark_lost(tick)
         if not self._is_noted:
             self._note_known()
         self.liveness.update(tick)
         for robot in self.lost:
-            self.places.travel_ticks[robot] = self._walk_of(robot, tick)
+            is_covered = self._is_covered(robot) or (self.is_apart and not self.liveness.quorate(tick))
+            self.places.travel_ticks[robot] = 0 if is_covered else self._walk_of(robot, tick)
         if self.absent:
             self._place_absent_drones(self.here.z)
         self.places.measure(tick)
@@ -305,6 +339,8 @@ class PeerTable:
             here, distances = np.array(setpoint), self.places.used(self.places.far) + self.places.used(self.places.rho)
             tight = self._tight(distances)
             excluded = {*self.lost, *self._hidden(here), *self.adrift, *tight}
+            if self.is_apart:
+                excluded.update(range(len(distances)))
             self.links.end_epoch(tick, here, distances, excluded, tight if self._marks else set())
 
     def _place_absent_drones(self, altitude: float) -> None:
@@ -331,6 +367,10 @@ class PeerTable:
         near = [robot for robot in self.placed if self.links.holds[robot] or distances[robot] <= self.max_length[robot]]
         return {robot for robot in near if not sensed.is_clear(robot, float(self.sight[robot]))}
 
+    def _is_covered(self, robot: int) -> bool:
+        """Return whether a territory or an operator's word stands in for a robot's state."""
+        return self.places.ticks[robot] < 0 and robot in self._accounted
+
     def _mark_lost(self, tick: i64) -> None:
         """Mark robots that were silent for too long as lost; a new state brings one back.
 
@@ -339,7 +379,8 @@ class PeerTable:
         oldest, boot = tick - self._lost_after, self.liveness.boot
         silent, absent, departed = [], self.absent, self._departed
         for robot, last in enumerate(self.lease.last):
-            if max(last, boot) < oldest or (absent and robot in absent) or (departed and robot in departed):
+            is_gone = (absent and robot in absent) or (departed and robot in departed) or self._is_covered(robot)
+            if is_gone or max(last, boot) < oldest:
                 silent.append(robot)
         if not silent and not self.lost:
             return
@@ -365,7 +406,11 @@ class PeerTable:
                 self._placed.append(robot)
                 if robot not in self.lost:
                     self._known.append(robot)
+            elif robot in self._accounted:
+                self.heard_bits |= 1 << robot
+                self.is_uncertain[robot] = False
             elif robot not in self.absent:
+                self.heard_bits &= ~(1 << robot)
                 unheard.append(robot)
         self.unknown = tuple(unheard)  # they may be anywhere, failed or not
         self.placed: tuple[int, ...] = (*self._placed, *self.absent)  # all others whose position is known or assumed
@@ -405,6 +450,9 @@ class PeerTable:
         places = self.places
         if not self.is_stationary(robot) or 0 <= places.ticks[robot] < self.lease.last[robot]:
             return  # the limit applies to its last state, which other robots have and will relay
+        if self.is_confined:  # that limit has not applied to this robot since it left
+            places.rho[robot] = min(places.rho[robot], places.max_travel[robot])
+            return
         distance, least = places.gap[robot], self.contact[robot]
         extra = 3.0 * places.rounding[robot]  # covers two errors: of the distance, and of the region's centre
         bound = min(places.max_travel[robot], farthest_travel(distance + extra, distance - least))

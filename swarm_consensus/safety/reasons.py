@@ -33,6 +33,7 @@ class Reason(str, Enum):
     STALE_NEIGHBOUR = "stale_neighbour"
     NO_QUORUM = "no_quorum"
     ALONE = "alone"
+    PARTING = "parting"  # it waits for a territory, or returns from one
     GIVING_WAY = "giving_way"  # to a drone that lands, or to a robot whose position is uncertain
     ARRIVED = "arrived"  # the behaviour has reached its goal
     UNREACHABLE = "unreachable"  # it has done the rest, but finds no way to a part of its job, such as a room

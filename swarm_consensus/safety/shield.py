@@ -24,6 +24,7 @@ from swarm_consensus.safety.constraints import TOLERANCE, Constraints, FilterRes
 from swarm_consensus.safety.filter import Closed, SafetyFilter
 from swarm_consensus.safety.peer_table import PeerTable, is_grounded
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
+from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.trail import pursue
 from swarm_consensus.safety.travel import Odometer
 
@@ -72,8 +73,9 @@ class Shield:
         The vehicle hovers while the setpoint descends, to reserve the column for a landing.
     """
 
-    def __init__(self, config: SafetyConfig, peers: PeerTable) -> None:
+    def __init__(self, config: SafetyConfig, peers: PeerTable, territories: Territories | None = None) -> None:
         self.config, self.peers, self.filter = config, peers, SafetyFilter(config)
+        self.territories = territories or Territories(config, peers, (), lambda _: None)  # then none can be stored
         self._odometer = Odometer(config)
         self._period: float = config.period
         self._peer = config.roster[config.index]
@@ -156,6 +158,8 @@ class Shield:
     def observe(self, tick: int, position: Vector | None) -> None:
         """Find where the other robots may be during this tick. `position` is the vehicle's, m, if it is known."""
         self._tick, self._constraints = tick, None
+        if self.territories.is_used:
+            self.territories.apply(tick)
         self.filter.observe(position, self._setpoint, self._tail)
         self._choose_casting(self._grounded >= 0)
         if self._grounded >= 0 and self.peers.lease.is_granted(self._grounded + 1):
@@ -178,6 +182,9 @@ class Shield:
     def supervise(self, admitted: bool, barred: Hold | None) -> None:
         """Decide whether the robot is cut off. `barred` is the admission protocol's reason to stop, if it has one."""
         before, self.admitted, self.cut_off = self.cut_off, admitted, barred or self._out_of_contact()
+        self.territories.update(self._tick, admitted and self.cut_off is None)
+        if self.territories.holds:
+            self.admitted, self.cut_off = True, None
         if before is None and self.cut_off is not None:
             self._spare = self._odometer.spare(self._tick, self.peers.lease, self.peers.contact)
 
@@ -206,23 +213,27 @@ class Shield:
     @property
     def in_column(self) -> Hold | None:
         """Set while other robots may take this drone to be on the ground, and so assume that it stays in its column."""
-        return _IN_COLUMN if self._grounded >= 0 and not self.reserves else None
+        return _IN_COLUMN if self._grounded >= 0 and not (self.reserves or self.peers.is_apart) else None
 
     @property
     def is_unlinked(self) -> bool:
         """Whether the robot maintains no link although it should, so that its mission could take it out of range."""
         links = self.peers.links
-        return not links.maintained and links.enabled and len(self.config.roster) > 1 and not self._other_landed
+        if links.maintained or self.peers.is_apart or self.territories.keeps:
+            return False
+        return links.enabled and len(self.config.roster) > 1 and not self._other_landed
 
     def constraints(self, closed: Sequence[Closed] = ()) -> Constraints:
         """Return this tick's constraints, to which a proposer may add. Only the first call reads the discs `closed`."""
         if self._constraints is None:
-            self._constraints = self.filter.limits(self.peers, closed)
+            self._constraints = self.filter.limits(
+                self.peers, closed, self.territories if self.territories.is_used else None
+            )
         return self._constraints
 
     def travel_limit(self) -> float:
         """Return the speed at which the robot's unacknowledged `travel` stays within what the others assume, m/s."""
-        if self._is_blind or self._other_landed:
+        if self._is_blind or self._other_landed or self.territories.holds:
             return math.inf
         return self._odometer.speed_limit(self._tick, self.peers.places, self.peers.lease, self.peers.contact)
 

@@ -61,6 +61,7 @@ def agent_configs(
             battery_reserve=None if scenario.docks else control.battery_reserve,
             land_after=round(control.land_after_s * control.rate_hz),
             drift=control.drift_m_s,
+            apart=control.apart_s,
             redundancy=control.redundancy,
             start=np.array(robot.position) if placed else None,
             heading=robot.heading or None if placed else None,  # 0 is the default, and means any heading

@@ -224,6 +224,7 @@ class Control(Strict, frozen=True):
     battery_reserve: Share = 0.2  # charge that a drone must have left after landing
     land_after_s: Positive = 60.0  # a drone that is cut off from the majority for so long lands where it is
     drift_m_s: Positive = 5.0  # fastest drift of a drone without a position estimate: the strongest wind
+    apart_s: NotNegative = 0.0  # robots may work out of radio range for this long, by agreement; 0: never
 
 
 class Battery(Strict, frozen=True):

@@ -156,7 +156,7 @@ class Membership:
     def accepts(self, frame: DecodedFrame, tick: int) -> bool:
         """Read a frame's membership note; return whether the rest of the frame may be used."""
         sender, ledger = int(frame.sender), self.ledger
-        if ledger.is_retired(sender) and ledger.stage(sender) is Stage.AWAY:  # its key is revoked
+        if ledger.is_revoked(sender):
             self._gossip.offer(tick)
             return False
         remark = next((each for each in frame.remarks if each.topic == TOPIC), None)

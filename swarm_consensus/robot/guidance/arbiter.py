@@ -157,6 +157,14 @@ class BehaviourArbiter:
         situation = replace(whole(self.situation(context)), waypoint=self._planner.ahead, beside=straight)
         return go_to(situation, goal[: self._dims])
 
+    def head_back(self, context: TickContext, place: Array) -> PreferredVelocity:
+        """Return the preferred velocity to the return place of an excursion, (3,) m. The behaviour goes on talking."""
+        return self._with_note(self.head_for(context, place, False), self.situation(context))
+
+    def _with_note(self, preferred: PreferredVelocity, situation: Situation) -> PreferredVelocity:
+        meanwhile = getattr(self._behaviour, "meanwhile", None)
+        return preferred if meanwhile is None else replace(preferred, note=meanwhile(self._shown(situation)))
+
     def _descend(self) -> PreferredVelocity:
         """Descend vertically to the lowest allowed altitude. A ground robot stays."""
         velocity = np.zeros(self._dims)
@@ -192,8 +200,7 @@ class BehaviourArbiter:
                 preferred = self._follow_request(context, situation, override.turn) or preferred
         if preferred.velocity is override.preferred.velocity:
             self.override = override
-        meanwhile = getattr(self._behaviour, "meanwhile", None)
-        return preferred if meanwhile is None else replace(preferred, note=meanwhile(self._shown(situation)))
+        return self._with_note(preferred, situation)
 
     def _give_way(self, context: TickContext, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Follow the behaviour, unless a link blocks a neighbour with a shorter remaining path."""
@@ -262,4 +269,5 @@ class BehaviourArbiter:
             map=planner.map,
             scanners=config.vehicle.scanners,
             walls_block=config.walls_block,
+            excursion=planner.excursion,
         )

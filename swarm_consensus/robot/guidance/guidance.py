@@ -17,6 +17,7 @@ from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter
 from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.excursions import RETURNING, ExcursionControl
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor, blocker
@@ -152,7 +153,9 @@ class MotionGuidance:
         orders: ActiveOrders,
         geofence: Geofence,
         planner: PathPlanner,
+        excursions: ExcursionControl,
     ) -> None:
+        self._excursions = excursions
         self._config, self._shield, self._neighbours, self._tracking = config, shield, neighbours, tracking
         self._sortie, self._systems, self._orders = sortie, systems, orders
         self._geofence, self._planner, self._perception = geofence, planner, shield.filter.perception
@@ -184,7 +187,7 @@ class MotionGuidance:
 
     def look_out(self) -> None:
         """Check whether a drone needs the space that this robot is in."""
-        gives_way = bool(self._neighbours.uncertain) and not self._shield.reserves
+        gives_way = bool(self._neighbours.uncertain) and not (self._shield.reserves or self._neighbours.is_apart)
         self._way_out = self._airspace.give_way(self._neighbours, self._geofence.band) if gives_way else None
 
     @property
@@ -220,7 +223,9 @@ class MotionGuidance:
     def _prefer(self, now: TickContext) -> PreferredVelocity:
         if self._way_out is not None:
             return PreferredVelocity(np.array(self._way_out[1][: self._dims]), arrived=False, pushing=True)
-        sortie = self._sortie
+        sortie, back = self._sortie, self._excursions.goal
+        if back is not None:
+            return self.arbiter.head_back(now, back)
         if sortie.has_goal:
             return self.arbiter.head_for(now, sortie.goal(now), sortie.is_vertical)
         return self.arbiter.preferred(now)
@@ -329,6 +334,8 @@ class MotionGuidance:
             decision.cause = Hold(Reason.GIVING_WAY, f"giving way to {name}", name)
         elif not decision.is_moving:
             decision.cause = Hold(Reason.BLOCKED, "held", blocker(decision.active, self._config.names))
+        elif self._excursions.goal is not None:
+            decision.cause = RETURNING
         else:
             decision.cause = self._sortie.cause or (None if override is None else override.cause)
         return decision

@@ -92,7 +92,11 @@ class Neighbours(PeerTable):
         seeks = self._split >= _SPLIT or (
             not self.links.maintained and (self.walls is not None or self.sensed is not None)
         )
-        self.aside = self._into_sight(np.array(setpoint), tick) if seeks else None
+        self.aside = (
+            self._into_sight(np.array(setpoint), tick)
+            if seeks and not self.is_confined and not self._accounted
+            else None
+        )
 
     def _tight(self, distances: Array) -> set[int]:
         """Also note whether the links leave the swarm split, and look along those that lack clearance."""
@@ -106,7 +110,8 @@ class Neighbours(PeerTable):
 
     def _note_known(self) -> None:
         super()._note_known()
-        self.lost_names = tuple([self._config.roster[robot].name for robot in self.lost if robot not in self._departed])
+        failed = [robot for robot in self.lost if robot not in self._departed and robot not in self._accounted]
+        self.lost_names = tuple([self._config.roster[robot].name for robot in failed])
         self._separations, self._widest_kept, self._living = None, -1.0, None
 
     def _measure_reception(self, tick: int) -> None:

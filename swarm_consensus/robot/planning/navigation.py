@@ -19,6 +19,7 @@ import shapely
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Aside, Rise, Task, Way, level, straight
 from swarm_consensus.motion.deadlock.homotopy import HomotopyAlignment
+from swarm_consensus.motion.excursion import Excursion
 from swarm_consensus.motion.planning.budget import PER_TICK, Budget
 from swarm_consensus.motion.planning.guidance import PathGuide, forwarding
 from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
@@ -64,7 +65,8 @@ class PathsAroundFailed:
 
     def mind(self, neighbours: Neighbours, view: View) -> None:
         """Update the positions of the lost robots."""
-        lost = [robot for robot in neighbours.lost if robot in neighbours.placed]  # one that is away has no position
+        # one that is away has no position, and none is in this robot's territory
+        lost = [robot for robot in neighbours.lost if robot in neighbours.placed and not neighbours.is_apart]
         if not lost and not self._dead:
             return
         distance = (neighbours.separation + view.rho)[lost, None]
@@ -120,6 +122,9 @@ class PathPlanner:
         self.asked: Array | None = None  # (d,) m, the last goal given to `ahead`: where a behaviour may be heading
         self._parking_clearance = 0.0  # m, from the parking areas; 0 while they are open
         self._parking: tuple[Prism, ...] = ()  # the closed ones as walls
+        self.excursion = Excursion(config.apart)
+        self._off_limits: shapely.Geometry = shapely.Polygon()  # that the territories close to the setpoint
+        self._borders: tuple[Prism, ...] = ()  # the same as walls
         self._areas = [shapely.Polygon(area.polygon) for area in config.parking]
         self.map: SiteMap | None = None  # None if no robot has a scanner
         self._mapper: Mapper | None = None
@@ -135,9 +140,11 @@ class PathPlanner:
         mapper, ordered = self._mapper, fence
         self._settings = task, fence, ceiling
         fence, closed = self._changes(fence)
-        closed = (*closed, *self._parking)
-        known = self._guidance(task, fence, closed)
-        sensed = None if mapper is None else mapper.reconfigure(known, altitude, ordered, self._parking)
+        closed = (*closed, *self._parking, *self._borders)
+        known = self._known = self._guidance(task, fence, closed)
+        sensed = (
+            None if mapper is None else mapper.reconfigure(known, altitude, ordered, (*self._parking, *self._borders))
+        )
         self.guidance: PathGuide = known if sensed is None else sensed
         highest = ceiling - config.vehicle.headroom if self._dims == 3 else 0.0
         walled = config.obstacles or not known.open  # concave corners of a fence are walls too
@@ -150,8 +157,37 @@ class PathPlanner:
 
     @property
     def lasting_guidance(self) -> PathGuide:
-        """`guidance` for a behaviour, which keeps it while parking areas close and open."""
-        return forwarding(self, "guidance") if self._areas else self.guidance
+        """`guidance` for a behaviour, which keeps it while parking areas and territories close and open."""
+        return forwarding(self, "guidance") if self._areas or self._config.apart else self.guidance
+
+    def close(self, region: shapely.Geometry, clearance: float) -> None:
+        """Plan at this clearance, m, from the region that the territories close."""
+        if region.is_empty and not self._borders:
+            return
+        self._off_limits, wider = (
+            region.buffer(clearance - GRAIN, quad_segs=4),
+            self._as_wall(region, clearance + GRAIN),
+        )
+        pieces = [] if wider.is_empty else convex_pieces(wider)
+        self._borders = tuple([Prism(shapely.get_coordinates(piece)[:-1], math.inf) for piece in pieces])
+        task, fence, ceiling = self._settings
+        self.reconfigure(task, fence, ceiling)
+
+    def _as_wall(self, region: shapely.Geometry, clearance: float) -> shapely.Geometry:
+        return region.buffer(max(clearance - self.clearance, 0.0), join_style="mitre", mitre_limit=1.2)
+
+    def past(self, region: shapely.Geometry, clearance: float) -> ShortestPaths:
+        """Return the paths among the known walls that also keep a clearance, m, from a region."""
+        return self._known if region.is_empty else self._known.past(self._as_wall(region, clearance))
+
+    def way(self, position: Array, goal: Array) -> Array:
+        """Return the path among the known walls, (k, 2) m."""
+        return self._known.way(position, goal)
+
+    def distance(self, position: Array, goal: Array) -> float:
+        """Return the length of a path, m; while none is known, twice the straight distance."""
+        found: float = self.guidance.distance(position[: self._dims], goal[: self._dims])
+        return found if math.isfinite(found) else 2.0 * math.dist(position[:2], goal[:2])
 
     def _mind_parking(self, is_closed: bool) -> None:
         """Plan around the parking areas while they are closed, as far from them as the safety filter stays."""
@@ -165,7 +201,9 @@ class PathPlanner:
         self.reconfigure(task, fence, ceiling)
 
     def closed_at(self, x: float, y: float) -> str:
-        """Name the closed parking area that keeps the robot from a point, m; '' if there is none."""
+        """Name the closed parking area or territory that keeps the robot from a point, m; '' if there is none."""
+        if self._borders and shapely.intersects_xy(self._off_limits, x, y):
+            return "a territory"
         if self._parking:
             point = shapely.Point(x, y)
             for number, area in enumerate(self._areas):

@@ -17,6 +17,7 @@ from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.ledger import Ledger
+from swarm_consensus.safety.territories import Territories
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,3 +36,4 @@ class RobotContext:
     components: Components  # those created so far; shipped systems come first
     progress: ProgressMonitor
     fleet: Ledger  # read only; with ``starts: file`` every robot is a member
+    territories: Territories  # to leave radio range, ask ``planner.excursion``

@@ -58,16 +58,18 @@ def build(
     parts: Components,
     room: int,
     spare: tuple[Raw, ...] = (),
+    territories: tuple[Raw, ...] = (),
 ) -> bytes:
     """Return this tick's frame, at most `room` bytes.
 
     `own` are messages about the robot itself, which always fit. `behaviour` is the behaviour's message. `spare`
-    are sent only if they displace nothing.
+    are sent only if they displace nothing, and `territories` before all that may wait.
     """
     frame, odd = FrameBuilder(beacon, room), beacon.sequence % 2 == 1
     frame.add(own)
     for messages in parts.say(_ALWAYS, frame.left):
         frame.add(messages)
+    frame.offer(territories)
     if neighbours.sensed is not None:
         frame.offer(neighbours.sensed.note(neighbours.links.maintained, neighbours.heard))
     turns = [behaviour, *parts.say(_TURNS, frame.left)]

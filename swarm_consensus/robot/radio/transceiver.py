@@ -30,6 +30,8 @@ from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.people import PeopleLimit
 from swarm_consensus.safety.sensing.shared_views import TOPIC as VIEW
 from swarm_consensus.safety.shield import Shield
+from swarm_consensus.safety.territories import Territories
+from swarm_consensus.safety.territory_table import DIGEST, ENTRIES
 
 _FORMAT: Final = bytes([COMPACT])
 _UNHEARD: Final = (Reason.WAITING_FOR_ROBOT, Reason.NOT_ACKNOWLEDGED, Reason.STALE_NEIGHBOUR, Reason.NO_QUORUM)
@@ -47,7 +49,9 @@ class Transceiver:
         requests: YieldRequests,
         admission: Admission,
         people: PeopleLimit | None,
+        territories: Territories,
     ) -> None:
+        self._territories = territories
         self._own: int = config.index
         self._rate: int = config.rate
         self._room: int = config.room
@@ -93,12 +97,35 @@ class Transceiver:
                 self._note_format(data, decoded, tick)
             if decoded is None:
                 self.world.refused(data, sender, tick)
-            elif self.world.accepts(decoded, tick) and self._admission.accepts(decoded, neighbours, tick):
+            elif not self.world.accepts(decoded, tick):
+                continue
+            elif not self._knows_territories(decoded, tick):
+                self._read_for_systems(decoded)
+            elif self._admission.accepts(decoded, neighbours, tick):
                 self._read(decoded, neighbours, tick, topic, notes)
         self.world.update(tick)
         if tick > self._other_until:
             self._other_format = ""
         return tuple(notes)
+
+    def _knows_territories(self, frame: DecodedFrame, tick: int) -> bool:
+        """Return whether this robot has stored all territories that the sender knows."""
+        digest = b""
+        entries: Raw | None = None
+        for remark in frame.remarks:
+            if remark.topic == DIGEST and remark.words is not None:
+                digest = bytes(remark.words)
+            elif remark.topic == ENTRIES:
+                entries = remark.words
+        if (not digest and not self._territories.is_used) or self._admission.fleet.is_revoked(frame.sender):
+            return True
+        return self._territories.accepts(digest, entries, tick)
+
+    def _read_for_systems(self, frame: DecodedFrame) -> None:
+        """Pass on the messages of a frame that is otherwise unusable, so that a halt takes effect at once."""
+        for received in frame.remarks:
+            if received.topic not in RESERVED:
+                self._components.hear(frame.sender, frame.tick, received.message)
 
     def _note_format(self, data: bytes, frame: DecodedFrame | None, tick: int) -> None:
         """Remember a frame of another release, whose sender cannot read this robot's frames."""
@@ -156,10 +183,15 @@ class Transceiver:
             own = (packed(Trails((Trail(self._own, tick + 1, x, y, z, tail, body.extra_error, body.adrift),))), *own)
         if neighbours.bounds.reports:
             own = (*own, *neighbours.bounds.note((self._own,)))
+        entries: tuple[Raw, ...] = ()
+        if self._territories.is_used:
+            digest, entries = self._territories.table.notes()
+            own = (*own, *digest)
         behaviour, spare = note(topic, decision.note), self.world.spare(tick)
         if self._views is not None and not spare and shield.admitted and body.off is None and not body.away:
             spare = self._views.note(min(neighbours.places.distance[: neighbours.places.count]))
-        return self._security.seal(build(beacon, own, behaviour, neighbours, self._components, self._room, spare))
+        frame = build(beacon, own, behaviour, neighbours, self._components, self._room, spare, entries)
+        return self._security.seal(frame)
 
     def stop(self, hold: Hold | None) -> Hold | None:
         """Return why the robot must stop, given a stop for lack of frames, whose cause may not be the radio."""

@@ -150,6 +150,8 @@ class SortieControl:
         self.stops = False  # command zero velocity instead of tracking the setpoint
         self.is_forced = False  # the robot may move although it is cut off, because it must land
         self.uncontrolled = False  # the vehicle has moved without the safety filter, and has not rejoined since
+        self.awaits_territory = False  # its return waits until it has claimed or released one
+        self.is_left_behind = False  # the robots that go home would leave it without a quorum, so it returns too
         self.cause: Hold | None = None  # reason for the current return or landing
 
     def control(self) -> VehicleControl:
@@ -192,6 +194,29 @@ class SortieControl:
     def has_goal(self) -> bool:
         """Whether the robot climbs after its take-off, returns or lands."""
         return self._landing is not None or self.life.climbs
+
+    @property
+    def pad(self) -> tuple[float, float] | None:
+        """The point that ``home`` returns to, m."""
+        return self._pad
+
+    @property
+    def homeward(self) -> tuple[float, float] | None:
+        """The `pad`, while the robot is on its way there."""
+        return self._pad if self._landing is not None and self._landing.returns else None
+
+    @property
+    def has_landed(self) -> bool:
+        """Whether the robot has come to rest, so that it needs no more space than it occupies."""
+        return self._is_down or self.vehicle.state in ON_GROUND or self.life.state is LifeState.LANDED
+
+    @property
+    def lands_if_cut_off(self) -> bool:
+        return self.vehicle.state is LifeState.IN_SWARM and not self.has_landed
+
+    def way_to(self, here: Array, place: tuple[float, float]) -> float:
+        """Return the length of the path around the obstacles to a point, m."""
+        return self._site.way_to(here, place)
 
     @property
     def unpowered(self) -> bool:
@@ -297,6 +322,7 @@ class SortieControl:
             return
         inputs.forced, inputs.low, inputs.released = Descent.NONE, False, False
         self._endurance.reset()
+        self.is_left_behind = False
         if self.life.motors == "armed":
             here = context.neighbours.here
             self._pad, self.ground = (here.x, here.y), min(here.z, here.w, self._config.vehicle.height)
@@ -325,7 +351,7 @@ class SortieControl:
         if tick % self._rate == 0 and charge is not None and config.battery_reserve is not None:
             way = 0.0 if self._pad is None else self._site.way_to(context.reference, self._pad)
             self._endurance.update(tick * config.period, charge, way, context.neighbours.here.z)
-        returns = self._endurance.must_return or self._active_orders.is_finished
+        returns = self._endurance.must_return or self._active_orders.is_finished or self.is_left_behind
         inputs.forced = Descent.HOME if returns else Descent.NONE
         drained = charge is not None and config.battery_reserve is not None and charge <= config.battery_reserve
         must_land = inputs.unfit is not None and inputs.unfit.reason in (Reason.MISPLACED, Reason.LEFT)
@@ -350,7 +376,7 @@ class SortieControl:
         elif not life.released and life.state not in _NOT_LANDING:
             if landing is None or (landing.descent is not life.descent and landing.phase is LandingPhase.APPROACH):
                 landing = self._landing = self._begin_landing(context)
-            landing.advance(context, inputs, cut_off)
+            landing.advance(context, inputs, cut_off, self.awaits_territory)
             self.is_forced, inputs.arrived = landing.is_forced, not landing.returns
             inputs.released = landing.gives_up or landing.phase is LandingPhase.DOWN
 
@@ -369,6 +395,8 @@ class SortieControl:
             self.cause = Hold(Reason.VEHICLE, f"{what}: the vehicle does not follow commands")
         elif active_orders.is_finished and descent is Descent.HOME and not self._endurance.must_return:
             self.cause = Hold(Reason.FINISHED, f"{what}: its work is done")
+        elif self.is_left_behind and not self._endurance.must_return:
+            self.cause = Hold(Reason.NO_QUORUM, f"{what}: the majority has left")
         else:
             self.cause = self._inputs.unfit or Hold(Reason.LOW_BATTERY, f"{what}: low battery")
         landing = Landing(self._config, self._geofence, self._site, descent, (x, y, z), self.ground, self.top)

@@ -70,10 +70,10 @@ class Landing:
         self.gives_up = False  # the autopilot must land without a reserved column
         site.aim(place[0], place[1])
 
-    def advance(self, context: TickContext, inputs: LifeCycleInputs, cut_off: bool) -> None:
-        """Advance by one tick."""
+    def advance(self, context: TickContext, inputs: LifeCycleInputs, cut_off: bool, awaits: bool = False) -> None:
+        """Advance by one tick. While a return `awaits` a territory, its timeouts do not run."""
         here, in_control = context.neighbours.here, inputs.vehicle is None or inputs.vehicle is LifeState.IN_SWARM
-        waits = self.returns and inputs.forced is Descent.NONE and (cut_off or not in_control)
+        waits = self.returns and (awaits or (inputs.forced is Descent.NONE and (cut_off or not in_control)))
         if context.tick % self._config.rate == 0 and not (
             waits or (inputs.halted and inputs.forced is not Descent.HERE)
         ):

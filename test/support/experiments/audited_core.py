@@ -11,11 +11,11 @@ import swarm_consensus
 
 PACKAGE = Path(swarm_consensus.__file__).parent
 # line of sight, scans, people, the margin beside walls, and a fleet that changes
-BEYOND_S2 = ("sight/*", "sensing/*", "link_obstruction", "plane", "tangents", "wall_margin", "ledger")
+BEYOND_S2 = ("sight/*", "sensing/*", "link_obstruction", "plane", "tangents", "wall_margin", "ledger", "territor*")
 PROTOCOLS = (  # the parts of these guarantees that keep state on a disk or in the map, and the rule for the motors
     "robot/admission/membership",
     "robot/admission/ledger_*",
-    "robot/admission/unheard",
+    "robot/admission/territory_store",
     "robot/peers/link_sight",
     "robot/sortie/life_cycle",
 )

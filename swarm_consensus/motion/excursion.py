@@ -1,0 +1,79 @@
+"""How a behaviour or a system takes its robot out of radio range."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from enum import Enum
+
+import shapely
+
+
+class ExcursionPhase(str, Enum):
+    TOGETHER = "together"  # the robot moves under the motion lease, and keeps its links
+    CLAIMING = "claiming"  # it stands until the others have granted its territory, and know that it leaves
+    APART = "apart"  # it follows its mission inside the territory
+    RETURNING = "returning"  # it goes back to where it left, and waits there until it has released the territory
+
+
+@dataclass(frozen=True, slots=True)
+class ExcursionPlan:
+    """The arguments of `Excursion.request`."""
+
+    area: shapely.Geometry
+    duration: float
+    partly: bool = False
+    is_urgent: bool = False
+
+
+class Excursion:
+    """One robot's wish to leave, and what has become of it. The robot claims, returns in time and releases by itself.
+
+    Attributes
+    ----------
+    longest
+        ``control.apart_s``; 0 if robots stay connected.
+    plan
+        The request in force. It ends with `finish`, with a refusal, and when the robot must return.
+    area
+        Where the setpoint may go while the robot holds a territory, m; else empty.
+    closed
+        The other robots' territories and claims, m. The path planner knows both.
+    time_left
+        Until the robot must turn back, s.
+    is_held_back
+        For some seconds, links have kept the robot from its goal.
+    refusal
+        Why the last request failed; '' if it did not.
+    """
+
+    def __init__(self, longest: float = 0.0) -> None:
+        self.longest, self.phase = longest, ExcursionPhase.TOGETHER
+        self.plan: ExcursionPlan | None = None
+        self.area: shapely.Geometry = shapely.Polygon()
+        self.closed: shapely.Geometry = shapely.Polygon()
+        self.time_left, self.is_held_back, self.refusal = math.inf, False, ""
+
+    def request(
+        self, area: shapely.Geometry, duration: float = math.inf, *, partly: bool = False, is_urgent: bool = False
+    ) -> None:
+        """Ask for a territory; ignored unless the robot is TOGETHER.
+
+        Parameters
+        ----------
+        area
+            The points, lines or polygons that the setpoint must reach, m. The clearance and a way there are added.
+        duration
+            From now until the robot is back, s; at most `longest`.
+        partly
+            Any part of the area will do, if other robots or their territories take the rest.
+        is_urgent
+            The trip ranks above connectivity, and `longest` does not apply.
+        """
+        if self.phase is ExcursionPhase.TOGETHER and (self.longest or is_urgent):
+            duration = duration if is_urgent else min(duration, self.longest)
+            self.plan, self.refusal = ExcursionPlan(area, duration, partly, is_urgent), ""
+
+    def finish(self) -> None:
+        """Withdraw the request. A robot that has left returns."""
+        self.plan = None

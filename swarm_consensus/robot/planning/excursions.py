@@ -1,0 +1,285 @@
+"""Carries out a robot's excursions: it claims a territory, leaves, returns in time, and releases the territory.
+
+Behaviours and systems ask through `Excursion`. Three excursions need no request: to a goal beyond the links, the way
+home, and that of a drone which the others would leave without a quorum. All of this only proposes; the guarantees rest
+on `Territories`.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+import numpy as np
+import shapely
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.excursion import ExcursionPhase, ExcursionPlan
+from swarm_consensus.network.frame import unpack_ids
+from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.admission.interface import Admission
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.robot.planning.territory_shapes import TerritoryShapes
+from swarm_consensus.robot.plugins.components import Components
+from swarm_consensus.robot.sortie.control import SortieControl
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.ledger import Stage
+from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.territories import Territories
+from swarm_consensus.safety.territory import Tenure, Territory
+
+PACE: Final = 0.6  # share of its speed limit at which a robot expects to return
+SPARE_S: Final = 5.0  # before its deadline, at which it plans to be back
+_HELD_S: Final = 3.0  # for which links hold a robot back before it asks for a territory
+_CLAIM_S: Final = 4.0  # beyond `lost_after_s`, after which it withdraws a claim; also the pause before the next one
+_NARROW_S: Final = 5.0  # between two releases of the corridor behind it
+_STUCK_S: Final = 20.0  # without progress on its way back, after which it releases the territory wherever it can
+_THERE: Final = 0.15  # m
+_NEAR: Final = 0.9  # share of a link's maximum length, at which it certainly forms
+_CLAIMING: Final = Hold(Reason.PARTING, "waiting for the others to grant its territory")
+_REJOINING: Final = Hold(Reason.PARTING, "waiting for a majority, to release its territory")
+RETURNING: Final = Hold(Reason.PARTING, "returning to the others")
+
+
+class ExcursionControl:
+    """Call `observe` in each tick, after the life cycle. It sets `hold`, and `goal`, (3,) m, for the way back."""
+
+    def __init__(
+        self,
+        config: AgentConfig,
+        territories: Territories,
+        neighbours: Neighbours,
+        planner: PathPlanner,
+        sortie: SortieControl,
+        orders: ActiveOrders,
+        systems: Components,
+        admission: Admission,
+    ) -> None:
+        self._config, self._excursion, self._territories = config, planner.excursion, territories
+        self._shapes = TerritoryShapes(config, neighbours, planner)
+        self._planner, self._sortie, self._orders, self._systems = planner, sortie, orders, systems
+        self._admission, self._rate, self._speed = admission, config.rate, config.roster[config.index].speed
+        self.hold: Hold | None = None
+        self.goal: Array | None = None
+        self._automatic: ExcursionPlan | None = None  # the last plan that nobody has requested
+        self._behaviour = orders.task.behaviour  # under which the plan was made
+        self._since = self._retry = 0  # ticks: of the last change of phase, and from which it may claim again
+        self._watched: tuple[int, float, int] | None = None  # tick, distance to the goal, m, and ticks held by links
+        self._best = (math.inf, 0)  # m, the shortest way back so far, and the tick at which it was found
+        self._partners: list[int] = []  # to which it had links when it left
+        self._borders: list[object] = []  # that the planner knows
+
+    def observe(self, now: TickContext) -> None:
+        excursion, territories = self._excursion, self._territories
+        if not (
+            territories.is_used or excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery
+        ):
+            return
+        self.hold, self.goal, own = None, None, territories.own
+        self._mind_borders(now)
+        if self._orders.task.behaviour != self._behaviour:
+            self._behaviour, excursion.plan = self._orders.task.behaviour, None
+        if own is None or (own.tenure is Tenure.RELEASED and not territories.is_pending):
+            self._regroup(now, own)
+        elif own.tenure is Tenure.CLAIMED:
+            self._await_grant(now, own)
+        elif own.tenure is Tenure.HELD and territories.table.entries[own.robot].tenure is Tenure.CLAIMED:
+            self.hold = _CLAIMING  # until its disk has the grant
+        elif territories.holds:
+            self._work_apart(now, own)
+        else:  # it has started with an old territory, or is outside it, or waits for its release to be acknowledged
+            excursion.plan = None
+            self._enter(ExcursionPhase.RETURNING, now.tick)
+            self.hold = _REJOINING
+            territories.release()
+        self._sortie.awaits_territory = self.hold is _CLAIMING or (self.goal is not None and not self._is_stuck(now))
+
+    def _enter(self, phase: ExcursionPhase, tick: int) -> None:
+        if phase is not self._excursion.phase:
+            self._excursion.phase, self._since, self._watched, self._best = phase, tick, None, (math.inf, tick)
+            self._excursion.is_held_back, self._excursion.time_left = False, math.inf
+
+    def _mind_borders(self, now: TickContext) -> None:
+        """Tell the planner of changed territories, and apply the word of ``swarm fleet away``."""
+        territories, excursion, fleet = self._territories, self._excursion, self._admission.fleet
+        for robot, entry in territories.table.entries.items() if now.tick % self._rate == 0 else ():
+            is_removed = robot < len(fleet.seats) and fleet.stage(robot) is Stage.AWAY and fleet.seats[robot].seated
+            if entry.rings and is_removed and not fleet.seats[robot].pending:
+                territories.revoke(robot, entry.number)
+        if [territories.holds, *territories.borders.values()] == self._borders:
+            return
+        self._borders, own = [territories.holds, *territories.borders.values()], territories.own
+        others = [border.closed for robot, border in territories.borders.items() if robot != self._config.index]
+        excursion.closed = closed = shapely.union_all([shapely.Polygon(), *others])
+        excursion.area = shapely.Polygon()
+        if own is not None and territories.holds:
+            excursion.area, closed = self._shapes.inner(own.shape), self._outside(own.shape)
+        self._planner.close(closed, self._shapes.clearance)
+
+    def _outside(self, shape: shapely.Polygon) -> shapely.Geometry:
+        return shapely.Polygon(self._config.fence).union(shape).envelope.buffer(1.0).envelope.difference(shape)
+
+    # Before it leaves
+
+    def _stay_together(self, now: TickContext) -> None:
+        excursion, home, task = self._excursion, self._sortie.homeward, self._orders.task
+        aim = self._systems.aim()
+        goal = task.goal if aim is None else aim
+        self._watch_links(now, home or (None if goal is None else (float(goal[0]), float(goal[1]))))
+        if now.tick < self._retry or not self._territories.is_ready or self._sortie.hold() is not None:
+            return
+        if home is not None:
+            excursion.plan = None
+        if excursion.plan is None:
+            excursion.plan = self._automatic = self._own_plan(now, home, task.goal if aim is None else None)
+        if excursion.plan is not None and self._claim(now, excursion.plan):
+            self._enter(ExcursionPhase.CLAIMING, now.tick)
+            self.hold = _CLAIMING
+
+    def _watch_links(self, now: TickContext, goal: tuple[float, float] | None) -> None:
+        """Note whether links leave the robot less than a third of its speed towards a goal, m."""
+        is_tied = any(limit.kind in ("link", "sight") for limit in now.active)
+        if goal is None or (self._watched is None and not is_tied):
+            self._watched, self._excursion.is_held_back = None, False
+            return
+        since, distance, tied = self._watched or (now.tick, self._sortie.way_to(now.reference, goal), 0)
+        self._watched = since, distance, tied + is_tied
+        if now.tick - since >= _HELD_S * self._rate:
+            left = self._sortie.way_to(now.reference, goal)
+            is_slow = distance - left < min(self._speed * _HELD_S, left) / 3.0 and left > 1.0
+            self._excursion.is_held_back = is_slow and 4 * tied > now.tick - since
+            self._watched = (now.tick, left, 0) if tied else None
+
+    def _own_plan(self, now: TickContext, home: tuple[float, float] | None, goal: Array | None) -> ExcursionPlan | None:
+        excursion, sortie = self._excursion, self._sortie
+        leavers = [each for each in self._territories.table.entries.values() if each.rings]
+        if leavers and sortie.lands_if_cut_off and not self._leave_a_quorum(now):
+            due = max([each.due for each in leavers])
+            sortie.is_left_behind = sortie.is_left_behind or due <= now.tick
+            if sortie.is_left_behind and home is None:  # from the next tick on it is homeward
+                return None
+            place = shapely.Point(home or now.here.numbers[:2])
+            return ExcursionPlan(place, math.inf if home else (due - now.tick) / self._rate, is_urgent=True)
+        if not excursion.is_held_back:
+            return None
+        if home is not None:
+            return ExcursionPlan(shapely.Point(home), math.inf, is_urgent=True)
+        if goal is None or self._behaviour != "go_to" or not self._orders.cruises:
+            return None
+        way = sortie.way_to(now.reference, (float(goal[0]), float(goal[1])))
+        is_near = way / self._speed + way / (PACE * self._speed) + SPARE_S < excursion.longest
+        return ExcursionPlan(shapely.Point(goal[:2]), excursion.longest) if is_near else None
+
+    def _leave_a_quorum(self, now: TickContext) -> bool:
+        leavers = sum([1 << each.robot for each in self._territories.table.entries.values() if each.rings])
+        return now.neighbours.liveness.is_quorum(now.neighbours.liveness.present & ~leavers)
+
+    def _claim(self, now: TickContext, plan: ExcursionPlan) -> bool:
+        excursion, pad = self._excursion, self._sortie.pad if self._sortie.lands_if_cut_off else None
+        shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad)
+        due = now.tick + round(plan.duration * self._rate) if math.isfinite(plan.duration) else 0
+        if shape is None and plan is self._automatic and not self._leave_a_quorum(now):  # better than being cut off
+            shape = self._shapes.around(shapely.Point(now.here.numbers[:2]), False, excursion.closed)
+        if shape is not None and self._territories.claim(shape, due):
+            return True
+        self._refuse(now, "other robots, their territories or walls are in the way")
+        return False
+
+    def _refuse(self, now: TickContext, why: str) -> None:
+        self._excursion.plan, self._excursion.refusal = None, why
+        self._retry = now.tick + round(_CLAIM_S * self._rate)
+        self._territories.release()
+
+    def _await_grant(self, now: TickContext, own: Territory) -> None:
+        """Draw the claim again around robots that have come into it, and around the claims of lower indices."""
+        plan, territories, self.hold = self._excursion.plan, self._territories, _CLAIMING
+        if plan is None:
+            territories.release()
+        elif now.tick - self._since > self._config.lost_after + _CLAIM_S * self._rate:
+            self._refuse(now, "the others have not granted the territory")
+        elif now.tick - own.tick >= self._rate * (1.0 + own.robot % 4 / 4.0):
+            others = [(robot, territories.table.entries.get(robot)) for robot in territories.obstacles(own.shape)]
+            if any(each is None or each.tenure is not Tenure.CLAIMED or robot < own.robot for robot, each in others):
+                self._claim(now, plan)
+
+    # With a territory
+
+    def _work_apart(self, now: TickContext, own: Territory) -> None:
+        excursion, home, goal = self._excursion, self._sortie.homeward, self._orders.task.goal
+        if excursion.phase is ExcursionPhase.CLAIMING and self._lingers(now, own):
+            self.hold = _CLAIMING
+            return
+        self._partners = sorted(unpack_ids(own.links))
+        if excursion.phase is not ExcursionPhase.RETURNING:
+            self._enter(ExcursionPhase.APART, now.tick)
+        is_down = self._admission.leaves is not None or self._sortie.has_landed
+        goes_home = home is not None and excursion.area.distance(shapely.Point(home)) < _THERE
+        plan = excursion.plan
+        if plan is not None and plan is self._automatic and not plan.is_urgent:
+            is_same = goal is not None and plan.area.distance(shapely.Point(goal[:2])) < _THERE
+            excursion.plan = plan if is_same else None
+        if is_down or goes_home or not own.due:
+            self._leave_for_good(now, own, home if goes_home else None, is_down)
+        elif not self._sortie.has_goal or home is not None:
+            self._return_in_time(now, own, home is not None)
+
+    def _lingers(self, now: TickContext, own: Territory) -> bool:
+        """Return whether the robots near it still need it: to learn that it leaves, or as voters for their claims."""
+        known, entries, waited = now.neighbours, self._territories.table.entries, now.tick - own.tick
+        present = [robot for robot in range(len(self._config.roster)) if known.liveness.present >> robot & 1]
+        stayers = [robot for robot in present if robot not in entries or entries[robot].tenure is not Tenure.HELD]
+        strands = not self._leave_a_quorum(now) and any(self._config.roster[robot].flies for robot in stayers)
+        is_needed = strands or any(each.tenure is Tenure.CLAIMED for each in entries.values())
+        return waited < self._config.max_age + (self._config.lost_after + _CLAIM_S * self._rate) * is_needed
+
+    def _leave_for_good(
+        self, now: TickContext, own: Territory, home: tuple[float, float] | None, is_down: bool
+    ) -> None:
+        """Give up the way that is behind the robot, and at its end all but the place where it stands."""
+        self._excursion.plan, sortie = None, self._sortie
+        is_over = is_down or not sortie.has_goal or (self._orders.halted is not None and home is None)
+        if is_over and self._territories.release():
+            return
+        is_due = now.tick - own.tick >= (self._rate if is_down else _NARROW_S * self._rate)
+        if is_due and now.tick % self._rate == 0 and (is_down or home is not None):
+            shape = self._shapes.ahead(own.shape, None if is_down else home)
+            if shape is not None and shape.area < 0.8 * own.shape.area:
+                self._territories.narrow(shape)
+
+    def _return_in_time(self, now: TickContext, own: Territory, must_return: bool) -> None:
+        excursion, (x, y, z) = self._excursion, own.return_place
+        if now.tick % self._rate == 0 or excursion.time_left == math.inf:
+            way = self._planner.distance(now.reference, np.array((x, y, z)))
+            excursion.time_left = (own.due - now.tick) / self._rate - way / (PACE * self._speed) - SPARE_S
+            self._best = (way, now.tick) if way < self._best[0] - _THERE else self._best
+        if excursion.phase is ExcursionPhase.APART and (
+            excursion.plan is None or excursion.time_left <= 0 or must_return
+        ):
+            excursion.plan = None
+            self._enter(ExcursionPhase.RETURNING, now.tick)
+        if excursion.phase is ExcursionPhase.RETURNING:
+            self.goal = np.array((x, y, z))
+            if math.dist(now.here.numbers[:2], (x, y)) < _THERE or self._is_stuck(now):
+                self._territories.release()
+
+    def _regroup(self, now: TickContext, own: Territory | None) -> None:
+        """Approach the robots to which it had links, since a link that was taut does not form again by itself."""
+        known, waited = now.neighbours, 0 if own is None else now.tick - own.tick
+        self._partners = [each for each in self._partners if each in known.living and not known.links.holds[each]]
+        far = [
+            each
+            for each in self._partners
+            if known.places.far[each] + known.places.rho[each] > _NEAR * known.range[each]
+        ]
+        if self._partners and waited < (_STUCK_S * self._rate if far else 3 * self._config.max_age):
+            self.goal = now.reference.copy()
+            self.goal[:2] = known.positions(far[:1])[0, :2] if far else self.goal[:2]
+        else:
+            self._partners = []
+            self._enter(ExcursionPhase.TOGETHER, now.tick)
+            self._stay_together(now)
+
+    def _is_stuck(self, now: TickContext) -> bool:
+        return now.tick - self._best[1] > _STUCK_S * self._rate

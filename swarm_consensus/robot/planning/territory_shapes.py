@@ -1,0 +1,103 @@
+"""Draws the polygon that a robot claims: the places that it must reach, and corridors to them past all others."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+import numpy as np
+import shapely
+
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.safety.filter import CLEARANCE
+from swarm_consensus.safety.territory import CORNERS, footprint, segment_of
+
+_GAP: Final = 0.03  # m from what the polygon must not touch, for the rounding to centimetres
+_PIECES: Final = 16  # of an area, to each of which a corridor is planned
+
+
+class TerritoryShapes:
+    def __init__(self, config: AgentConfig, neighbours: Neighbours, planner: PathPlanner) -> None:
+        me = config.roster[config.index]
+        self._config, self._neighbours, self._planner = config, neighbours, planner
+        self.clearance = footprint(me) + CLEARANCE  # m, from the setpoint to the border
+        # m, to each side of a path; a robot with a scanner must get past what is not on the map
+        self._leeway = max(0.5 * self.clearance, 0.5) * (3.0 if me.sees else 1.0)
+
+    def inner(self, shape: shapely.Geometry) -> shapely.Geometry:
+        """Return where the setpoint may go in a territory."""
+        return shape.buffer(-self.clearance, quad_segs=4)
+
+    def around(
+        self, area: shapely.Geometry, partly: bool, closed: shapely.Geometry, home: tuple[float, float] | None = None
+    ) -> shapely.Polygon | None:
+        """Return a territory for an area, or None if there is none.
+
+        If possible it includes the way to `home`, and leaves the other robots' homes free. All are in m.
+        """
+        config, known, places = self._config, self._neighbours, self._neighbours.places
+        robots = [
+            _wider(segment_of(places.span(robot).other), known.footprint(robot) + places.rho[robot] * is_lost + _GAP)
+            for robot in known.placed
+            for is_lost in [robot in known.lost]
+        ]
+        taken = shapely.union_all([closed.buffer(_GAP, join_style="mitre"), *robots])
+        others = [peer for index, peer in enumerate(config.roster) if index != config.index and peer.flies]
+        pads = [_wider(shapely.Point(peer.home[:2]), footprint(peer) + 0.3) for peer in others if peer.home]
+        avoided, homes = shapely.union_all([taken, *pads]), [] if home is None else [shapely.Point(home)]
+        for blocked, extra in dict.fromkeys([(avoided, (*homes,)), (avoided, ()), (taken, ())]):
+            shape = self._joined(area, partly, blocked, extra)
+            if shape is not None:
+                return shape
+        return None
+
+    def _joined(
+        self, area: shapely.Geometry, partly: bool, blocked: shapely.Geometry, extra: Sequence[shapely.Point]
+    ) -> shapely.Polygon | None:
+        here, width = segment_of(self._neighbours.here), self.clearance + self._leeway
+        free = area.difference(_wider(blocked, self.clearance + _GAP)) if partly else area
+        start, paths = self._neighbours.here.points[0][:2], self._planner.past(blocked, self.clearance + 3.0 * _GAP)
+        stops = sorted(shapely.get_parts(free).tolist(), key=here.distance)[:_PIECES]
+        ends = [shapely.get_coordinates(shapely.shortest_line(each, here))[0] for each in (*stops, *extra)]
+        ways = [paths.way(start, end) for end in ends if paths.leads(start, end) or not partly]
+        lines = shapely.union_all([here, *[shapely.LineString(way) for way in ways if np.ptp(way, axis=0).any()]])
+        margin = self.clearance + _GAP if partly else width
+        shape = self._own_part(_wider(free, margin).union(_wider(lines, width)).difference(blocked))
+        if shape is None or free.is_empty:
+            return None
+        inner = [part.buffer(_GAP) for part in shapely.get_parts(self.inner(shape))]
+        reached = shapely.union_all([part for part in inner if part.intersects(here)])
+        is_enough = reached.intersects(free) if partly else reached.covers(free)
+        return shape if is_enough and all(reached.covers(each) for each in extra) else None
+
+    def ahead(self, shape: shapely.Polygon, goal: tuple[float, float] | None) -> shapely.Polygon | None:
+        """Return the part of a territory that the robot needs on its way to a goal, m, or to stay where it is."""
+        here = self._neighbours.here
+        way = [] if goal is None else [shapely.LineString(self._planner.way(here.points[0][:2], np.array(goal)))]
+        needed = _wider(shapely.union_all([segment_of(here), *way]), self.clearance + 2.0 * self._leeway)
+        return self._own_part(needed.intersection(shape.buffer(-0.5 * _GAP, join_style="mitre")))
+
+    def _own_part(self, shape: shapely.Geometry) -> shapely.Polygon | None:
+        """Return the polygon of a shape that contains the robot, reduced from inside until the radio can carry it."""
+        here = segment_of(self._neighbours.here)
+        near = _wider(here, self.clearance + _GAP).intersection(shape)
+        for tolerance in (0.0, *[0.05 * 2.0**step for step in range(8)]):
+            reduced = (
+                shape.buffer(-tolerance, join_style="mitre").simplify(tolerance).union(near) if tolerance else shape
+            )
+            for part in shapely.get_parts(reduced.simplify(0.002)).tolist():
+                rings = shapely.get_rings(part)
+                if (
+                    part.contains(here)
+                    and 0 < len(rings) <= 8
+                    and shapely.count_coordinates(part) <= CORNERS + len(rings)
+                ):
+                    return part
+        return None
+
+
+def _wider(shape: shapely.Geometry, distance: float) -> shapely.Geometry:
+    """Return a polygon with few corners that contains all points within a distance of a shape, m."""
+    return shape.buffer(1.09 * distance, quad_segs=2)  # 1 / cos(22.5 degrees), and a little more

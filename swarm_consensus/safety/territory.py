@@ -1,0 +1,111 @@
+"""A territory: a polygon that contains one robot's body, and no other robot, at any altitude.
+
+Its border is a fence for its holder and a wall for all others. Each robot keeps its own clearance from the border, so
+two robots on different sides of it are separated as in S2, whatever they know of each other.
+"""
+
+from __future__ import annotations
+
+from enum import IntEnum
+from functools import lru_cache
+from typing import Annotated, Final, TypeAlias
+
+import msgspec
+import numpy as np
+import shapely
+from msgspec import Meta
+
+from swarm_consensus.network.frame import Anchor, Bitmap, Count, Index
+from swarm_consensus.safety.config import Peer
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.obstacles import convex_pieces
+from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.safety.walls import WallPiece, keep_clear
+
+CORNERS: Final = 48  # of a territory, including those of its holes
+Ring: TypeAlias = Annotated[tuple[Annotated[int, Meta(ge=-(10**9), le=10**9)], ...], Meta(max_length=2 * CORNERS)]
+Rings: TypeAlias = Annotated[tuple[Ring, ...], Meta(max_length=8)]  # the outline, then the holes; x and y in turn, cm
+
+
+class Tenure(IntEnum):
+    """The stages of one claim, in order."""
+
+    CLAIMED = 0  # the others stay out; the claimant still needs its motion lease
+    HELD = 1  # the holder moves inside without a lease
+    REVOKED = 2  # an operator has said that the holder is off the site
+    RELEASED = 3  # by the holder
+
+
+class Territory(msgspec.Struct, array_like=True, frozen=True, gc=False):
+    """One robot's latest claim. `place` and `tail` are its segment, mm: at `tick`, or while HELD where it left."""
+
+    robot: Index
+    number: Count  # of the claim
+    tenure: Tenure
+    tick: Count  # of the last change
+    place: Anchor
+    tail: Anchor
+    rings: Rings = ()  # empty once it is REVOKED or RELEASED
+    due: Count = 0  # tick by which the holder is back at `place`; 0: it does not return
+    links: Bitmap = b""  # the robots that keep their links to `place` until then
+
+    def is_newer(self, known: Territory | None) -> bool:
+        return known is None or msgspec.structs.astuple(self) > msgspec.structs.astuple(known)
+
+    @property
+    def return_place(self) -> tuple[float, float, float]:
+        """`place` in m."""
+        return 0.001 * self.place[0], 0.001 * self.place[1], 0.001 * self.place[2]
+
+    @property
+    def shape(self) -> shapely.Polygon:
+        """The polygon, m; empty if `rings` do not describe a valid one."""
+        return shape_of(self.rings)
+
+
+@lru_cache(maxsize=512)
+def shape_of(rings: Rings) -> shapely.Polygon:
+    if not 0 < sum(map(len, rings)) <= 2 * CORNERS or any(len(ring) % 2 or len(ring) < 6 for ring in rings):
+        return shapely.Polygon()
+    outline, *holes = [0.01 * np.array(ring, dtype=float).reshape(-1, 2) for ring in rings]
+    shape = shapely.Polygon(outline, holes)
+    shapely.prepare(shape)
+    return shape if shape.is_valid else shapely.Polygon()
+
+
+def rings_of(shape: shapely.Polygon) -> Rings:
+    """Round a polygon, m, for the radio."""
+    corners = [np.round(100.0 * shapely.get_coordinates(ring)[:-1]) for ring in shapely.get_rings(shape)]
+    return tuple([tuple(ring.astype(int).ravel().tolist()) for ring in corners])
+
+
+def footprint(peer: Peer) -> float:
+    """Return the horizontal distance from a robot's segment within which its body stays, m."""
+    return peer.radius + peer.reach + peer.localisation[0]
+
+
+def segment_of(robot: RobotPlace) -> shapely.Geometry:
+    """Return a robot's segment in the plane."""
+    ends = [(robot.x, robot.y), (robot.u, robot.v)]
+    return shapely.Point(ends[0]) if ends[0] == ends[1] else shapely.LineString(ends)
+
+
+class Border:
+    """The constraints that keep a robot inside a polygon, or outside it."""
+
+    def __init__(self, shape: shapely.Polygon, limit: Limit, inside: bool) -> None:
+        self.closed = shape.envelope.buffer(1.0, join_style="mitre").difference(shape) if inside else shape
+        shapely.prepare(self.closed)
+        self._shape, self._inside, self.limit = shape, inside, limit
+        outlines = [shapely.get_coordinates(piece)[:-1].tolist() for piece in convex_pieces(self.closed)]
+        self._pieces = [WallPiece([(x, y) for x, y in corners], np.inf, limit) for corners in outlines]
+
+    def is_crossed(self, segment: shapely.Geometry) -> bool:
+        """Return whether any point of a segment is on the border or on its wrong side."""
+        return bool(not self._shape.contains_properly(segment) if self._inside else self._shape.intersects(segment))
+
+    def keep(self, into: Constraints, own: RobotPlace, clearance: float, horizon: float, gain: float) -> None:
+        """Add the constraints for a segment that has not crossed; the arguments are those of `FreeSpace.keep_clear`."""
+        if shapely.dwithin(self.closed, segment_of(own), clearance + horizon):
+            keep_clear(self._pieces, into, own, clearance, clearance + horizon, gain)
