@@ -230,7 +230,7 @@ class ExcursionControl:
         known, entries, waited = now.neighbours, self._territories.table.entries, now.tick - own.tick
         present = [robot for robot in range(len(self._config.roster)) if known.liveness.present >> robot & 1]
         stayers = [robot for robot in present if robot not in entries or entries[robot].tenure is not Tenure.HELD]
-        strands = not self._leave_a_quorum(now) and any(self._config.roster[robot].flies for robot in stayers)
+        strands = not self._leave_a_quorum(now) and any(robot != self._orders.task.base for robot in stayers)
         is_needed = strands or any(each.tenure is Tenure.CLAIMED for each in entries.values())
         return waited < self._config.max_age + (self._config.lost_after + _CLAIM_S * self._rate) * is_needed
 
