@@ -78,7 +78,7 @@ class Agent:
         pose = tracking.observe(given, admission.started)
         notes = robot.radio.receive(given.frames, tick, robot.guidance.arbiter.topic)
         sortie.vehicle.observe(given, pose)
-        is_apart = robot.neighbours.is_apart  # it may go on after a restart, without being admitted
+        is_apart = robot.neighbours.is_apart and admission.started  # after a restart it goes on without admission
         if (
             pose is not None
             and not is_apart

@@ -137,14 +137,15 @@ class PeerTable:
     def readmit(self, robot: int, tick: int, ends: tuple[Anchor, Anchor] | None) -> None:
         """Require a state of a robot from this tick or later; `ends` are its segment then, mm, if it is recent."""
         self._accounted.discard(robot)
-        self._floors[robot], self._is_noted = 0, False
-        if self.newest(robot) < tick:
+        self._floors[robot] = tick if self._floors[robot] >= FOR_EVER else max(self._floors[robot], tick)
+        self._is_noted = False
+        if ends is not None and self.newest(robot) < tick == self._floors[robot]:
+            (x, y, z), (u, v, w) = ends
+            self.places.trail(robot, 0.001 * u, 0.001 * v, 0.001 * w)
+            self._place(robot, tick, 0.001 * x, 0.001 * y, 0.001 * z, ROUNDING)
+            self.lease.last[robot] = max(self.lease.last[robot], tick)
+        elif 0 <= self.newest(robot) < tick:
             self.forget(robot, tick - 2)
-            if ends is not None:
-                (x, y, z), (u, v, w) = ends
-                self.places.trail(robot, 0.001 * u, 0.001 * v, 0.001 * w)
-                self._place(robot, tick, 0.001 * x, 0.001 * y, 0.001 * z, ROUNDING)
-                self.lease.last[robot] = max(self.lease.last[robot], tick)
 
     def update(self, frame: DecodedFrame) -> None:
         """Read an accepted frame: the sender's own state, and the states that it relays."""

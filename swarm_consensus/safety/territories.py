@@ -57,7 +57,8 @@ class Territories:
         self._made: Territory | None = None  # the last entry that this robot has made since its start
         self._resumes = self.own if config.restarted else None  # the entry under which it may go on after a restart
         self._tick = 0
-        self._sent = self._granted = self._known = FOR_EVER  # ticks: its entry was first sent, granted, and known
+        self._sent = self._granted = FOR_EVER  # ticks at which its entry was first sent, and granted by a quorum
+        self._knows: dict[int, int] = {}  # by robot index: a tick at which that robot knew the entry
 
     @property
     def own(self) -> Territory | None:
@@ -128,7 +129,7 @@ class Territories:
                 if entry.tenure in (Tenure.HELD, Tenure.REVOKED):
                     peers.account_for(robot, FOR_EVER if entry.tenure is Tenure.HELD else tick)
                 else:
-                    is_recent = 0 <= tick + _SKEW - entry.tick <= self._config.lost_after
+                    is_recent = peers.liveness.boot - self._config.lost_after <= entry.tick <= tick + _SKEW
                     peers.readmit(robot, min(entry.tick, tick), (entry.place, entry.tail) if is_recent else None)
         self._apply_own()
 
@@ -143,7 +144,7 @@ class Territories:
         own = self.own
         if own is not None and self._applied.get(self._own) is not own:
             self._note_border(own)
-            self._sent = self._granted = self._known = FOR_EVER
+            self._sent, self._granted, self._knows = FOR_EVER, FOR_EVER, {}
             self._peers.is_confined = own.tenure is not Tenure.CLAIMED
             self.is_pending = own.tenure in (Tenure.CLAIMED, Tenure.RELEASED)
 
@@ -184,21 +185,26 @@ class Territories:
         """Return whether every robot that moves under the motion lease knows this robot's entry."""
         lease, entries = self._peers.lease, self.table.entries
         self._sent = min(self._sent, tick + 1)  # the tick of this tick's frame
-        if lease.is_granted(self._sent):
-            self._granted = min(self._granted, tick)
-            silent = [robot for robot in range(len(lease.granted)) if lease.granted[robot] < self._sent]
-            is_unanimous = all(robot in entries and entries[robot].tenure is Tenure.HELD for robot in silent)
-            if is_unanimous or tick > self._granted + self._config.lost_after + _SKEW:
-                self._known = min(self._known, tick)
-        return self._known <= tick
+        for robot in range(len(lease.granted)):
+            if lease.granted[robot] >= self._sent:
+                self._knows.setdefault(robot, tick + _SKEW)
+        if not lease.is_granted(self._sent):
+            return False
+        self._granted = min(self._granted, tick)
+        silent = [robot for robot in range(len(lease.granted)) if robot not in self._knows]
+        is_unanimous = all(robot in entries and entries[robot].tenure is Tenure.HELD for robot in silent)
+        return is_unanimous or tick > self._granted + self._config.lost_after + _SKEW
 
     def obstacles(self, shape: shapely.Polygon) -> list[int]:
         """Return the robots that may be in a polygon, m, or have claimed a part of it."""
         peers, places = self._peers, self._peers.places
         found = [each.robot for each in self.table.latest.values() if each.shape.intersects(shape)]
         for robot in peers.placed:
-            # From a state that is later than its knowledge of the claim, a robot does not come nearer.
-            rho = 0.0 if places.ticks[robot] > self._known + _SKEW else places.rho[robot]
+            rho = places.rho[robot]
+            if places.ticks[robot] > self._knows.get(robot, FOR_EVER):  # it has not come nearer since
+                rho = 0.0
+            elif robot not in self._knows and self._config.roster[robot].flies and not peers.is_stationary(robot):
+                rho += peers.contact[robot]  # it may have to land without a lease
             if shape.distance(segment_of(places.span(robot).other)) < peers.footprint(robot) + rho + _ROUNDING:
                 found.append(robot)
         return [robot for robot in (*found, *peers.unknown, *peers.misplaced) if robot != self._own]

@@ -58,6 +58,8 @@ class TerritoryShapes:
     ) -> shapely.Polygon | None:
         here, width = segment_of(self._neighbours.here), self.clearance + self._leeway
         free = area.difference(_wider(blocked, self.clearance + _GAP)) if partly else area
+        if free.is_empty:
+            return None
         start, paths = self._neighbours.here.points[0][:2], self._planner.past(blocked, self.clearance + 3.0 * _GAP)
         stops = sorted(shapely.get_parts(free).tolist(), key=here.distance)[:_PIECES]
         ends = [shapely.get_coordinates(shapely.shortest_line(each, here))[0] for each in (*stops, *extra)]
@@ -65,7 +67,7 @@ class TerritoryShapes:
         lines = shapely.union_all([here, *[shapely.LineString(way) for way in ways if np.ptp(way, axis=0).any()]])
         margin = self.clearance + _GAP if partly else width
         shape = self._own_part(_wider(free, margin).union(_wider(lines, width)).difference(blocked))
-        if shape is None or free.is_empty:
+        if shape is None:
             return None
         inner = [part.buffer(_GAP) for part in shapely.get_parts(self.inner(shape))]
         reached = shapely.union_all([part for part in inner if part.intersects(here)])
