@@ -14,7 +14,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array, length
-from swarm_consensus.evaluation.judge import Judge, Tell
+from swarm_consensus.evaluation.judge import Judge, Tell, holds_territory
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.scenario import Scenario
@@ -183,7 +183,7 @@ class AssumptionJudge(Judge):
                 continue
             before = self._unseen.pop(robot, {})
             moved = {name: far for name in status.lost if (far := before.get(name, 0.0) + steps.get(name, 0.0))}
-            if moved:
+            if moved and not holds_territory(status, robot):  # a holder relies on its territory alone
                 self._unseen[robot], name = moved, max(moved, key=moved.__getitem__)
                 if steps.get(self._robots[robot].name):
                     self._note(record.time, "A4", robot, f"travel of the lost robot {name} in m", moved[name], 0.0)

@@ -9,7 +9,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
-from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.evaluation.judge import Expectation, Judge, Tell, holds_territory
 from swarm_consensus.evaluation.running import Extreme
 from swarm_consensus.evaluation.stretch import Ends
 from swarm_consensus.graph import components
@@ -84,26 +84,51 @@ class LinkedGroups:
         self._names, self._range, self._attenuation = names, scenario.radio.range_m, scenario.radio.attenuation
         self._walls = [(wall.polygon, wall.height) for wall in blocking(scenario)]
         self._group = np.arange(len(names))
-        self._seen: tuple[object, object] = (None, None)  # the links and the power at the last update
+        self._start_together = scenario.control.starts != "anywhere"
+        self._seen: tuple[object, bytes] = (None, b"")  # the links and the power at the last update
 
     def split(self, record: TickRecord, links: Ends, parts: int) -> Extreme | None:
         """Take a tick's maintained links and the radio graph's number of components; return the split, if any."""
         alive = record.alive
-        if links is not self._seen[0] or alive is not self._seen[1]:
-            self._seen = links, alive
-            joined = (self._group[:, None] == self._group) & alive & alive[:, None]
+        self.update(alive, links)
+        cut_off = self.cut_off(self.parts(record.truth.position, alive), alive) if parts > 1 else ()
+        return Extreme(float(parts), record.time, cut_off) if cut_off else None
+
+    def begin(self, links: Ends) -> None:
+        """Begin in the middle of a run, with these links."""
+        self._group[:] = 0 if self._start_together else self._group
+        self.update(np.ones(len(self._group), dtype=bool), links)
+
+    def update(self, alive: NDArray[np.bool_], links: Ends) -> None:
+        if links is not self._seen[0] or alive.tobytes() != self._seen[1]:
+            self._seen = links, alive.tobytes()
+            joined = self._group[:, None] == self._group
             joined[links[0], links[1]] = joined[links[1], links[0]] = True
-            self._group = _components(joined)
-        if parts <= 1:
-            return None
-        position = record.truth.position
-        linked = (distances(position) <= self._range) & alive & alive[:, None]
+            self._group = _components(joined & alive & alive[:, None])
+
+    def part(self, robot: int, links: Ends) -> None:
+        """Take a robot out of its group, of which only the given links then keep the others together."""
+        others = self._group != self._group[robot]
+        self._group = np.where(others, self._group, -1 - np.arange(len(others)))
+        self._seen = None, b""
+        self.update(np.arange(len(others)) != robot, links)
+
+    def parts(self, position: Array, alive: NDArray[np.bool_]) -> NDArray[np.intp]:
+        """Return each robot's component of the radio graph for positions (n, 3), m."""
+        linked = np.triu((distances(position) <= self._range) & alive & alive[:, None], 1)
         first, second = np.nonzero(linked)
         linked[first, second] = ~cut_by_walls(position[first], position[second], self._walls, self._attenuation)
-        part = _components(linked)
-        eldest = np.unique(self._group, return_index=True)[1]
-        cut_off = np.flatnonzero(part != part[eldest[self._group]]).tolist()
-        return Extreme(float(parts), record.time, tuple(self._names[i] for i in cut_off)) if cut_off else None
+        return _components(linked | linked.T)
+
+    def cut_off(self, part: NDArray[np.intp], among: NDArray[np.bool_]) -> tuple[str, ...]:
+        """Return those of some robots that are in another component than the first of them in their group."""
+        robots = np.flatnonzero(among)
+        _, eldest, group = np.unique(self._group[robots], return_index=True, return_inverse=True)
+        return tuple(self._names[i] for i in robots[part[robots] != part[robots[eldest[group]]]].tolist())
+
+    def joined_to(self, some: NDArray[np.bool_]) -> NDArray[np.bool_]:
+        """Return which robots are in one group with any of some robots."""
+        return np.asarray((self._group[:, None] == self._group[some]).any(axis=1))
 
 
 class SidesJudge(Judge):
@@ -144,6 +169,8 @@ class SidesJudge(Judge):
             if not np.array_equal(side, self._side):
                 self._side, self._anchor = side, position if len(set(side[alive].tolist())) > 1 else None
         if self._anchor is not None and not self.first:
+            apart = [[holds_territory(status, robot)] for robot, status in enumerate(record.status)]
+            self._anchor = np.where(apart, position, self._anchor)  # a holder needs no majority
             moved = np.flatnonzero(alive & (length(position - self._anchor) > self._slack)).tolist()
             movers = {int(self._side[robot]): self._names[robot] for robot in moved}
             if len(movers) > 1:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import numpy as np
@@ -18,10 +18,13 @@ class FrameNetwork(Judge):
     """Links two live robots while each has received a frame from the other within the last `age` ticks.
 
     `age` is the age at which neighbour data becomes stale. A robot that powers up counts as linked for that long.
-    `tell` receives an event when the network partitions and when it reconnects.
+    `tell` receives an event when the network partitions and when it reconnects. `parted` returns the last tick
+    at which robots with territories were out of range, since that is no packet loss.
     """
 
-    def __init__(self, names: Sequence[str], age: int, tell: Tell) -> None:
+    def __init__(
+        self, names: Sequence[str], age: int, tell: Tell, parted: Callable[[], float] = lambda: -np.inf
+    ) -> None:
         count = len(names)
         self._names, self._age, self._tell = names, age, tell
         # tick of the last delivery from row to column; the last index covers all nodes outside the roster
@@ -33,6 +36,7 @@ class FrameNetwork(Judge):
         self._found = Column(dtype=np.int64)  # number of components at each tick
         self._whole, self._most_parts = 0, 0  # ticks with at most one component, and the largest number
         self._changes = Column(1 + count, dtype=np.int64)  # tick, then each robot's component from then, largest first
+        self._parted = parted
         self.first = ""  # time of the first partition and the robots cut off; '' if there was none
 
     def look(self, record: TickRecord) -> None:
@@ -80,7 +84,7 @@ class FrameNetwork(Judge):
         part[record.alive] = np.argsort(np.argsort(-sizes, kind="stable"))[labels]
         if not (self._changes and np.array_equal(self._changes.last[1:], part)):
             self._changes.append(np.append(record.tick, part))
-        if len(sizes) != self._parts and len(sizes) > 1:
+        if len(sizes) != self._parts and len(sizes) > 1 and record.tick > self._parted() + self._age:
             away = np.flatnonzero(record.alive)[labels != sizes.argmax()]
             names = ", ".join([self._names[robot] for robot in away])
             self._tell(record.time, f"packet loss splits the network into {len(sizes)} parts, cut off: {names}")

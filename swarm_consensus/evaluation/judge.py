@@ -10,6 +10,8 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.column import Column
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.safety.territory import Tenure
 from swarm_consensus.simulation.record import TickRecord
 
 Tell: TypeAlias = Callable[[float, str], None]
@@ -39,6 +41,11 @@ class Expectation(msgspec.Struct, frozen=True):
 def at_most(name: str, most: int | None, count: int, detail: str = "") -> list[Expectation]:
     """Return the outcome of an upper bound on a count; nothing if the world file sets no bound."""
     return [] if most is None else [Expectation(name, f"at most {most}", str(count), count <= most, detail)]
+
+
+def holds_territory(status: Status | None, robot: int) -> bool:
+    """Return whether a robot's own status says that it holds a territory."""
+    return status is not None and any(each.robot == robot and each.tenure is Tenure.HELD for each in status.territories)
 
 
 class Sheet(msgspec.Struct, frozen=True):

@@ -22,12 +22,13 @@ from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.fleet import LinkedGroups
 from swarm_consensus.evaluation.formation import FormationJudge, FormationRecord
 from swarm_consensus.evaluation.frame_network import FrameNetwork
-from swarm_consensus.evaluation.judge import Judge
+from swarm_consensus.evaluation.judge import Judge, holds_territory
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.evaluation.motion_record import MotionRecord
 from swarm_consensus.evaluation.radio_graph import RadioGraph, SightLines
 from swarm_consensus.evaluation.running import TIME_TOLERANCE, Extreme, PairBound
 from swarm_consensus.evaluation.stretch import Ends, Stretch, all_pairs, moments, near_pairs, stretch
+from swarm_consensus.evaluation.territories import TerritoryJudge
 from swarm_consensus.motion.metrics import relative_connectivity
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.limits import Kind, kind_of_label
@@ -109,7 +110,7 @@ class Monitor:
         self.separation = PairBound(self.names, self._step, least, longer=False)  # between two live robots
         self.link = PairBound(self.names, self._step, radio_range, longer=True)  # of maintained links
         self.hidden: Extreme | None = None  # first time a wall blocked a maintained link
-        self.split: Extreme | None = None  # first partition of the radio graph
+        self.split: Extreme | None = None  # first partition of the radio graph that no territory explains
         self.outside: Extreme | None = None  # first time a live robot left the geofence or the altitude band
         self.steps = 0  # physics steps seen
         self.connected_steps = 0
@@ -118,8 +119,10 @@ class Monitor:
         self.path_length: Array = np.zeros(count)  # m
         self.last: Array = np.array([robot.position for robot in robots]).reshape(count, 3)
         self.status: tuple[Status | None, ...] = (None,) * count  # latest per robot
-        self.frames = FrameNetwork(self.names, round(control.max_age_s * control.rate_hz), self.add_event)
-        self.judges = (self.frames, *self._appoint(robots))
+        self._links, age = MaintainedLinks(count), round(control.max_age_s * control.rate_hz)
+        self.territories = TerritoryJudge(scenario, robots, self._links, self.add_event)
+        self.frames = FrameNetwork(self.names, age, self.add_event, self._parted)
+        self.judges = (self.territories, self.frames, *self._appoint(robots))
         self._sight = SightLines([(wall.polygon, wall.height) for wall in blocking(scenario)])
         self._graph = RadioGraph(count, radio_range, SightLines(self._sight.walls, scenario.radio.attenuation))
         self._pairs = all_pairs(self._graph.living)
@@ -135,7 +138,6 @@ class Monitor:
         self._low, self._high = _bounds(self._fence, scenario, robots)
         self._take_off = TakeOff(count, scenario.altitude_m[0])
         self._may_land: frozenset[int] = frozenset()
-        self._links = MaintainedLinks(count)
         self._groups = LinkedGroups(scenario, self.names) if control.starts == "anywhere" else None
         self._leaving: frozenset[int] = frozenset()
         self._late = {index for index, robot in enumerate(robots) if robot.joins}  # late joiners that are still off
@@ -146,6 +148,9 @@ class Monitor:
 
     def _appoint(self, robots: Sequence[PlacedRobot]) -> tuple[Judge, ...]:
         return judges_of(self.scenario, robots, self.add_event)
+
+    def _parted(self) -> float:
+        return self.territories.parted
 
     def record(self, record: TickRecord) -> None:
         """Queue one tick. A change in which robots are alive, leave or may land ends the batch, as does carrying."""
@@ -208,6 +213,8 @@ class Monitor:
         if records:
             self._measure(records, held, sent)
         worst = self._check_steps(paths, holding) if paths else iter(())
+        if self.split is None or self.split.time >= self.territories.since:
+            self.split = self.territories.split
         for each in queued:
             if isinstance(each, TickRecord):
                 self.series.separation.append(self._worst[0])
@@ -405,7 +412,7 @@ class Monitor:
     def _note_lost(self, record: TickRecord) -> None:
         """Record an event when a robot is first marked as lost by any other, and whether it is in fact alive."""
         for index, status in enumerate(record.status):
-            if status is None or status.lost == self._lost_by[index]:
+            if status is None or status.lost == self._lost_by[index] or holds_territory(status, index):
                 continue
             before = {name for lost in self._lost_by for name in lost}
             self._lost_by[index] = status.lost

@@ -20,7 +20,13 @@ FEWEST_ROWS, MOST_ROWS = 600, 6000
 _MOST_TILES = 3000  # versions of map tiles, besides the last of each
 _MOST_LINK_CHANGES = 20_000
 _LINK_WINDOWS = 250  # times at which the links change if they do so more often
-_EVENTS = ("sent", "in_force", "carried", "pedestrian_contacts")  # kept whole, even if as long as the run
+_EVENTS = (
+    "sent",
+    "in_force",
+    "territories",
+    "carried",
+    "pedestrian_contacts",
+)  # kept whole, even if as long as the run
 
 _Reduce = Callable[[NDArray[Any], int], NDArray[Any]]
 

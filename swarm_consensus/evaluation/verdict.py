@@ -213,10 +213,12 @@ def _yes(name: str, wanted: bool, found: bool, detail: str) -> Expectation:
 
 def _connected(wanted: bool, monitor: Monitor) -> Expectation:
     """Evaluate connectivity by range and line of sight, which robots control, and note partitions by packet loss."""
-    where = [_when(monitor.split, "cut off: ")] if monitor.split else ["by range and sight"]
+    late = monitor.territories.late
+    kept = "by range and sight" + ", except by agreement" * (monitor.territories.parted >= 0)
+    where = [*filter(None, (_when(monitor.split, "cut off: "), late))] or [kept]
     if monitor.frames.first:
         where.append(f"but packet loss partitioned the network, first at {monitor.frames.first}")
-    return _yes("connected", wanted, monitor.split is None, "; ".join(where))
+    return _yes("connected", wanted, monitor.split is None and not late, "; ".join(where))
 
 
 def _when(extreme: Extreme | None, what: str = "") -> str:

@@ -273,6 +273,7 @@ class _Debrief:
         )
         expect = Expect(**{key: getattr(scenario.expect, key) for key in keys})
         self._monitor = EstimateMonitor(structs.replace(without_script(scenario), expect=expect), robots)
+        self._monitor.territories.origin = sortie.first
         self._timeline = Timeline(sortie, robots)
 
     def write(self, folder: Path) -> None:
