@@ -26,6 +26,7 @@ from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.ledger import Stage
+from swarm_consensus.safety.peer_table import bits_of
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory import Tenure, Territory
@@ -173,8 +174,15 @@ class ExcursionControl:
         return ExcursionPlan(shapely.Point(goal[:2]), excursion.longest) if is_near else None
 
     def _leave_a_quorum(self, now: TickContext) -> bool:
-        leavers = sum([1 << each.robot for each in self._territories.table.entries.values() if each.rings])
-        return now.neighbours.liveness.is_quorum(now.neighbours.liveness.present & ~leavers)
+        """Return whether the robots that stay are a quorum and in range: of this one or, if it leaves, of each other."""
+        known, entries, own = now.neighbours, self._territories.table.entries, self._config.index
+        places = {robot: known.positions([robot])[0] for robot in known.living.tolist()}
+        stayers = [robot for robot in (own, *places) if robot not in entries or not entries[robot].rings]
+        places[own], reached = now.reference, stayers[:1]
+        for robot in reached:
+            near = [each for each in stayers if math.dist(places[each], places[robot]) < self._config.radio_range]
+            reached += [each for each in near if each not in reached]
+        return known.liveness.is_quorum(bits_of(reached)) and (own in stayers or len(reached) == len(stayers))
 
     def _claim(self, now: TickContext, plan: ExcursionPlan) -> bool:
         excursion, pad = self._excursion, self._sortie.pad if self._sortie.lands_if_cut_off else None
