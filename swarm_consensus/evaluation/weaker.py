@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.arrivals import visit_notes
 from swarm_consensus.scenario.checks.site import unmapped_notes
 from swarm_consensus.scenario.losses import losses
 from swarm_consensus.scenario.systems import systems_of
@@ -29,6 +30,7 @@ def weaker(scenario: Scenario) -> tuple[str, ...]:
     notes.append(weakness(scenario))
     notes += losses(scenario)
     notes += unmapped_notes(scenario)
+    notes += visit_notes(scenario)
     for system in systems_of(scenario):
         notes += system.notes(scenario)
     return tuple(filter(None, notes))

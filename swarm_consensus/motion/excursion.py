@@ -5,8 +5,17 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 from enum import Enum
+from typing import Final
 
 import shapely
+
+PACE: Final = 0.6  # share of its speed limit at which a robot expects to return
+SPARE_S: Final = 5.0  # before its deadline, at which it plans to be back
+
+
+def round_trip(way: float, speed: float) -> float:
+    """Return the time that a robot with a speed limit, m/s, plans for a path, m, and the way back, s."""
+    return way / speed + way / (PACE * speed) + SPARE_S
 
 
 class ExcursionPhase(str, Enum):

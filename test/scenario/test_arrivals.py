@@ -34,7 +34,7 @@ def test_goals_beyond_link_range_are_rejected_with_the_distances() -> None:
     assert problem == (
         "expect.arrived_within_m is 0.3, but 'a' and 'b' would end 8.00 m apart with no relay between them, "
         f"and the longest link is {LONGEST:.2f} m; move them closer together, increase radio.range_m, or set "
-        "control.redundancy to 0"
+        "control.redundancy to 0; or let robots leave radio range, with control.apart_s: 41"
     )
 
 

@@ -28,7 +28,8 @@ def test_goal_beyond_the_relay_chain_is_rejected_with_working_repairs() -> None:
     (problem,) = found(behaviour="go_to", goal_m=[20, 0])
     assert problem == (
         "mission.goal_m is [20, 0], 20.00 m from the base, 'mast', but a chain of 2 links of at most 4.54 m "
-        "reaches only 9.08 m; move it to [8.9, 0.0], use 5 robots besides the base, or set radio.range_m to 10.55"
+        "reaches only 9.08 m; move it to [8.9, 0.0], use 5 robots besides the base, or set radio.range_m to 10.55; "
+        "or let robots leave radio range, with control.apart_s: 95"
     )
     assert found(behaviour="go_to", goal_m=[8.9, 0]) == []
     more = [rover(name, 1 + place, 0) for place, name in enumerate("abcde")]

@@ -14,7 +14,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.excursion import ExcursionPhase, ExcursionPlan
+from swarm_consensus.motion.excursion import PACE, SPARE_S, ExcursionPhase, ExcursionPlan, round_trip
 from swarm_consensus.network.frame import unpack_ids
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.admission.interface import Admission
@@ -31,8 +31,6 @@ from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory import Tenure, Territory
 
-PACE: Final = 0.6  # share of its speed limit at which a robot expects to return
-SPARE_S: Final = 5.0  # before its deadline, at which it plans to be back
 _HELD_S: Final = 3.0  # for which links hold a robot back before it asks for a territory
 _CLAIM_S: Final = 4.0  # beyond `lost_after_s`, after which it withdraws a claim; also the pause before the next one
 _NARROW_S: Final = 5.0  # between two releases of the corridor behind it
@@ -170,11 +168,11 @@ class ExcursionControl:
         if goal is None or self._behaviour != "go_to" or not self._orders.cruises:
             return None
         way = sortie.way_to(now.reference, (float(goal[0]), float(goal[1])))
-        is_near = way / self._speed + way / (PACE * self._speed) + SPARE_S < excursion.longest
+        is_near = round_trip(way, self._speed) < excursion.longest
         return ExcursionPlan(shapely.Point(goal[:2]), excursion.longest) if is_near else None
 
     def _leave_a_quorum(self, now: TickContext) -> bool:
-        """Return whether the robots that stay are a quorum and in range: of this one or, if it leaves, of each other."""
+        """Return whether those that stay are a quorum and in range: of this robot or, if it leaves, of each other."""
         known, entries, own = now.neighbours, self._territories.table.entries, self._config.index
         places = {robot: known.positions([robot])[0] for robot in known.living.tolist()}
         stayers = [robot for robot in (own, *places) if robot not in entries or not entries[robot].rings]

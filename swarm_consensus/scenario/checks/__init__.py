@@ -9,7 +9,7 @@ from functools import partial
 from itertools import islice
 
 from swarm_consensus.scenario import Expect, Scenario
-from swarm_consensus.scenario.checks import control, fleet, missions, robots, site, sortie, starts, vehicles
+from swarm_consensus.scenario.checks import apart, control, fleet, missions, robots, site, sortie, starts, vehicles
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.partly import path_of, sure, without
 from swarm_consensus.scenario.systems import plugin_problems, system_problems
@@ -44,6 +44,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
     },
     {
         vehicles.stopping_problems: False,
+        apart.apart_problems: False,
         missions.goal_problems: True,
         starts.start_problems: False,
         missions.chain_problems: False,

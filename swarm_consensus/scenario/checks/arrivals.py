@@ -21,6 +21,7 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.tangents import pieces_of
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Point, Scenario
+from swarm_consensus.scenario.checks.apart import visit_reach, visit_repair
 from swarm_consensus.scenario.checks.paths import POCKET, free_regions, half_width, start_of
 from swarm_consensus.scenario.checks.starts import nearest_parted
 from swarm_consensus.scenario.models import model_of, models_of
@@ -60,7 +61,7 @@ def arrival_problems(scenario: Scenario) -> Iterator[str]:
         yield f"{bound}, but {problem}"
     if complete and scenario.control.redundancy:
         for problem in _link_problems(scenario, [*base, *ends]):
-            yield f"{bound}, but {problem}; {_UNLINKED}"
+            yield f"{bound}, but {problem}"
 
 
 def link_warnings(scenario: Scenario) -> Iterator[str]:
@@ -70,7 +71,18 @@ def link_warnings(scenario: Scenario) -> Iterator[str]:
         ends, complete = _ends(scenario, _ARRIVED)
         if complete and mission.behaviour == "go_to":
             for problem in _link_problems(scenario, [*_base_end(scenario), *ends]):
-                yield f"mission: not all goals are reachable: {problem}; {_UNLINKED}"
+                yield f"mission: not all goals are reachable: {problem}"
+
+
+def visit_notes(scenario: Scenario) -> Iterator[str]:
+    """Say that goals beyond the links are not kept."""
+    if scenario.control.redundancy and visit_reach(scenario):
+        ends = [*_base_end(scenario), *_ends(scenario, _ARRIVED)[0]]
+        if any(_link_problems(scenario, ends, may_leave=False)):
+            yield (
+                "a goal beyond the reach of the links is visited, not kept: its robot returns to the others within "
+                f"control.apart_s, which is {scenario.control.apart_s:g}, and then leaves again"
+            )
 
 
 def slot_problems(scenario: Scenario) -> Iterator[str]:
@@ -221,8 +233,8 @@ def _least_radius(count: int) -> float:
     return max(by_oler, 0.5 if count > 1 else 0.0)
 
 
-def _link_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
-    """Report goals that cannot form a connected network."""
+def _link_problems(scenario: Scenario, ends: Sequence[_End], *, may_leave: bool = True) -> Iterator[str]:
+    """Report goals that cannot form a connected network, unless ``apart_s`` allows robots to visit them."""
     if len(ends) < 2:
         return
     gap = np.array([[math.dist(one.goal, other.goal) for other in ends] for one in ends])
@@ -232,6 +244,9 @@ def _link_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
     walls = list(pieces_of(blocking(scenario)).corners)
     for i, j in np.argwhere(np.triu(links)).tolist() if walls else ():
         links[i, j] = links[j, i] = not _is_hidden(walls, ends[i], ends[j])
+    if may_leave and (reach := visit_reach(scenario)):
+        beyond = np.array([reach * (end.name != scenario.mission.base) for end in ends])
+        links |= (gap <= longest + beyond + beyond[:, None]) & ~np.eye(len(ends), dtype=bool)
     part = components(links.astype(float))
     if not part.any():
         return
@@ -239,7 +254,8 @@ def _link_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
     max_link = link_length(scenario, ends[i].model, ends[j].model)
     why = f"the longest link is {max_link:.2f} m" if gap[i, j] > longest[i, j] else "a wall blocks their line of sight"
     yield (
-        f"'{ends[i].name}' and '{ends[j].name}' would end {gap[i, j]:.2f} m apart with no relay between them, and {why}"
+        f"'{ends[i].name}' and '{ends[j].name}' would end {gap[i, j]:.2f} m apart with no relay between them, and "
+        f"{why}; {_UNLINKED}{visit_repair(scenario, gap[i, j])}"
     )
 
 

@@ -18,6 +18,7 @@ from swarm_consensus.plugins import PluginError
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Mission, Point, Robot, Scenario
+from swarm_consensus.scenario.checks.apart import visit_reach, visit_repair
 from swarm_consensus.scenario.checks.fields import label_problems, point_problems, unknown_problems
 from swarm_consensus.scenario.checks.paths import ObstacleIndex, start_of
 from swarm_consensus.scenario.checks.vehicles import rounded_up
@@ -88,7 +89,7 @@ def chain_problems(scenario: Scenario) -> Iterator[str]:
     near = max(NEAR, scenario.expect.arrived_within_m or 0.0) + max(kind.reach for kind in kinds)
     for path, place in _targets(mission):
         line = shapely.shortest_line(start, shapely.Point(place[:2]))
-        if line.length <= movers * link + base_error + near:
+        if line.length <= movers * link + base_error + near + visit_reach(scenario):
             continue
         # the suggested values lie on the safe side of the bound
         x, y = line.interpolate(max(movers * link - base_error, 0.0)).coords[0]
@@ -97,7 +98,7 @@ def chain_problems(scenario: Scenario) -> Iterator[str]:
             f"{path} is [{place[0]:g}, {place[1]:g}], {line.length:.2f} m from the base, {base!r}, but "
             f"{_chain(movers)} of at most {link:.2f} m reaches only {movers * link:.2f} m; move it to "
             f"[{x:.1f}, {y:.1f}], use {math.ceil(needed / link)} robots besides the base, or set radio.range_m "
-            f"to {rounded_up(scenario.radio.range_m + needed / movers - link):g}"
+            f"to {rounded_up(scenario.radio.range_m + needed / movers - link):g}{visit_repair(scenario, needed)}"
         )
 
 

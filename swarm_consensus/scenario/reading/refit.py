@@ -19,6 +19,7 @@ from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import LARGEST, Pedestrian, Robot, Scenario, Vehicle
 from swarm_consensus.scenario.basics import denoised, multiplied
 from swarm_consensus.scenario.checks import check
+from swarm_consensus.scenario.checks.apart import clock_limit
 from swarm_consensus.scenario.models import model_of, pace_of, scanners_of
 from swarm_consensus.scenario.placement import separation, start_gap
 from swarm_consensus.scenario.roster import names_of
@@ -33,6 +34,7 @@ KEPT |= {"gnss_error_m", "gnss_accuracy_m", "barometer_drift_m", "placement_erro
 UP = {"altitude_m", "height_m"}  # stay in a world without drones
 TIMES = {
     "active_by_s",
+    "apart_s",
     "at_s",
     "by_s",
     "chosen_after_s",
@@ -200,10 +202,10 @@ class _Change:
         slower = self._slower(size)
         upwards = any(new.dims == 3 for _, new in self._models)
         larger = grown(self._after, size, slower, upwards=upwards)
-        least = self._clock_error(larger)
-        if larger.control.margin_m < least:
-            larger = msgspec.structs.replace(larger, control=msgspec.structs.replace(larger.control, margin_m=least))
-        return Refit(larger, self._vehicle, size, slower)
+        margin = max(larger.control.margin_m, self._clock_error(larger))
+        apart = min(larger.control.apart_s, clock_limit(larger))
+        control = msgspec.structs.replace(larger.control, margin_m=margin, apart_s=apart)
+        return Refit(msgspec.structs.replace(larger, control=control), self._vehicle, size, slower)
 
     def _crowding(self) -> float:
         """Return the largest factor by which a separation or a wall clearance has grown."""
