@@ -68,6 +68,7 @@ nav:
       - how-to/survey.md
       - how-to/scanner.md
       - how-to/explore.md
+      - how-to/apart.md
       - how-to/external.md
       - how-to/learning.md
       - how-to/docks.md

@@ -196,7 +196,7 @@ class Territories:
         return is_unanimous or tick > self._granted + self._config.lost_after + _SKEW
 
     def obstacles(self, shape: shapely.Polygon) -> list[int]:
-        """Return the robots that may be in a polygon, m, or have claimed a part of it."""
+        """Return the robots that may be in a polygon, m, or claim a part of it. Admission covers unknown ones."""
         peers, places = self._peers, self._peers.places
         found = [each.robot for each in self.table.latest.values() if each.shape.intersects(shape)]
         for robot in peers.placed:
@@ -207,7 +207,7 @@ class Territories:
                 rho += peers.contact[robot]  # it may have to land without a lease
             if shape.distance(segment_of(places.span(robot).other)) < peers.footprint(robot) + rho + _ROUNDING:
                 found.append(robot)
-        return [robot for robot in (*found, *peers.unknown, *peers.misplaced) if robot != self._own]
+        return [robot for robot in found if robot != self._own]
 
     @property
     def _segment(self) -> shapely.Geometry:

@@ -33,7 +33,7 @@ from swarm_consensus.safety.territory import Tenure, footprint
 from swarm_consensus.safety.territory_table import TerritoryTable
 
 FLEETS = (("rover",), ("jackal",), ("turtlebot", "rover"), ("multirotor",), ("rover", "multirotor"))
-_RATE, _DURATION_S, _APART_S = 10, 30.0, 14.0
+_RATE, _DURATION_S, _APART_S = 10, 24.0, 25.0
 
 
 class Roam:
@@ -62,12 +62,12 @@ def make_requests(territories: Territories, rng: np.random.Generator, clearance:
     """Stand in for `ExcursionControl`: claim, narrow and release at random, without regard for the others."""
     own, (x, y, _) = territories.own, now.here.numbers
     if rng.random() < 0.1 and (own is None or own.tenure is not Tenure.HELD):
-        far = np.array([x, y]) + clearance * rng.uniform(-8.0, 8.0, 2)
+        far = np.array([x, y]) + clearance * rng.uniform(-12.0, 12.0, 2)
         shape = shapely.LineString([(x, y), far]).buffer(clearance * rng.uniform(0.9, 3.0), 1)
         territories.claim(shape, now.tick + int(_APART_S * _RATE) if rng.random() < 0.3 else 0)
-    elif own is not None and rng.random() < 0.03:
+    elif own is not None and rng.random() < (0.006 if territories.holds else 0.02):
         territories.release()
-    elif own is not None and own.rings and rng.random() < 0.03:
+    elif own is not None and own.rings and rng.random() < 0.005:
         smaller = own.shape.buffer(-0.02).intersection(shapely.Point(x, y).buffer(clearance * rng.uniform(0.5, 6), 2))
         territories.narrow(smaller if isinstance(smaller, shapely.Polygon) else shapely.Polygon())
 
@@ -93,7 +93,7 @@ def random_world(seed: int) -> tuple[dict[str, Any], list[Outage]]:
         end = start + float(rng.choice([0.3, 1.0, 1.5, 3.0, 6.0])) * lost_after
         outages.append(Outage(start, end, np.zeros(count, dtype=int), float(rng.choice([0.85, 1.0, 1.0])) * cut))
     side = 11.0 * room
-    radio = {"range_m": float(rng.uniform(7.5, 12.0)) * room + 1.5, "loss": float(rng.choice([0.0, 0.1, 0.3]))}
+    radio = {"range_m": float(rng.uniform(7.0, 9.0)) * room + 1.0, "loss": float(rng.choice([0.0, 0.1, 0.3]))}
     control = {"rate_hz": _RATE, "max_age_s": 0.5, "lost_after_s": lost_after, "absent_after_s": 2.0, "margin_m": 0.3}
     return {
         "file_version": 1,
