@@ -191,6 +191,8 @@ class Briefing(msgspec.Struct, frozen=True):
         Scanners of this robot.
     walls_block : bool
         Whether walls, known or not, block the radio.
+    wall_range : float
+        Radio range within which a link may still cross unmapped walls, m; 0 without ``radio.wall_loss_db``.
     excursion : Excursion
         Takes the robot out of radio range, if the world has ``control.apart_s``.
     """
@@ -212,6 +214,7 @@ class Briefing(msgspec.Struct, frozen=True):
     map: SiteMap | None = None
     scanners: tuple[ScannerModel, ...] = ()
     walls_block: bool = False
+    wall_range: float = 0.0
     excursion: Excursion = msgspec.field(default_factory=Excursion)
 
 

@@ -14,6 +14,9 @@ from swarm_consensus.arrays import Array
 Wall = tuple[Array, float]  # corners (m, 2) in m, and height in m
 Attenuation = tuple[float, float]  # the radio's range without walls, m, and the loss per wall, dB
 PATH_LOSS_EXPONENT = 3.0  # of the log-distance model; ns-3's default
+SHORTEST = 3.0  # m; links are not kept through walls that leave less range, since robots could hardly move
+WALL_SPACING = 2.5  # m; robots assume that a line crosses at most two unmapped walls, and one more per this length
+_MOST = 16  # walls that a link is kept through
 _TOUCHING = 1e-6  # m; obstacles that are this close along a path are one wall
 
 
@@ -50,8 +53,26 @@ def cut_by_walls(
     np.maximum.at(leaves, part, along)
     met = np.unique(part[low])
     count = _separate(crossing[met], enters[met], leaves[met], len(start))
-    reach = attenuation[0] * 10.0 ** (-count * attenuation[1] / (10.0 * PATH_LOSS_EXPONENT))
-    return np.asarray(cut & (np.linalg.norm(end - start, axis=1) > reach))
+    return np.asarray(cut & (np.linalg.norm(end - start, axis=1) > _range_through(count, attenuation)))
+
+
+def _range_through(count: NDArray[np.intp], attenuation: Attenuation) -> Array:
+    return np.asarray(attenuation[0] * 10.0 ** (-count * attenuation[1] / (10.0 * PATH_LOSS_EXPONENT)))
+
+
+def wall_ranges(attenuation: Attenuation | None) -> tuple[float, ...]:
+    """Return the ranges through 1, 2, ... walls that maintained links may use, m.
+
+    They are rounded down to millimetres, so that all robots get the same ones.
+    """
+    found = np.zeros(0) if attenuation is None else _range_through(np.arange(1, _MOST + 1), attenuation)
+    return tuple((np.floor(1000.0 * found[found >= SHORTEST]) / 1000.0).tolist())
+
+
+def unmapped_range(ranges: Sequence[float]) -> tuple[float, int]:
+    """Return the range through unmapped walls, m, and the number of them that it allows for; zeros if there is none."""
+    found = [(min(each, (count - 1) * WALL_SPACING), count) for count, each in enumerate(ranges, 1)]
+    return max([each for each in found if each[0] >= SHORTEST], default=(0.0, 0))
 
 
 def _separate(segment: NDArray[np.intp], enters: Array, leaves: Array, segments: int) -> NDArray[np.intp]:

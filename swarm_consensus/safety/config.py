@@ -73,6 +73,7 @@ class SafetyConfig:
     altitude: tuple[float, float]
     blocking: tuple[Prism, ...]
     walls_block: bool
+    wall_ranges: tuple[float, ...]
     walls: tuple[Prism, ...]
     people: PeopleModel | None
     start: Array | None

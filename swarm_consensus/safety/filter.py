@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import numpy as np
 
@@ -26,9 +26,6 @@ from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.wall_margin import WallMargin
 from swarm_consensus.safety.walls import WallPiece
-
-if TYPE_CHECKING:  # most walls let the radio pass
-    from swarm_consensus.safety.sight import Sight
 
 CLEARANCE: Final = 0.02  # m, between a wall and a body at its tracking error bound
 _LOWEST, _HIGHEST = Limit("floor"), Limit("ceiling")
@@ -180,7 +177,7 @@ class SafetyFilter:
         if territories is None or not territories.holds:
             keep_others(into, peers, self._horizon, step, self._gain)
         if peers.walls is not None and peers.links.maintained:
-            self._keep_in_sight(into, peers, peers.walls)
+            peers.walls.keep(into, self._gain, _SIGHT)
         if peers.sensed is not None:
             for robot in peers.links.maintained:
                 peers.sensed.keep(into, robot, float(peers.sight[robot]), _SIGHT[robot])
@@ -228,26 +225,6 @@ class SafetyFilter:
             wall.keep_clear(into, own, self.clearance + margin.extra, self._gain)
         if outline is not None:
             outline.keep_clear(into, self.clearance + margin.extra, self._gain)
-
-    def _keep_in_sight(self, into: Constraints, peers: PeerTable, walls: Sight) -> None:
-        """Keep the line of sight of maintained links near walls that block the radio."""
-        maintained = list(peers.links.maintained)
-        setpoint, tail = peers.here.points
-        seen = walls.limits(
-            setpoint,
-            peers.positions(maintained),
-            np.array([peers.places.rho[robot] for robot in maintained]),
-            peers.sight[maintained],
-            self._speed,
-            self._ahead,
-            self._gain,
-            self._dims,
-            (tail, peers.places.tails()[maintained]) if peers.places.trailing else None,
-        )
-        if seen is None:
-            return
-        limits, links = seen
-        limits.add_to(into, [_SIGHT[maintained[link]] for link in links.tolist()])
 
     def _keep_out(self, into: Constraints, own: RobotPlace, disc: Closed) -> None:
         """Keep out of a disc; from inside, do not go further in."""

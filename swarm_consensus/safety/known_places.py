@@ -58,6 +58,7 @@ class KnownPlaces:
         self.u, self.v, self.w = self.x, self.y, self.z  # m, tails; equal to the setpoints without inertia
         self.rounding: vec[float] = vec[float]([0.0] * ROWS)  # m, bound on the error of each state as it was sent
         self.rho: vec[float] = vec[float]([0.0] * ROWS)  # m, position uncertainty during this tick
+        self.rho_running: vec[float] = vec[float]([0.0] * ROWS)  # m, the same without the command timeout
         self.distance: vec[float] = vec[float]([0.0] * ROWS)  # m, between the setpoints
         self.gap = self.far = self.distance  # m, smallest and largest distance between the two segments
         self._span = Span(self.here, RobotPlace(_FAR, _FAR, _FAR))
@@ -101,13 +102,11 @@ class KnownPlaces:
         x, y, z, rho, distance = self.x, self.y, self.z, self.rho, self.distance
         robot: i64 = 0
         while robot < self.count:
+            age: i64 = 1 + max(tick - ticks[robot], 0)
+            running: i64 = 0 if stays[robot] > tick else age  # an announced stop is binding
+            self.rho_running[robot] = steps[robot] * float(running) + self.rounding[robot]
             # if this node dies now, its vehicle continues for the command timeout while the others move too
-            age: i64 = silent + 1
-            if ticks[robot] < tick:
-                age += tick - ticks[robot]
-            if stays[robot] > tick + silent:  # an announced stop is binding
-                age = 0
-            age = min(age, travel_ticks[robot])
+            age = 0 if stays[robot] > tick + silent else min(age + silent, travel_ticks[robot])
             rho[robot] = steps[robot] * float(age) + self.rounding[robot]
             dx, dy, dz = here.x - x[robot], here.y - y[robot], here.z - z[robot]
             distance[robot] = math.sqrt(dx * dx + dy * dy + dz * dz)

@@ -13,7 +13,7 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.known_places import ROWS, KnownPlaces
 from swarm_consensus.safety.lease import Lease
 from swarm_consensus.safety.link_obstruction import Anchor, LinkObstruction
-from swarm_consensus.safety.topology_control import TopologyControl
+from swarm_consensus.safety.topology_control import IDLE, TopologyControl
 
 
 class LinkMaintenance:
@@ -26,7 +26,8 @@ class LinkMaintenance:
         max_length = longest if self.enabled else np.zeros(len(self._names))  # 0: no link is ever formed
         start = config.start_links if self.enabled else ()
         walls = LinkObstruction(config.blocking, wall_margin)
-        self.topology = TopologyControl(config.index, max_length, config.max_age, config.redundancy, start, walls)
+        idle = 0.0 if config.senses_walls else IDLE  # among unmapped walls, even a short link holds its robots back
+        self.topology = TopologyControl(config.index, max_length, config.max_age, config.redundancy, start, walls, idle)
         self.suspended = False
         self._parting: dict[int, int] = {}  # by dropped link: tick of the first frame whose epoch does not list it
         self._next_epoch = 0  # tick at which it begins

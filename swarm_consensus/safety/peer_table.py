@@ -31,8 +31,7 @@ from swarm_consensus.safety.travel import farthest_travel
 from swarm_consensus.safety.vehicle import LIFT
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.obstacles import Prism
-    from swarm_consensus.safety.sight import Sight
+    from swarm_consensus.safety.sight.links import MappedSight
 
 
 FIRST_STEPS: Final = 0.5  # s of travel, by which a robot of version 0.3 may leave its start before it is admitted
@@ -76,7 +75,7 @@ class PeerTable:
         self.max_length: vec[float] = vec[float]([0.0] * ROWS)  # m, maximum length of a maintained link
         self.adrift: tuple[int, ...] = ()  # robots whose vehicles are not under control
         self._measure()
-        self.walls = _sight(config.blocking) if config.blocking else None
+        self.walls = _sight(config, self) if config.blocking else None
         self.sensed: Any = None  # a `SensedSight`, if the robot `senses_walls`
         self._marks = config.senses_walls and 2 * count <= ROBOTS  # a bitmap has room for obstructed links
         # the largest margin of all pairs, so that all robots use the same one
@@ -339,7 +338,8 @@ class PeerTable:
         if self.links.topology.is_due(tick):
             here, distances = np.array(setpoint), self.places.used(self.places.far) + self.places.used(self.places.rho)
             tight = self._tight(distances)
-            excluded = {*self.lost, *self._hidden(here), *self.adrift, *tight}
+            hidden = [] if self.walls is None else self.walls.hidden(_PEEK)
+            excluded = {*self.lost, *hidden, *self.adrift, *tight}
             if self.is_apart:
                 excluded.update(range(len(distances)))
             self.links.end_epoch(tick, here, distances, excluded, tight if self._marks else set())
@@ -349,16 +349,6 @@ class PeerTable:
         for robot, (x, y, highest) in self.absent.items():
             if self._config.roster[robot].flies:
                 self._put(robot, (x, y, min(highest, altitude)))
-
-    def _hidden(self, setpoint: Array) -> tuple[int, ...]:
-        """Return the robots that may be behind a wall that blocks the radio, or nearly so."""
-        if self.walls is None:
-            return ()
-        places = self.positions(range(int(self.places.count)))
-        here = self.here
-        tails = (np.array([here.u, here.v, here.w]), self.places.tails()) if self.places.trailing else None
-        seen = self.walls.surely(setpoint, places, self.places.used(self.places.rho), self.sight + _PEEK, tails)
-        return tuple(np.flatnonzero(~seen).tolist())
 
     def _tight(self, distances: Array) -> set[int]:
         """Return the robots in range whose link would not certainly clear all unmapped walls, with some to spare."""
@@ -494,7 +484,7 @@ def bits_of(robots: Iterable[int]) -> int:
     return bits
 
 
-def _sight(walls: Sequence[Prism]) -> Sight:
-    from swarm_consensus.safety.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
+def _sight(config: SafetyConfig, peers: PeerTable) -> MappedSight:
+    from swarm_consensus.safety.sight.links import MappedSight  # noqa: PLC0415 - most walls let the radio pass
 
-    return Sight(walls)
+    return MappedSight(config, peers)

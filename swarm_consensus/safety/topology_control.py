@@ -59,6 +59,8 @@ class TopologyControl:
         Links that both ends maintain from the first tick.
     walls
         Radio-blocking walls.
+    idle
+        Fraction of its maximum length below which a link is kept as redundancy.
     """
 
     def __init__(
@@ -69,13 +71,14 @@ class TopologyControl:
         witnesses: int,
         start: Iterable[int],
         walls: LinkObstruction = _NO_WALLS,
+        idle: float = IDLE,
     ) -> None:
         self.anchor: Anchor = (0, 0, 0)
         self.marks: tuple[int, ...] = ()  # constant during an epoch, even if a link is dropped
         self._own = own
         self._max_length: list[float] = max_length.tolist()
         self._length = epoch
-        self._witnesses = witnesses
+        self._witnesses, self._idle = witnesses, idle
         self._epoch = -1
         self._walls, self._walled = walls, walls.any
         self._sizes: dict[tuple[int, int], _Size] = {}  # cached sort keys for the ending epoch
@@ -172,7 +175,7 @@ class TopologyControl:
             return False
         own, claims = self._own, self._claims
         largest = self._size(own, robot)
-        if not self._exceeds(robot, IDLE):
+        if not self._exceeds(robot, self._idle):
             return False
         theirs = claims[robot]
         for witness in self._since:

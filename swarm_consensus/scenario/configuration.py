@@ -10,6 +10,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Peak, Shape, Task
+from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.robot.admission.notices import Addition, roster_digest
 from swarm_consensus.robot.config import AgentConfig, BatteryModel
 from swarm_consensus.safety.config import Peer, PeopleModel
@@ -73,6 +74,7 @@ def agent_configs(
             trust=trust,
             blocking=tuple(blocking(scenario, known_only=True)),
             walls_block=scenario.radio.walls == "block",
+            wall_ranges=wall_ranges(scenario.radio.attenuation),
             walls=walls,
             people=None if people is None else PeopleModel(people.walking_speed_m_s, people.contact_speed_m_s),
             battery=battery_of(scenario),

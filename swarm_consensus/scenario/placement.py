@@ -13,6 +13,7 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.graph import cut_nodes, is_connected
+from swarm_consensus.network.walls import unmapped_range, wall_ranges
 from swarm_consensus.safety.link_obstruction import sight_margin
 from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
@@ -169,11 +170,13 @@ def start_links(scenario: Scenario, robots: Sequence[PlacedRobot]) -> NDArray[np
     """Return which pairs maintain a link from the first tick, (n, n).
 
     A pair does if d_ij <= range - margin - reach_i - reach_j, where d_ij is the larger of the distances between their
-    centres and between their setpoints. Where walls block the radio, it also needs line of sight with a margin.
+    centres and between their setpoints. Where walls block the radio, it also needs line of sight with a margin,
+    or to be within the range that the walls near it leave.
     """
     position = np.array([robot.position for robot in robots]).reshape(-1, 3)
     reference = np.array([robot.reference for robot in robots]).reshape(-1, 3)
-    links = np.maximum(distances(position), distances(reference)) <= link_lengths(scenario, robots)
+    spare = link_lengths(scenario, robots) - np.maximum(distances(position), distances(reference))
+    links = spare >= 0.0
     np.fill_diagonal(links, False)
     if scenario.radio.walls == "block":
         from swarm_consensus.safety.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
@@ -182,9 +185,12 @@ def start_links(scenario: Scenario, robots: Sequence[PlacedRobot]) -> NDArray[np
         kinds = [robot.model for robot in robots]
         margin = np.array([sight_room(kinds[i], kinds[j]) for i, j in zip(first, second, strict=True)])
         sight, exactly = Sight(blocking(scenario)), np.zeros(len(first))
-        seen = np.ones(len(first), dtype=bool)
-        for places in (position, reference):
-            seen &= sight.surely(places[first], places[second], exactly, margin)
+        count = np.maximum(*[sight.in_way(at[first], at[second], exactly, margin) for at in (position, reference)])
+        ranges = wall_ranges(scenario.radio.attenuation)
+        left = np.array([*ranges, 0.0])[np.minimum(count - 1, len(ranges))]
+        if all(kind.scanners and kind.dims == 2 for kind in kinds):  # they take any wall for an unmapped one too
+            left = np.minimum(left, unmapped_range(ranges)[0])
+        seen = (count == 0) | (spare[first, second] >= scenario.radio.range_m - left)
         links[first[~seen], second[~seen]] = links[second[~seen], first[~seen]] = False
     return np.asarray(links)
 

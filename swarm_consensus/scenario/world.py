@@ -93,9 +93,9 @@ class Radio(Strict, frozen=True):
     partitions: list[Partition] = []
     rate_mbit_s: Annotated[float, Meta(ge=0.01, le=10_000)] | None = None  # of a shared channel; None: free airtime
     header_bytes: Annotated[int, Meta(ge=0, le=1500)] = 178  # added to a frame by IP, UDP and DDS; 28 with link:=udp
-    wall_loss_db: NotNegative | None = None  # per wall; implies walls: block, since robots then keep line of sight
+    wall_loss_db: NotNegative | None = None  # per wall; implies walls: block, but short links may cross walls
 
-    uncompared = "loss delay_s jitter_s duplicate reorder partitions rate_mbit_s header_bytes wall_loss_db"
+    uncompared = "loss delay_s jitter_s duplicate reorder partitions rate_mbit_s header_bytes"
 
     def __post_init__(self) -> None:
         if self.wall_loss_db is not None:

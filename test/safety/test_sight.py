@@ -112,8 +112,8 @@ def random_start(rng: np.random.Generator, walls: list[Prism], dims: tuple[int, 
         ]
         if min(gaps) < CLEARANCE:
             continue
-        near, far = (sight.surely(ends[0], ends[1:], np.zeros(1), np.array([MARGIN + more]))[0] for more in (0.0, 0.4))
-        if near and not far:
+        near, far = (sight.in_way(ends[0], ends[1:], np.zeros(1), np.array([MARGIN + more]))[0] for more in (0.0, 0.4))
+        if far and not near:
             return ends
     raise AssertionError("no start found")
 
@@ -205,8 +205,7 @@ EXACTLY = np.zeros(1)
 
 
 def is_sure(start: tuple[float, ...], end: tuple[float, ...], rho: float = 0.0) -> bool:
-    seen = Sight(WALL).surely(np.array(start), np.array([end]), np.array([rho]), np.array([MARGIN]))
-    return bool(seen[0])
+    return not Sight(WALL).in_way(np.array(start), np.array([end]), np.array([rho]), np.array([MARGIN]))[0]
 
 
 def row(own: tuple[float, ...], other: tuple[float, ...], rho: float = 0.05, dims: int = 2) -> Limits | None:
@@ -229,8 +228,8 @@ def test_without_walls_nothing_limits_a_link() -> None:
     sight = Sight(())
     there = np.array([[4.0, 0.0, 1.0]])
     assert sight.limits(np.zeros(3), there, EXACTLY, np.array([MARGIN]), 1.0, PERIOD, GAIN, 2) is None
-    assert sight.surely(np.zeros(3), there, EXACTLY, np.array([MARGIN])).all()
-    assert len(sight.surely(np.zeros(3), there[:0], EXACTLY[:0], EXACTLY[:0])) == 0
+    assert not sight.in_way(np.zeros(3), there, EXACTLY, np.array([MARGIN])).any()
+    assert len(sight.in_way(np.zeros(3), there[:0], EXACTLY[:0], EXACTLY[:0])) == 0
 
 
 def test_a_link_far_from_the_wall_has_no_row() -> None:
@@ -272,7 +271,7 @@ def test_certificate_holds_for_every_position_of_the_other_robot(seed: int) -> N
     shapes, heights = [shapely.Polygon(corners) for corners in pieces.corners], pieces.heights.tolist()
     ends = rng.uniform([-4.0, -4.0, 0.0], [4.0, 4.0, 3.0], (40, 2, 3))
     rho = rng.uniform(0.0, 1.0, 40)
-    sure = Sight(walls).surely(ends[:, 0], ends[:, 1], rho, np.full(40, MARGIN))
+    sure = Sight(walls).in_way(ends[:, 0], ends[:, 1], rho, np.full(40, MARGIN)) == 0
     for (start, end), away in zip(ends[sure], rho[sure], strict=True):
         for _ in range(5):
             there = end + away * np.append(unit(np.array(rng.uniform(0.0, 7.0))), 0.0)

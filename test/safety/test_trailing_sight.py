@@ -66,9 +66,8 @@ def run(seed: int, loss: float, delay: int, *, squeeze: bool, silent: bool, kind
             if rng.random() > loss:
                 news[i] = max(news[i], tick - int(rng.integers(0, delay + 1)))
             known = past[news[i]]
-            rho = np.array([other.speed * (PERIOD * (tick + 1 - news[i]) + me.silence)])
-            ahead = PERIOD + me.silence
-            gain = min(GAIN, 1.0 / ahead)
+            rho = np.array([other.speed * PERIOD * (tick + 1 - news[i])])
+            gain = min(GAIN, 1.0 / (PERIOD + me.silence))
             if rng.random() < 0.05:
                 wishes[i] = rng.normal(size=3)
             wall = push(pieces, np.array([rng.choice([0.0, 1.0]) * (tails - heads) + heads])[0])
@@ -78,7 +77,7 @@ def run(seed: int, loss: float, delay: int, *, squeeze: bool, silent: bool, kind
             limits, margin = Constraints(dims[i], me.speed), np.array([MARGIN])
             space.keep_clear(limits, place(heads[i], tails[i]), CLEARANCE, me.speed / gain, gain)
             there = known[1][1 - i][None]
-            seen = sight.limits(heads[i], there, rho, margin, me.speed, ahead, gain, dims[i], both)
+            seen = sight.limits(heads[i], there, rho, margin, me.speed, PERIOD, gain, dims[i], both)
             keep_in_sight(limits, seen)
             share = rng.choice([1.0, rng.random()])
             velocity[i, : dims[i]] = share * let_through(limits, preferred)

@@ -20,6 +20,7 @@ from swarm_consensus.motion.behaviours import SHIPPED, WITH_GOAL
 from swarm_consensus.motion.behaviours.go_to import GAIN, go_to
 from swarm_consensus.motion.behaviours.loading import asked, made, regrown, topic_of
 from swarm_consensus.motion.potential import saturate
+from swarm_consensus.network.walls import unmapped_range
 from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
@@ -269,5 +270,6 @@ class BehaviourArbiter:
             map=planner.map,
             scanners=config.vehicle.scanners,
             walls_block=config.walls_block,
+            wall_range=unmapped_range(config.wall_ranges)[0],
             excursion=planner.excursion,
         )

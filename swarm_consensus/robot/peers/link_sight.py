@@ -3,6 +3,8 @@
 Walls stand still, so a cell that a scan has once shown to be free contains none, whoever walks through it later. For a
 link, a robot uses its own scans and those of the other end, which sends them as corridors. It never uses a third
 robot's, so a mislocalised robot endangers only its own links. Every other cell counts as a wall (`sight.cells`).
+
+Where walls only attenuate, a link within the `unmapped_range` may cross such cells (`sight.links`).
 """
 
 from __future__ import annotations
@@ -20,11 +22,13 @@ from swarm_consensus.motion.mapping.corridor import Corridor, Layer, add_to, mar
 from swarm_consensus.motion.mapping.tiles import CELL, Cells, Key, assemble
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Note, packed
+from swarm_consensus.network.walls import unmapped_range
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.config import sight_room
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.known_places import KnownPlaces
+from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.sight.cells import Points, SightLine, beside, is_clear, rows_of
+from swarm_consensus.safety.sight.links import Attenuation
 
 TOPIC: Final = "sight"
 _EVERY: Final = 0.25  # s between two corridors, and between two readings of the map for a link
@@ -32,6 +36,7 @@ _SLACK: Final = 0.2  # m that the ends may move before the map is read again
 _NEAR: Final = 1.0  # m from this robot, within which a corridor must end to be of use
 _AGAIN: Final = 15.0  # s after which a robot glances along a link again, since a person may have hidden it
 _PEEK: Final = 0.05  # m of extra clearance; a link with less is not formed, and is dropped even if it is short
+_ACROSS: Final = 4  # constraints of a link that may touch cells on both sides
 _RADIUS: Final = 0.072  # m, of a disc that contains a cell with a millimetre to spare
 _decoder: Final = msgspec.msgpack.Decoder(Corridor)
 
@@ -46,8 +51,9 @@ class SensedSight:
         that way resets this to None.
     """
 
-    def __init__(self, config: AgentConfig, places: KnownPlaces, free: Layer) -> None:
-        self._config, self._places, self._scanned = config, places, free
+    def __init__(self, config: AgentConfig, peers: PeerTable, free: Layer) -> None:
+        self._config, self._places, self._scanned = config, peers.places, free
+        self._through, self._range = Attenuation(config, peers), unmapped_range(config.wall_ranges)[0]
         self._every = max(round(_EVERY * config.rate), 1)
         self._rooms = [sight_room(config.roster, peer) for peer in config.roster]
         self._errors = [peer.localisation[0] for peer in config.roster]  # m, by which a robot misplaces what it sees
@@ -56,6 +62,7 @@ class SensedSight:
         self._turn = 0
         self._tick = 0
         self.glance: float | None = None
+        self._watched = -1  # the robot that it glances at
         self._has_blind_sector = not any(each.field_of_view > 6.2 and not each.mask for each in config.vehicle.scanners)
         self._rested = 0j  # m, the setpoint at the last `look_along`
         self._glanced: dict[int, tuple[int, complex]] = {}  # by robot: the tick and the setpoint of the last glance
@@ -78,15 +85,26 @@ class SensedSight:
 
     def keep(self, into: Constraints, robot: int, margin: float, limit: Any) -> None:
         """Add the constraints that keep the link to a robot `margin`, m, from every cell that may be a wall."""
-        me = self._config.roster[self._config.index]
-        ahead = self._config.period + me.silence
-        link = self._link(robot, margin, me.speed * ahead)
+        through, ahead = self._through, self._config.period + self._config.vehicle.silence
+        link = self._link(robot, margin, through.step)
         cells = self._cells(robot, link)
-        for normal, gap in rows_of(link, cells) if len(cells) else ():
+        rows = rows_of(link, cells) if len(cells) else []
+        near = sum([gap <= link.step for _, gap in rows])
+        if near:
+            through.keep(into, robot, (self._range,), limit)
+        if through.is_within(robot, self._range):
+            return
+        for normal, gap in rows:
             into.add(normal.real, normal.imag, 0.0, 0.0, gap / ahead, limit)
+        if self.glance is not None and robot == self._watched and self.is_clear(robot, margin):
+            self.glance = None
+        elif near >= _ACROSS and robot in self._told and robot not in self._glanced:  # at once, not at the next epoch
+            self.look_along((robot,))
 
     def is_clear(self, robot: int, margin: float) -> bool:
-        """Return whether the link to a robot certainly has more than its `margin`, m."""
+        """Return whether the link to a robot certainly has more than its `margin`, m, or is too short to need it."""
+        if self._through.is_within(robot, self._range):
+            return True
         here = self._places.here
         link = self._link(robot, margin, math.hypot(here.x - here.u, here.y - here.v) + _PEEK)
         return is_clear(link, self._cells(robot, link))
@@ -101,7 +119,7 @@ class SensedSight:
         for robot in robots:
             tick, place = self._glanced.get(robot, (0, complex(math.inf)))
             if abs(here - place) > 1.0 or self._tick - tick > _AGAIN * self._config.rate:
-                self._glanced[robot] = self._tick, here
+                self._glanced[robot], self._watched = (self._tick, here), robot
                 self.glance = math.atan2(places.y[robot] - here.imag, places.x[robot] - here.real)
                 return
 
@@ -111,7 +129,7 @@ class SensedSight:
             own=complex(places.here.x, places.here.y),
             other=complex(places.x[robot], places.y[robot]),
             tail=complex(places.u[robot], places.v[robot]),
-            rho=places.rho[robot],
+            rho=places.rho_running[robot],
             step=step,
             margin=margin,
             rooms=(self._rooms[own], self._rooms[robot]),

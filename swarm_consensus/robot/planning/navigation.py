@@ -153,7 +153,8 @@ class PathPlanner:
         )
         self._paths = self._among_dead() if walled else None
         blocks = bool(config.blocking) or (sensed is not None and config.walls_block)
-        self._company = HomotopyAlignment(config.index, known, config.obstacles, not blocks, sensed)
+        is_through = not blocks or bool(config.wall_ranges)
+        self._company = HomotopyAlignment(config.index, known, config.obstacles, is_through, sensed)
 
     @property
     def lasting_guidance(self) -> PathGuide:
@@ -323,7 +324,8 @@ class PathPlanner:
         aim = ahead.copy()  # keep the altitude: the path may lead over a wall
         aim[:2] = context.neighbours.positions([followed])[0, :2]
         # a link through a wall is not a path
-        return aim if self._config.blocking and self._mapper is None else self.guidance.waypoint(context.reference, aim)
+        is_path = self._config.blocking and not self._config.wall_ranges and self._mapper is None
+        return aim if is_path else self.guidance.waypoint(context.reference, aim)
 
 
 def _altitude(config: AgentConfig, task: Task) -> float:

@@ -67,7 +67,7 @@ class Incidents:
     def __init__(self, engine: Engine) -> None:
         self._contacts, self._counted = engine.world.contacts, 0
         self._index = {robot.name: index for index, robot in enumerate(engine.robots)}
-        self._range = engine.scenario.radio.range_m
+        self._range, self._attenuation = engine.scenario.radio.range_m, engine.scenario.radio.attenuation
         self._walls = [(wall.polygon, wall.height) for wall in blocking(engine.scenario)]
         self._held: Sequence[tuple[int, ...]] = ()
         self._ends: NDArray[np.intp] = np.zeros((2, 0), dtype=np.intp)
@@ -93,7 +93,7 @@ class Incidents:
         first, second = positions[self._ends]
         lost = length(first - second) > self._range
         if self._walls:
-            lost |= cut_by_walls(first, second, self._walls)
+            lost |= cut_by_walls(first, second, self._walls, self._attenuation)
         return np.bincount(self._ends[:, lost].ravel(), minlength=len(held))
 
 

@@ -6,7 +6,8 @@ For a link between the setpoints r and s, and a convex wall piece P of height H,
 - ``min(r_z, s_z) - H``, the height of the lower end above the wall.
 
 The invariant is G >= c. Tracking errors are smaller than c, so the line between the vehicles passes beside or above P.
-Robot i is at r. Robot j was last known at q, and is within rho of q until the end of the period.
+Robot i is at r. Robot j was last known at q, and is within rho of q until the end of the period. A node that has
+failed has no link to keep, so neither rho nor the period includes the command timeout.
 
 *Certificate.* A line with normal n separates P, inflated by c, from r and from every possible position of j:
 
@@ -102,15 +103,15 @@ class Sight:
             return Pairs(self._pieces, own, others, rho, margin, piece)
         return TrailPairs(self._pieces, own, others, rho, margin, piece, tails)
 
-    def surely(
+    def in_way(
         self,
         own: Array,
         others: Array,
         uncertainty: Array,
         margin: Array,
         tails: tuple[Array, Array] | None = None,
-    ) -> NDArray[np.bool_]:
-        """Return for which of the other robots G >= c is certain, shape (k,).
+    ) -> NDArray[np.intp]:
+        """Return, for each of the other robots, the number of pieces for which G >= c is not certain, shape (k,).
 
         `own` has shape (3,) or (k, 3), m. The other parameters are as in `limits`.
         """
@@ -119,11 +120,10 @@ class Sight:
         if tails is not None:
             radius = radius + length(own - tails[0]) + length(others - tails[1])
         link, piece = self._near(start, others, radius)
-        sure = np.ones(len(others), dtype=bool)
         if len(link):
             pairs = self._pairs(start[link], others[link], uncertainty[link], margin[link], piece, _of(tails, link))
-            sure[link[(pairs.slack < 0.0) & (pairs.drop < 0.0)]] = False
-        return sure
+            link = link[(pairs.slack < 0.0) & (pairs.drop < 0.0)]
+        return np.bincount(link, minlength=len(others))
 
     def wall_offsets(self, own: Array, least: float) -> Array:
         """Return the horizontal offsets to `own`, (3,) m, from the pieces that it is not `least` m above; (p, 2) m."""

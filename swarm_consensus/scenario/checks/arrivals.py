@@ -17,6 +17,7 @@ import shapely
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.graph import components
+from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.tangents import pieces_of
 from swarm_consensus.safety.vehicle import VehicleModel
@@ -242,8 +243,9 @@ def _link_problems(scenario: Scenario, ends: Sequence[_End], *, may_leave: bool 
     links = gap <= longest
     np.fill_diagonal(links, False)
     walls = list(pieces_of(blocking(scenario)).corners)
+    lost = scenario.radio.range_m - max(wall_ranges(scenario.radio.attenuation), default=-math.inf)  # m, in one wall
     for i, j in np.argwhere(np.triu(links)).tolist() if walls else ():
-        links[i, j] = links[j, i] = not _is_hidden(walls, ends[i], ends[j])
+        links[i, j] = links[j, i] = gap[i, j] <= longest[i, j] - lost or not _is_hidden(walls, ends[i], ends[j])
     if may_leave and (reach := visit_reach(scenario)):
         beyond = np.array([reach * (end.name != scenario.mission.base) for end in ends])
         links |= (gap <= longest + beyond + beyond[:, None]) & ~np.eye(len(ends), dtype=bool)

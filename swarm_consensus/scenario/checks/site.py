@@ -8,6 +8,7 @@ from itertools import pairwise
 
 import shapely
 
+from swarm_consensus.network.walls import unmapped_range, wall_ranges
 from swarm_consensus.scenario import Obstacle, Pedestrian, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.fields import point_problems, until_problems
 from swarm_consensus.scenario.models import model_of, models_of
@@ -178,6 +179,13 @@ def unmapped_notes(scenario: Scenario) -> list[str]:
         notes.append(f"robots without a scanner ({', '.join(blind)}) do not avoid {' or '.join(hazards)}")
     if not any(model.scanners for model in models_of(scenario)):
         return notes
+    length, crossed = unmapped_range(wall_ranges(scenario.radio.attenuation))
+    senses = not blind and all(model.dims == 2 for model in models_of(scenario))
+    if length and senses and scenario.control.redundancy:
+        notes.append(
+            f"radio.wall_loss_db is {scenario.radio.wall_loss_db:g}: robots assume that a link of up to {length:.1f} m "
+            f"crosses at most {crossed} walls; if the site has more, increase it or use radio.walls: block instead"
+        )
     if scenario.pedestrians and people is None:
         notes.append("there are pedestrians but no section people: robots may touch a moving person at full speed")
     speeds = [top_speed(each) for each in scenario.pedestrians]

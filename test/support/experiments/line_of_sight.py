@@ -59,6 +59,30 @@ def office(door: float = 1.0, vehicle: str = "rover", view: float = math.tau, lo
     return world([shapely.box(*box) for box in boxes], {"like": vehicle, "scanner": scanner}, radio, 300.0)
 
 
+def corridor(walls: str, known: bool, count: int = 2, loss: float = 0.0) -> dict[str, Any]:
+    """Return a world in which stock Jackals with lidars of 270 degrees drive 8 m along a corridor of 1.7 m."""
+    vehicle = {"like": "jackal", "localisation_m": [0.05, 0], "scanner": {"range_m": 8, "field_of_view_rad": 4.71}}
+    sides = [shapely.box(0.0, y, 20.0, y + 0.2) for y in (-0.2, 1.7)]
+    found = world(sides, vehicle, {"range_m": 20.0, "walls": walls, "loss": loss}, 25.0)
+    starts = {f"r{i}": 3.0 + 2.0 * i for i in range(count)}
+    return found | {
+        "bounds_m": [[0.0, -0.2], [20.0, 1.9]],
+        "obstacles": [wall | {"known": known} for wall in found["obstacles"]],
+        "robots": [{"name": name, "vehicle": "seeing", "position_m": [x, 0.85]} for name, x in starts.items()],
+        "mission": {"behaviour": "go_to", "goals_m": {name: [x + 8.0, 0.85] for name, x in starts.items()}},
+    }
+
+
+def crossing_time(content: dict[str, Any], seed: int = 0) -> float:
+    """Return the time until all robots are within 0.3 m of their goals, s; inf if they fail to, or lose a link."""
+    simulation, goals = Simulation(content, seed=seed), [*content["mission"]["goals_m"].values()]
+    while not simulation.done:
+        simulation.step()
+        if np.linalg.norm(simulation.state.positions[:, :2] - goals, axis=1).max() <= 0.3:
+            return simulation.state.time if all(each.held for each in simulation.verdict().expectations) else math.inf
+    return math.inf
+
+
 class Judge:
     """Steps a simulation, and measures its maintained links against the true walls."""
 

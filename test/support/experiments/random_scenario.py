@@ -231,7 +231,7 @@ def _linked(position: Array, other: Array, model: VehicleModel, theirs: VehicleM
 def _in_sight(position: Array, anchors: list[Array], sight: Sight) -> bool:
     """Check line of sight, with the clearance that a start requires plus a rover's look-ahead distance."""
     room = max(model.reach + model.lookahead for model in VEHICLES.values()) + NOISE + STRAY
-    return all(bool(sight.surely(position, anchor[None], np.zeros(1), np.array([room]))[0]) for anchor in anchors)
+    return not any(sight.in_way(position, anchor[None], np.zeros(1), np.array([room]))[0] for anchor in anchors)
 
 
 def _clear(

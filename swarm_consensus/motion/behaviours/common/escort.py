@@ -5,7 +5,8 @@ rank that is about to leave its range or its line of sight. It inherits that ran
 
 Where the radio passes through walls, the path to a teammate can lead away from it. The follower then approaches in a
 straight line. If a wall stops it, it takes the path after all, and the teammate gives it the slack to do so. Where
-walls block the radio, the robots stay close together, and a follower always takes the path.
+walls block the radio, the robots stay close together, and a follower always takes the path. Walls that
+only attenuate it count as passing, with a shorter range.
 
 Points are complex numbers, x + iy, m.
 """
@@ -26,8 +27,9 @@ from swarm_consensus.safety.topology_control import FORM
 
 TAUT = 0.92  # share of the longest link from which it is about to block
 SHORTER = 0.05  # m by which one link is certainly shorter than another
-NEAR = 0.9  # m beyond the separation, within which a teammate is not followed for the line of sight
-LEASH = 4.0  # m; where walls block the radio, a robot that lags farther behind holds the team up at each corner
+NEAR = 1.3  # m beyond the separation, within which a teammate is not followed for the line of sight
+LEASH = 6.0  # m; where walls block the radio, a robot that lags farther behind holds the team up at each corner
+MARGINS = 1.0  # m, by which a link through walls is about shorter than the radio range through them
 HOLD_S = 2.0  # s for which it then goes on following, to get past the corner
 APPROACH = 0.2  # least cosine between a path and the direction to the teammate
 TAUT_S = 2.0  # s for which a link through a wall stays taut before the follower takes the path
@@ -64,6 +66,8 @@ class Escort:
 
     def __init__(self, briefing: Briefing) -> None:
         self._briefing = briefing
+        self._needs_sight = briefing.walls_block and not briefing.wall_range
+        self._link = briefing.wall_range - MARGINS if briefing.wall_range else briefing.link  # m
         self.followed: int | None = None
         self.rank, self.is_straight, self.rejoins = math.inf, False, False
         self._slack = 0.0  # s, when the followed link last had slack
@@ -99,8 +103,8 @@ class Escort:
         leads, least, self.followed = min(needing)
         row, self.rank = rows[self.followed], least + INHERITED
         there = np.asarray(here - situation.offset[row])
-        self.is_straight = not (briefing.walls_block or self._approaches(here, there))
-        if not (self.is_straight and leads) or situation.distance[row] < TAUT * briefing.link:
+        self.is_straight = not (self._needs_sight or self._approaches(here, there))
+        if not (self.is_straight and leads) or situation.distance[row] < TAUT * self._link:
             self._slack = max(self._slack, now)
         elif now - self._slack > TAUT_S:
             self.rejoins, self.is_straight, self._moved = True, False, now
@@ -116,8 +120,8 @@ class Escort:
         briefing, here, offset = self._briefing, situation.position, situation.offset[row]
         there, distance = np.array((ahead.real, ahead.imag)), situation.distance.item(row)
         growth = math.dist(here[:2], there) - math.hypot(*offset[:2])
-        if not briefing.walls_block:
-            return growth > 0.0 and distance + growth > briefing.link and not _is_spare(situation, row, briefing.link)
+        if not self._needs_sight:
+            return growth > 0.0 and distance + growth > self._link and not _is_spare(situation, row, self._link)
         robot, now = situation.others.item(row), situation.tick * briefing.period
         if distance + growth > min(LEASH, TAUT * briefing.link) or not briefing.guidance.sees(here, there):
             self._hidden[robot] = now
