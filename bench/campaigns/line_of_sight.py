@@ -9,7 +9,7 @@ from typing import Any
 import _support  # noqa: F401
 import numpy as np
 import shapely
-from experiments.line_of_sight import START, Judge, Outcome, chain, office, world
+from experiments.line_of_sight import START, Judge, Outcome, chain, corridor, crossing_time, office, world
 
 
 def scattered(seed: int, seconds: float) -> dict[str, Any]:
@@ -42,11 +42,27 @@ def pulled_apart(seed: int, seconds: float = 30.0) -> Outcome:
     return judge.outcome()
 
 
+def compare_corridors() -> None:
+    """Print how long Jackals take along a corridor whose walls pass or block the radio; means of three seeds."""
+    for count, loss in ((2, 0.0), (2, 0.3), (4, 0.1)):
+        passing, blocking = (
+            np.mean([crossing_time(corridor(walls, False, count, loss), seed) for seed in range(3)])
+            for walls in ("pass", "block")
+        )
+        times = f"pass {passing:.1f} s, block {blocking:.1f} s"
+        print(f"corridor, {count} Jackals, {loss:.0%} loss: {times}, {passing / blocking:.0%} of the speed", flush=True)
+
+
 def main() -> None:
     """Pull four rovers apart among random unknown walls, and lead a chain of four through the doors of an office."""
     parser = argparse.ArgumentParser(description=main.__doc__)
     parser.add_argument("--runs", type=int, default=100, help="random worlds")
-    runs = [pulled_apart(seed) for seed in range(parser.parse_args().runs)]
+    parser.add_argument("--corridor", action="store_true", help="only time Jackals in a corridor")
+    options = parser.parse_args()
+    compare_corridors()
+    if options.corridor:
+        return
+    runs = [pulled_apart(seed) for seed in range(options.runs)]
     failed = [seed for seed, run in enumerate(runs) if run.spare < 0.0 or not run.held]
     print(f"{len(runs)} random worlds, failed: {failed}; least spare clearance {min(run.spare for run in runs):.3f} m")
     print(f"mean distance travelled {np.mean([run.travelled for run in runs]):.1f} m")

@@ -123,8 +123,7 @@ class Monitor:
         self.territories = TerritoryJudge(scenario, robots, self._links, self.add_event)
         self.frames = FrameNetwork(self.names, age, self.add_event, self._parted)
         self.judges = (self.territories, self.frames, *self._appoint(robots))
-        walls = [(wall.polygon, wall.height) for wall in blocking(scenario)]
-        self._sight = SightLines(walls, scenario.radio.attenuation)
+        self._sight = SightLines([(it.polygon, it.height) for it in blocking(scenario)], scenario.radio.attenuation)
         self._graph = RadioGraph(count, radio_range, self._sight)
         self._pairs = all_pairs(self._graph.living)
         self._goals, self._goalless = _goals(scenario, robots)
