@@ -78,7 +78,8 @@ def _add_command(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "Sign an operator order and resend it until the robots answer. Exit status: 0 allowed, 1 denied or no "
         "answer. Orders: goto X Y [Z] | behaviour NAME [ROBOT] | formation X,Y for each robot | halt | resume "
-        "| land | home | arm | disarm | fence X,Y for each corner [LOW..HIGH] | grant WHO ROLE | revoke WHO. "
+        "| land | home | arm | disarm | fence X,Y for each corner [LOW..HIGH] | grant WHO ROLE | revoke WHO "
+        "| release ROBOT CLAIM, which frees the territory of a robot that is off the site. "
         "home returns each robot to its start, where a drone lands and stops its motors; arm starts the next "
         "sortie. Use --to to send goto, halt, resume, land, home, arm or disarm to some robots only."
     )
@@ -168,6 +169,7 @@ def send_orders(
     """Sign and send `bodies` one by one, or else the order in `words`. Print the rulings; return the exit status."""
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.scenario.reading.find import find_world  # noqa: PLC0415
+    from swarm_consensus.systems.operators.commands import ABOUT  # noqa: PLC0415
     from swarm_consensus.systems.operators.station import desk, said  # noqa: PLC0415
 
     keys = None if args.keys is None else Path(args.keys)
@@ -181,6 +183,8 @@ def send_orders(
         sys.stdout.write(said(ruling) + "\n")
 
     rulings = ask_each(side, bodies, args.robot, args.wait, announce, link_of(args, scenario))
+    if words and side.may_part and words[0] in ABOUT:
+        sys.stderr.write("swarm: note: robots that are out of range will obey only on contact\n")
     if len(rulings) < len(bodies):
         sys.stderr.write(f"swarm: no reply within {args.wait:g} s; the order may still take effect\n")
     return SUCCESS if sum(each.allowed for each in rulings) == len(bodies) else FAILED

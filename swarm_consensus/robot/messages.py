@@ -14,7 +14,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.scan import Scan
-from swarm_consensus.safety.territory import Territory
+from swarm_consensus.safety.territory import Tenure, Territory
 
 MOVING = "moving"  # the one value of `Status.mode` that is a released code rather than a text
 Motors: TypeAlias = Literal["armed", "disarming", "disarmed"]
@@ -190,6 +190,10 @@ class Status:
     link_fault: str | None = None  # why its network link carries no frames; '' if it does, None without a network
     excursion: ExcursionPhase = ExcursionPhase.TOGETHER
     territories: tuple[Territory, ...] = ()  # its own and the others' that are claimed or held, as far as it knows
+    claims: tuple[
+        tuple[int, int, Tenure], ...
+    ] = ()  # robot index, number and tenure of each latest claim, ended or not
+    overdue: tuple[tuple[str, str], ...] = ()  # robots that are not back by their deadline, and the area to search
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""
@@ -223,6 +227,13 @@ class Status:
     def held_up_by(self) -> str:
         """What keeps the robot from its preferred velocity; '' if nothing does."""
         return ", ".join(self.active) if self.mode == MOVING else self.mode
+
+
+def search_area(territory: Territory) -> str:
+    """Describe where the holder of a territory is."""
+    west, south, east, north = territory.shape.bounds
+    bounds = f"x {west:.1f} to {east:.1f} m, y {south:.1f} to {north:.1f} m"
+    return f"{territory.shape.area:.0f} m^2 within {bounds} (claim {territory.number})"
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,10 +6,11 @@ import math
 
 import numpy as np
 
-from swarm_consensus.robot.messages import MOVING, LifeState, Status, TickInput
+from swarm_consensus.robot.messages import MOVING, LifeState, Status, TickInput, search_area
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.territory import Tenure
 
 
 def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
@@ -35,8 +36,7 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         setattr(status, name, reported)
     status.members, status.state, status.armed = robot.admission.status(), life.state, life.motors
     if shield.territories.is_used:
-        status.excursion = robot.planner.excursion.phase
-        status.territories = tuple([entry for entry in shield.territories.table.entries.values() if entry.rings])
+        _report_territories(status, robot, given.tick)
     if cause is not None:
         status.reason, status.detail, status.awaited = cause.reason, cause.detail, cause.awaited
         status.faulty = cause.reason is Reason.FAULT
@@ -53,6 +53,19 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         if neighbours.parking_closed:
             _report_closed_goal(status, robot)
     return status
+
+
+def _report_territories(status: Status, robot: Parts, tick: int) -> None:
+    territories, present = robot.shield.territories, robot.neighbours.liveness.present
+    entries = [entry for entry in territories.table.entries.values() if entry.robot < len(robot.names)]
+    status.excursion, own = robot.planner.excursion.phase, territories.own
+    status.territories = tuple([entry for entry in entries if entry.rings])
+    status.claims = tuple([(entry.robot, entry.number, entry.tenure) for entry in entries])
+    if own is not None and territories.holds and not territories.is_ready and not 0 < own.due < tick:
+        return  # it is away itself, and would not know who has come back
+    late = [entry for entry in entries if entry.tenure is Tenure.HELD and 0 < entry.due < tick]
+    missing = [entry for entry in late if entry.robot != robot.config.index and not present >> entry.robot & 1]
+    status.overdue = tuple([(robot.names[entry.robot], search_area(entry)) for entry in missing])
 
 
 def _report_closed_goal(status: Status, robot: Parts) -> None:

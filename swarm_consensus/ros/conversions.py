@@ -21,7 +21,8 @@ from std_msgs.msg import Float64MultiArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.cdr import ODOMETRY, TWIST, pack_stamp, write_numbers
-from swarm_consensus.network.frame import FARTHEST, FASTEST
+from swarm_consensus.motion.excursion import ExcursionPhase
+from swarm_consensus.network.frame import FARTHEST, FASTEST, Count, Index
 from swarm_consensus.robot.messages import (
     Fix,
     LifeState,
@@ -36,15 +37,19 @@ from swarm_consensus.robot.messages import (
 from swarm_consensus.ros.ticks import tick_at, tick_nanoseconds, write_stamp
 from swarm_consensus.ros.wire import read_numbers
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.territory import Tenure, Territory
 from swarm_consensus.scenario.systems import read_reports
 
 UNKNOWN = "unknown"  # instead of a number in a status
 _REFUSED = "refused "
+_OVERDUE = "overdue "
 _RECORDING = "recording"
 _SYSTEM = "system "  # key prefix of a system's values
 _SILENT = [math.nan] * 13
 _Point = Annotated[tuple[float, ...], msgspec.Meta(min_length=2, max_length=3)]
 _DETAILS = msgspec.json.Decoder(list[tuple[bool, tuple[_Point, ...], tuple[float, float] | None, str]])  # refuses NaN
+_CLAIMS = msgspec.json.Decoder(tuple[tuple[Index, Count, Tenure], ...])
+_TERRITORIES = msgspec.json.Decoder(tuple[Territory, ...])
 UNIT_TOLERANCE = 1e-2  # of a quaternion's squared length
 
 
@@ -187,7 +192,7 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
         values["awaited"] = " ".join(status.awaited)
     if status.members:
         values["members"] = "; ".join(f"{robot} {stage}" for robot, stage in status.members)
-    values |= _body_values(status)
+    values |= _body_values(status) | _territory_values(status)
     values |= {f"{_SYSTEM}{name}": json.dumps(entries) for name, entries in status.systems.items()}
     if status.text != status.mode:
         values["mode"] = status.mode
@@ -205,7 +210,7 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
     level = DiagnosticStatus.ERROR if status.faulty else DiagnosticStatus.WARN
     message.status = [
         DiagnosticStatus(
-            level=level if status.is_stopped else DiagnosticStatus.OK,
+            level=level if status.is_stopped or status.overdue else DiagnosticStatus.OK,
             name=name,
             message=status.text,
             hardware_id=name,
@@ -234,6 +239,10 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             members=tuple(
                 (robot, stage) for robot, stage in map(str.split, filter(None, values.get("members", "").split("; ")))
             ),
+            excursion=ExcursionPhase(values.get("excursion", ExcursionPhase.TOGETHER)),
+            claims=_CLAIMS.decode(values.get("claims", "[]")),
+            territories=_TERRITORIES.decode(values.get("territories", "[]")),
+            overdue=tuple((key.removeprefix(_OVERDUE), values[key]) for key in values if key.startswith(_OVERDUE)),
             active=tuple(filter(None, values["active"].split("; "))),
             dropped=int(values["frames_dropped"]),
             lambda2=None if values["lambda2"] == UNKNOWN else _finite(values["lambda2"]),
@@ -277,6 +286,12 @@ def _body_values(status: Status) -> dict[str, str]:
     if status.strays:
         entries["strays_m"] = repr(float(status.strays))
     return entries
+
+
+def _territory_values(status: Status) -> dict[str, str]:
+    claims, territories = (msgspec.json.encode(each).decode() for each in (status.claims, status.territories))
+    table = {"excursion": status.excursion.value, "claims": claims, "territories": territories} if status.claims else {}
+    return table | {f"{_OVERDUE}{robot}": area for robot, area in status.overdue}
 
 
 def _order_values(orders: OrdersStatus) -> dict[str, str]:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import zlib
+from collections.abc import Iterator
+from itertools import count
 
 import msgspec
 from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
@@ -12,6 +14,7 @@ from swarm_consensus.robot.messages import Status
 from swarm_consensus.ros.conversions import status_from_ros
 
 LONGEST = 2**16  # bytes of an expanded report
+TERRITORIES = 400  # bytes of JSON with territories in a report, unless the first is longer
 # Text that most statuses contain. It is part of the wire format.
 _DICTIONARY = (
     b'"vehicle_state":"ready","fix":"good","localisation_m":"","members":"","awaited":"","errand":"","mode":"arrived",'
@@ -37,10 +40,20 @@ def expand(report: bytes) -> bytes:
         return b""
 
 
-def status_to_report(message: DiagnosticArray, is_placed: bool) -> bytes:
-    """Return a message of the topic ``status`` as a report. `is_placed` is whether the robot has a position."""
+def status_to_report(message: DiagnosticArray, is_placed: bool, turns: Iterator[int] | None = None) -> bytes:
+    """Return a message of the topic ``status`` as a report. `is_placed` is whether the robot has a position.
+
+    A report lists all claims, but only a few territories, from the index that `turns` yields next. It omits who is
+    overdue, which a station derives.
+    """
     entry = message.status[0]
-    values = {pair.key: pair.value for pair in entry.values}
+    values = {pair.key: pair.value for pair in entry.values if not pair.key.startswith("overdue ")}
+    if territories := msgspec.json.decode(values.get("territories", "[]"), type=list[msgspec.Raw]):
+        first = next(turns or count()) % len(territories)
+        chosen = territories[first:] + territories[:first]
+        while len(chosen) > 1 and sum(map(len, chosen)) > TERRITORIES:
+            chosen.pop()
+        values["territories"] = msgspec.json.encode(chosen).decode()
     return compress(msgspec.json.encode((is_placed, entry.level == DiagnosticStatus.ERROR, entry.message, values)))
 
 

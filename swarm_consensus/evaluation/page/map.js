@@ -6,7 +6,7 @@ import { View, toDegrees, worldFrame } from "./frame.js";
 import { Labels } from "./labels.js";
 import { Pen } from "./pen.js";
 import { listenForPresses } from "./presses.js";
-import { drawDraft, drawNetwork, drawOrders, drawRobots, drawSurroundings, drawTasks } from "./scene.js";
+import { drawDraft, drawNetwork, drawOrders, drawRobots, drawSurroundings, drawTasks, drawTerritories } from "./scene.js";
 
 const REACH = 14; // px beyond a robot's edge within which a click selects it
 const REACTION = 300; // ms for which a click still finds a robot where it was
@@ -36,7 +36,8 @@ export class GroundMap {
     this.chosen = new Set(); // indices of the selected robots
     this.inForce = []; // orders
     this.tasks = []; // rows of the task queue
-    this.taskLabels = [];
+    this.territories = [];
+    this.taskLabels = []; // of tasks and territories
     this.draft = null; // {kind, points} of the fence or route being drawn
     this.levels = []; // of each robot's alarms
     this.gone = (age) => `${age} s ago`; // label of a robot that is in no network component
@@ -86,6 +87,11 @@ export class GroundMap {
   // Tasks change less often than robots move, so they are on the lower canvas.
   setTasks(tasks) {
     this.tasks = tasks;
+    this.invalidate();
+  }
+
+  setTerritories(territories) {
+    this.territories = territories;
     this.invalidate();
   }
 
@@ -173,7 +179,7 @@ export class GroundMap {
     if (this.floor?.complete && this.floor.naturalWidth) drawFloor(ground, this.floor, plan.background.floor.transform);
     drawSite(ground, plan);
     this.discovered.draw(ground);
-    this.taskLabels = drawTasks(ground, this.tasks);
+    this.taskLabels = [...drawTerritories(ground, this.territories), ...drawTasks(ground, this.tasks)];
     const frame = element.getBoundingClientRect();
     this.covered = [...element.querySelectorAll(".leaflet-control:not(.position)")].map((control) => {
       const { left, top, width, height } = control.getBoundingClientRect();

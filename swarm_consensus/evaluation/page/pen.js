@@ -32,7 +32,7 @@ export class Pen {
     context.globalAlpha = opacity;
     if (fill) {
       context.fillStyle = fill;
-      context.fill();
+      context.fill("evenodd");
     }
     if (stroke) {
       context.setLineDash(dash);
@@ -56,6 +56,16 @@ export class Pen {
 
   polygon(corners, style) {
     this.line(corners, style, true);
+  }
+
+  // An outline, and holes in it.
+  area(rings, style) {
+    this.context.beginPath();
+    for (const ring of rings) {
+      ring.forEach(([x, y], i) => this.context[i ? "lineTo" : "moveTo"](...this.view.pixel(x, y)));
+      this.context.closePath();
+    }
+    this.paint(style);
   }
 
   // Draw a picture; `transform` takes its pixels to metres.

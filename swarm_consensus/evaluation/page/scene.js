@@ -3,6 +3,7 @@
 const PARTS = ["#E69F00", "#56B4E9", "#CC79A7", "#009E73", "#D55E00"]; // network components other than the largest
 const PERSON = "#CC79A7";
 const TASK = "#9467d8";
+const TERRITORY = "#0f9bb0";
 const NAMED_TASKS = 20; // open tasks up to which all have lines and labels; held ones up to which those have
 const LEADS = 12; // robots of one order up to which each has a line to its goal
 const RANK = { chosen: 0, error: 1, warning: 2, order: 3, robot: 4, dock: 5 }; // of labels; the lowest is placed first
@@ -18,6 +19,23 @@ export function drawSurroundings(pen, plan, { time, obstacles = [], people = [] 
   for (const [x, y, radius] of people) pen.circle(pen.view.pixel(x, y), Math.max(radius * pen.view.scale, 3), { fill: PERSON });
   return plan.docks.map(({ name, at }) => {
     return { key: `dock ${name}`, text: name, at: pen.view.pixel(...at), radius: 3, rank: RANK.dock, colour: soft };
+  });
+}
+
+// Where each robot may be while it is out of range, and where it returns. A claim that is not granted is dashed.
+export function drawTerritories(pen, territories) {
+  return territories.filter(({ rings }) => rings.length).map(({ name, rings, place, held, overdue }) => {
+    const colour = overdue ? pen.colours.bad : TERRITORY;
+    if (held) pen.area(rings, { fill: colour, opacity: 0.18 });
+    pen.area(rings, { stroke: colour, width: overdue ? 2.5 : 1.5, dash: held ? [] : [4, 4] });
+    if (place) {
+      pen.circle(pen.view.pixel(...place), 8, { stroke: colour, width: 2, dash: [3, 2] });
+      pen.cross(pen.view.pixel(...place), 4, { stroke: colour, width: 2 });
+    }
+    const [x, y] = place ?? rings[0][0];
+    const farthest = rings[0].reduce((one, other) => (Math.hypot(one[0] - x, one[1] - y) < Math.hypot(other[0] - x, other[1] - y) ? other : one));
+    const text = overdue ? `search here for ${name}` : `territory of ${name}`;
+    return { key: `territory ${name}`, text, at: pen.view.pixel(...farthest), radius: 4, rank: overdue ? RANK.order : RANK.dock, colour, far: overdue };
   });
 }
 

@@ -103,6 +103,8 @@ class Transceiver:
                 self._read_for_systems(decoded)
             elif self._admission.accepts(decoded, neighbours, tick):
                 self._read(decoded, neighbours, tick, topic, notes)
+            elif self._territories.holds and not self._admission.fleet.is_revoked(decoded.sender):
+                self._read_for_systems(decoded)  # the membership has changed while it was away
         self.world.update(tick)
         if tick > self._other_until:
             self._other_format = ""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import count
 from pathlib import Path
 
 from rclpy.node import Node
@@ -27,6 +28,7 @@ class RobotReports(ReportForwarder):
         else:
             key = key_files.private_key(keys, config.names[config.index])
             super().__init__(config, seal.by_identity(key, trust.swarm))
+        self.turns = count(config.index)  # see `status_to_report`
         self._sender = StaggeredSender(node, send, ROBOTS + config.index, config.rate)  # at another phase than frames
 
     def send(self, tick: int) -> None:

@@ -400,6 +400,7 @@ class RobotNode(Node):
                 self.get_logger().info(status.mode)
             self._mode = mode
         warnings = {text for report in status.reports for text in report.warnings()}
+        warnings |= {f"{robot} is overdue: search its territory of {area}" for robot, area in status.overdue}
         for text in sorted(warnings - self._warnings):
             self.get_logger().warning(text)
         self._warnings = warnings
@@ -422,7 +423,8 @@ class RobotNode(Node):
                 message.status[0].values.append(KeyValue(key="input_refused", value=self._external.faults()))
             self._status.publish(message)
             if self.reports is not None:
-                self.reports.offer(STATUS, partial(status_to_report, message, self._agent.parts.shield.is_placed))
+                is_placed = self._agent.parts.shield.is_placed
+                self.reports.offer(STATUS, partial(status_to_report, message, is_placed, self.reports.turns))
             if subscribed:
                 self._diagnostics.publish(message)
         self._show(status, tick)

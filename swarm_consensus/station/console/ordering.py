@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -11,7 +11,7 @@ from swarm_consensus.robot.messages import Status
 from swarm_consensus.station.console.alarms import Concern
 from swarm_consensus.systems.operators.commands import ABOUT, RESTRAINTS
 from swarm_consensus.systems.operators.order_syntax import order as make_order
-from swarm_consensus.systems.operators.roles import ALL, ALWAYS, DELEGATED, Body, Order, Ruling, addressed, concerns
+from swarm_consensus.systems.operators.roles import ALL, ALWAYS, ONCE, Body, Order, Ruling, addressed, concerns
 
 KEPT = 20  # number of orders shown
 UNANSWERED_S = 5.0  # s without a ruling, after which an order raises an alarm
@@ -148,15 +148,20 @@ class OrderBook:
             text = f"'{order.words}' is not confirmed by the log after {now - order.time:.0f} s; the station repeats it"
             yield Concern("", "unanswered", "error" if _is_halt(order.body) else "warning", text)
 
-    def lines(self, names: Sequence[str], status: Mapping[int, Status], now: float) -> list[dict[str, Any]]:
-        """Return the orders, newest first, each with the robots that executed it, refused it or have not answered."""
-        return [self._line(order, names, status, now) for order in reversed(self._given)]
+    def lines(
+        self, names: Sequence[str], status: Mapping[int, Status], now: float, apart: Collection[int] = ()
+    ) -> list[dict[str, Any]]:
+        """Return the orders, newest first, each with the robots that executed it, refused it or have not answered.
+
+        Robots that are `apart`, out of range by agreement, are listed separately unless the order has ended.
+        """
+        return [self._line(order, names, status, now, apart) for order in reversed(self._given)]
 
     def _line(
-        self, order: GivenOrder, names: Sequence[str], status: Mapping[int, Status], now: float
+        self, order: GivenOrder, names: Sequence[str], status: Mapping[int, Status], now: float, apart: Collection[int]
     ) -> dict[str, Any]:
         ruling, body = order.ruling, order.body
-        obeyable = body if isinstance(body, Order) and body.action not in DELEGATED else None
+        obeyable = body if isinstance(body, Order) and body.action not in ONCE else None
         recipients = [robot for robot in range(self.count) if obeyable is not None and concerns(obeyable, robot)]
         denied = f"{self._operator}: {body.action if isinstance(body, Order) else ''}: "
         refused = {
@@ -166,15 +171,17 @@ class OrderBook:
         }
         allowed = ruling is not None and ruling.index > 0 and ruling.allowed
         answered = order.obeyed | order.replaced | refused
+        state, missing = self._state(order), [robot for robot in recipients if robot not in answered]
         return {
             "number": order.number,
             "words": order.words,
             "age": round(now - order.time),
-            "state": self._state(order),
+            "state": state,
             "why": "" if ruling is None else ruling.why,
             "obeyed": [names[robot] for robot in recipients if robot in order.obeyed],
             "refused": [names[robot] for robot in recipients if robot in refused],
-            "silent": [names[robot] for robot in recipients if allowed and robot not in answered],
+            "silent": [names[robot] for robot in missing if allowed and robot not in apart],
+            "apart": [names[robot] for robot in missing if robot in apart and state not in ("denied", "given up")],
         }
 
     def _state(self, order: GivenOrder) -> str:

@@ -14,8 +14,10 @@ from swarm_consensus.graph import components
 from swarm_consensus.network.frame import FARTHEST, Frame, pack_ids, unpack_ids
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.territory import Tenure, Territory
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.station.console.territories import Holder, newest_claims
 from swarm_consensus.station.relay.packets import period_of
 
 SILENT_S = 3.0  # s without a frame, after which a robot counts as out of radio range
@@ -36,7 +38,8 @@ class SwarmPicture:
         self.map: dict[str, Any] = {}
         self.frames: dict[int, Frame] = {}  # the latest of each robot
         self._rate = scenario.control.rate_hz
-        self._tick = 0  # of the frame that arrived last
+        self._tick, self._tick_at = 0, 0.0  # of the frame that arrived last, and its arrival, s
+        self._territories: dict[int, Territory] = {}  # the newest of each robot; a report has only a few
         self._arrivals: list[deque[float]] = []  # s, of each robot's frames within `RECEPTION_S`
         self._first: dict[int, float] = {}  # s, arrival of each robot's first frame
         self._heading: list[float] = []  # rad, direction of the last observed motion
@@ -70,7 +73,9 @@ class SwarmPicture:
             return
         self._arrivals[robot].append(now)
         self._first.setdefault(robot, now)
-        self._tick = frame.tick
+        if self.has_restarted(frame):
+            self._territories.clear()
+        self._tick, self._tick_at = frame.tick, now
         self.via.pop(robot, None)
         self._locate(frame, now)
 
@@ -87,6 +92,7 @@ class SwarmPicture:
             robot = self.names.index(name)
             self.status[robot], self._status_at[robot] = status, now
             self._stages, self._limits[robot], self._published[robot] = dict(status.members), SILENT_S, now
+            self._note_territories(status)
 
     def take_report(self, robot: int, status: Status, at: float, via: int | None) -> None:
         """Update from a status that came over the radio, and was valid at the time `at`.
@@ -96,12 +102,30 @@ class SwarmPicture:
         if at >= self._status_at.get(robot, -math.inf):
             self.status[robot], self._status_at[robot], self._stages = status, at, dict(status.members)
             self._limits[robot] = MISSED * period_of(len(self.names), self._rate) / self._rate
+        self._note_territories(status)
         is_newer = at > max(self._received[robot], self._last_frame(robot) + GAP_S / 2)
         if via is not None and is_newer and (np.abs([status.reference, status.velocity]) <= FARTHEST).all():
             held = pack_ids(self.names.index(name) for name in status.held if name in self.names)
             position, velocity = tuple(status.reference.tolist()), tuple(status.velocity.tolist())
             self._locate(Frame(robot, 0, self._tick, position, velocity, held, False), at)
             self.via[robot] = via
+
+    def _note_territories(self, status: Status) -> None:
+        for entry in status.territories:
+            if entry.is_newer(self._territories.get(entry.robot)) and not entry.shape.is_empty:
+                self._territories[entry.robot] = entry
+
+    def holders(self, now: float) -> dict[int, Holder]:
+        """Return the robots that hold or claim a territory, according to the last status of any robot."""
+        found = {}
+        for robot, (number, tenure) in newest_claims(self.status.values(), len(self.names)).items():
+            entry, due_in = self._territories.get(robot), None
+            entry = entry if entry is not None and entry.number == number else None
+            if entry is not None and entry.due and self.frames:
+                due_in = (entry.due - self._tick) / self._rate - (now - self._tick_at)
+            if tenure <= Tenure.HELD:
+                found[robot] = Holder(number, tenure is Tenure.HELD, self.is_heard(robot, now), entry, due_in)
+        return found
 
     def _last_frame(self, robot: int) -> float:
         return self._arrivals[robot][-1] if self._arrivals[robot] else -math.inf
@@ -162,6 +186,8 @@ class SwarmPicture:
         """Return 'left', 'away' or 'retired' for each robot that is silent for that reason, and '' for the others."""
         # the last robot to shut down has nobody to report it
         leaving = {self.names[robot]: "left" for robot, status in self.status.items() if status.reason is Reason.LEFT}
+        claims = newest_claims(self.status.values(), len(self.names)).items()
+        leaving |= {self.names[robot]: "away" for robot, (_, tenure) in claims if tenure is Tenure.REVOKED}
         stages = (self._stages.get(name) or leaving.get(name, "") for name in self.names)
         return [
             stage if stage != "joining" and not self.is_heard(robot, now) else "" for robot, stage in enumerate(stages)

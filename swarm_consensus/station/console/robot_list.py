@@ -6,6 +6,7 @@ import math
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any, Literal, TypeAlias
 
+from swarm_consensus.network.frame import unpack_ids
 from swarm_consensus.robot.messages import Fix, LifeState, Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.station.console.alarms import Concern
@@ -28,7 +29,7 @@ _UNREADY = (LifeState.BOOTING, LifeState.PREFLIGHT)
 _SERIOUS = (Reason.LOW_BATTERY, Reason.GNSS, Reason.FAULT)
 _ORDERED = (Reason.HALTED, Reason.DISARMED, Reason.ORDERED_DOWN, Reason.LEFT)
 _IDLE = (Reason.ARRIVED, Reason.WAITING, Reason.NO_INPUT)
-_ROUTINE = (Reason.NONE, Reason.GIVING_WAY, *_IDLE, *_ORDERED)
+_ROUTINE = (Reason.NONE, Reason.GIVING_WAY, Reason.PARTING, *_IDLE, *_ORDERED)
 
 
 class RobotList:
@@ -41,7 +42,8 @@ class RobotList:
         self, picture: SwarmPicture, refused: Collection[int | None], checks: Mapping[str, Checks], now: float
     ) -> None:
         self._picture, self._refused, self._checks, self._now = picture, refused, checks, now
-        self._gone = picture.gone(now)
+        self._gone, self._holders = picture.gone(now), picture.holders(now)
+        self._apart = {robot: holder for robot, holder in self._holders.items() if holder.is_out_of_range}
 
     def rows(self) -> list[dict[str, Any]]:
         """Return the rows in roster order. A value that is not known is None."""
@@ -50,7 +52,7 @@ class RobotList:
     def concerns(self) -> Iterator[Concern]:
         """Yield the conditions of all robots that are expected to run."""
         picture, now = self._picture, self._now
-        expected = [robot for robot, gone in enumerate(self._gone) if not gone]
+        expected = [robot for robot, gone in enumerate(self._gone) if not gone and robot not in self._apart]
         silent = [robot for robot in expected if self._silence(robot)]
         if len(silent) == len(expected) > 1:
             yield Concern("", "silent", "error", "no robot is heard")
@@ -59,16 +61,35 @@ class RobotList:
         for robot in expected:
             if (status := picture.fresh_status(robot, now)) is not None:
                 yield from concerns(picture.names[robot], status)
-        parts = {part for robot, part in enumerate(picture.parts(now)) if part >= 0 and self._keeps_links(robot)}
-        if len(parts) > 1:
-            yield Concern("", "partition", "warning", f"the maintained links form {len(parts)} separate groups")
+        yield from self._late()
+        if (groups := self._groups()) > 1:
+            yield Concern("", "partition", "warning", f"the maintained links form {groups} separate groups")
         if silent and all(self._silence(robot) == _NO_FRAMES for robot in expected):
             repair = "use --seal simulated with 'swarm run', and only there; else check that multicast passes"
             yield Concern("", "no frames", "error", f"statuses arrive, but no frames: {repair}")
 
+    def _late(self) -> Iterator[Concern]:
+        """Yield the holders that are not back by their deadline. One that an order keeps away is not listed."""
+        for robot, holder in self._holders.items():
+            name, status = self._picture.names[robot], self._picture.status.get(robot)
+            if holder.is_late and not holder.is_heard and not self._gone[robot]:
+                yield Concern(name, "overdue", "error", f"{holder.text}: search its territory of {holder.area}")
+            elif holder.is_late and holder.is_heard and status is not None and status.reason is Reason.PARTING:
+                yield Concern(name, "overdue", "warning", f"{holder.text}: {activity_of(status, 0.0)}")
+
+    def _groups(self) -> int:
+        """Count the groups of maintained links. A return place stands in for the links that its robot had."""
+        parts = self._picture.parts(self._now)
+        labels = [part if part >= 0 else -1 - robot for robot, part in enumerate(parts)]
+        for robot, holder in self._holders.items():
+            linked = () if holder.territory is None else unpack_ids(holder.territory.links)
+            joined = {label for other, label in enumerate(labels) if other in linked}
+            labels = [labels[robot] if label in joined else label for label in labels]
+        return len({labels[robot] for robot, part in enumerate(parts) if part >= 0 and self._keeps_links(robot)})
+
     def _keeps_links(self, robot: int) -> bool:
         """Return whether a robot should be connected to the others, unlike one that is on the ground or leaves."""
-        status = self._picture.fresh_status(robot, self._now)
+        status = None if robot in self._holders else self._picture.fresh_status(robot, self._now)
         return status is not None and status.state is LifeState.IN_SWARM and status.reason not in _UNLINKED
 
     def _silence(self, robot: int) -> str:
@@ -88,6 +109,8 @@ class RobotList:
         place, speed = picture.place(robot), 0.0 if frame is None else math.hypot(*frame.velocity)  # commanded
         if gone:
             level, activity = "idle", _GONE.get(gone, gone)
+        elif (holder := self._apart.get(robot)) is not None:
+            level, activity = "error" if holder.is_late else "idle", holder.text
         elif silence := self._silence(robot):
             level, activity = "error", silence
         elif status is None or picture.fresh_status(robot, now) is None:
@@ -104,6 +127,7 @@ class RobotList:
             "activity": activity,
             "level": level,
             "gone": gone,
+            "apart": robot in self._apart,
             "age": _rounded(age, 1),
             "stale": not picture.is_heard(robot, now),
             "via": None if via == robot else picture.names[via],

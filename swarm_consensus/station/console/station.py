@@ -13,7 +13,7 @@ from swarm_consensus.network.frame import Frame, FrameError, notes_of
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.kinds import FRAME, SEALED
 from swarm_consensus.network.seal import SealError, claimed_sender
-from swarm_consensus.robot.messages import Status
+from swarm_consensus.robot.messages import OrdersStatus, Status
 from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
@@ -24,9 +24,10 @@ from swarm_consensus.station.console.ordering import OrderBook
 from swarm_consensus.station.console.picture import SILENT_S, SwarmPicture
 from swarm_consensus.station.console.robot_list import Checks, RobotList
 from swarm_consensus.station.console.task_desk import TaskDesk
+from swarm_consensus.systems.operators.feasibility import release_objection
 from swarm_consensus.systems.operators.in_force import in_force
 from swarm_consensus.systems.operators.orders import RULING, packet_of, read_answer
-from swarm_consensus.systems.operators.roles import ALWAYS, DELEGATED, Body, Order, Ruling, sign
+from swarm_consensus.systems.operators.roles import ALWAYS, DELEGATED, RELEASE, Body, Order, Ruling, sign
 from swarm_consensus.systems.operators.station import OperatorStation
 from swarm_consensus.systems.shared_log.layout import layout_of
 from swarm_consensus.systems.shared_log.status import LogStatus
@@ -334,12 +335,16 @@ class ConsoleStation:
         with self._lock:
             now, picture = self._clock(), self.picture
             gone, self._is_watched = picture.gone(now), True
-            reports = {i: each.orders for i, each in picture.status.items() if each.orders is not None and not gone[i]}
+            holders = picture.holders(now)
+            apart = [robot for robot, holder in holders.items() if holder.is_out_of_range and not gone[robot]]
+            reports = dict.fromkeys(apart, OrdersStatus("", (), 0))  # so that no order is shown as obeyed by all
+            reports |= {i: each.orders for i, each in picture.status.items() if each.orders is not None and not gone[i]}
             return {
                 "robots": self._list(now).rows(),
                 "alarms": self._alarms.lines(now),
                 "in_force": in_force(reports),
-                "orders": self.book.lines(picture.names, picture.status, now),
+                "orders": self.book.lines(picture.names, picture.status, now, apart),
+                "territories": [holder.for_page(picture.names[robot]) for robot, holder in holders.items()],
                 "proposal": self._proposal,
                 "notice": self.notice,
                 **({} if self.journal is None else {"journal": self.journal}),
@@ -354,13 +359,17 @@ class ConsoleStation:
                 name, body = self.tasks.order(words[0], words[1], to)
                 text = f"{words[0]} {name}{' for ' * bool(to)}{', '.join(to)}"
             elif self.operator:
-                body, text = self._side.asked(words, to), " ".join([*words, "for", ", ".join(to) or "all robots"])
+                scope = () if words and words[0] == RELEASE else ("for", ", ".join(to) or "all robots")
+                body, text = self._side.asked(words, to), " ".join([*words, *scope])
             else:
                 return "the robots take no orders, because their world has no section operators"
         except SwarmError as error:
             return str(error)
         with self._lock:
-            return self.book.give(text, body, self._clock())
+            now, picture = self._clock(), self.picture
+            claims = {robot: holder.claim for robot, holder in picture.holders(now).items()}
+            refusal = release_objection(body, picture.names, claims, picture.heard(now))
+            return refusal or self.book.give(text, body, now)
 
     def act(self, request: ActionRequest) -> str:
         """Carry out an action and return its outcome; raise `SwarmError` if it fails. It may take seconds."""

@@ -37,6 +37,7 @@ _REQUIRED = {
     "behaviour": ("behaviour",),
     "formation": ("slots_m",),
     "fence": ("polygon_m",),
+    "release": ("robot", "claim"),
     "grant": ("who", "role"),
     "revoke": ("who",),
     "task": ("task",),

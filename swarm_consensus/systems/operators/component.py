@@ -14,14 +14,16 @@ from swarm_consensus.motion.behaviours import SHIPPED, load_solvers, shipped
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import ORDER, PacketHandler
 from swarm_consensus.robot.active_orders import Area
-from swarm_consensus.robot.plugins.component import SystemComponent
+from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.audit_log import KEPT, SPAN, AuditLog
-from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator
+from swarm_consensus.systems.operators.feasibility import release_objection
+from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator, Release
 from swarm_consensus.systems.operators.ordered_goal import OrderedGoal
 from swarm_consensus.systems.operators.orders import COMMANDS, OrderDesk
 from swarm_consensus.systems.operators.proposer_turns import ProposerTurns
+from swarm_consensus.systems.operators.roles import ALL, Order
 from swarm_consensus.systems.operators.status import RecentRulings
 from swarm_consensus.systems.shared_log.component import LogComponent
 
@@ -75,6 +77,8 @@ class OperatorsComponent(SystemComponent):
         log.journal = lambda: self.minutes.durable_lines() if self.minutes else ()
         self._robot, self._log, self._swarm, self._config = robot, log, trust.swarm, settings
         self._tick = self._retry = 0  # `_retry`: earliest tick for writing to the journal after a failure
+        self._present = ALL  # bitmap of the robots that were received lately, directly or through others
+        self.desk.release_objection = self._release_objection
         self.open_journal()
         self._goal, self._rulings = OrderedGoal(robot, resumes=behind), RecentRulings(self.desk.machine, config.rate)
         log.anew += [self.open_journal, self._goal.forget]
@@ -88,7 +92,13 @@ class OperatorsComponent(SystemComponent):
         return {ORDER: lambda packet: self.desk.take_request(packet, self._tick)}
 
     def begin(self, tick: int) -> None:
-        self._tick = tick
+        self._tick, territories, halts = tick, self._robot.territories, self.desk.halts
+        if territories.is_used:
+            halts.holders = sum([1 << each.robot for each in territories.table.entries.values() if each.rings])
+            self.desk.is_apart, self.priority = (
+                territories.holds,
+                Priority.TURNS if halts.awaiting else Priority.OFFERED,
+            )
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         self._goal.hear(sender, message)
@@ -103,6 +113,8 @@ class OperatorsComponent(SystemComponent):
             if self.minutes.stopped:  # orders are obeyed all the same
                 self._retry = self._tick + RETRY_S * config.rate
                 desk.refused["journal not written"] += 1
+        while desk.machine.released:
+            self._release(*desk.machine.released.pop())
         desk.note_landing(active_orders.landed_at)
         if desk.decide(self._tick):
             altitude = float(config.altitude[0] if position is None else position[2])
@@ -116,7 +128,21 @@ class OperatorsComponent(SystemComponent):
         desk.log_fault, desk.leads = self._log.log_node.stopped, self._log.log_node.leads
         desk.restrain(active_orders)
 
+    def _release_objection(self, order: Order) -> str:
+        config, entries = self._robot.config, self._robot.territories.table.latest.values()
+        claims = {each.robot: each.number for each in entries if each.rings}
+        received = [robot for robot in claims if self._present >> robot & 1 or robot == config.index]
+        return release_objection(order, config.names, claims, received)
+
+    def _release(self, release: Release, tick: int) -> None:
+        """Revoke a claim that predates the order. Numbers begin again if all robots lose their tables."""
+        names, territories = self._robot.config.names, self._robot.territories
+        entry = territories.table.latest.get(names.index(release.robot)) if release.robot in names else None
+        if entry is not None and entry.tick <= tick:
+            territories.revoke(entry.robot, release.claim)
+
     def observe(self, context: TickContext) -> None:
+        self._present = context.neighbours.liveness.present
         self._goal.observe(context)
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:

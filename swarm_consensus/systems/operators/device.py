@@ -31,7 +31,7 @@ from swarm_consensus.simulation.device import Device, Now
 from swarm_consensus.systems.charging.dock_claims import CLAIM, pack_answer, read_note
 from swarm_consensus.systems.jobs.worker import read_effort
 from swarm_consensus.systems.operators.orders import RULING, packet_of, read_answer
-from swarm_consensus.systems.operators.roles import DELEGATED, Body, Ruling, sign
+from swarm_consensus.systems.operators.roles import ONCE, Body, Ruling, sign
 from swarm_consensus.systems.operators.schema import Attacker, CommandSpec
 from swarm_consensus.systems.operators.scripted import scripted_body
 
@@ -201,7 +201,7 @@ class StationReply:
 class GroundStations(Device):
     """One ground station for each scripted command of a scenario, and for each order that a program sends.
 
-    A request is numbered when it is first sent, and a later one replaces it. A delegated order must not be replaced: it
+    A request is numbered when it is first sent, and a later one replaces it. An order in `ONCE` is not replaced: it
     waits for the operator's earlier ones to the same robots, and is signed again if another request has overtaken it.
     """
 
@@ -222,7 +222,7 @@ class GroundStations(Device):
         busy = set()
         for station in [each for each in self._stations if each.is_due(now.tick)]:
             operator = station.command.operator
-            if station.command.order in DELEGATED:
+            if station.command.order in ONCE:
                 if (operator, station.reach) in busy:
                     continue
                 busy.add((operator, station.reach))
@@ -282,6 +282,6 @@ class SimulatedStation:
                 found += [] if self._place is None else [StationReply(self._place, robot, ruling)]
                 if ruling.index:
                     self.ruling = ruling
-                elif answer.newest > asked and self.command.order in DELEGATED:
+                elif answer.newest > asked and self.command.order in ONCE:
                     self.number = 0
         return found

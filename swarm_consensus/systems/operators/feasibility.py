@@ -7,7 +7,7 @@ result (`commands.Objection`). The reasons are short, since they share a log ent
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
@@ -25,11 +25,12 @@ from swarm_consensus.systems.operators.order_syntax import (
     Fence,
     Goto,
     OrderArgs,
+    Release,
     Waypoints,
     args_of,
     waypoints,
 )
-from swarm_consensus.systems.operators.roles import Order, concerns
+from swarm_consensus.systems.operators.roles import Body, Order, concerns
 
 _ROUND_OFF = 1e-6  # m
 
@@ -116,6 +117,19 @@ class Feasibility:
     @cached_property
     def _obstacles(self) -> shapely.STRtree:
         return shapely.STRtree([shapely.Polygon(wall.polygon) for wall in self._config.obstacles])
+
+
+def release_objection(given: Body, names: Sequence[str], claims: Mapping[int, int], received: Container[int]) -> str:
+    """Return why a `release` is impossible, or ''. `claims` has the number of each robot's territory, by index."""
+    args = args_of(given) if isinstance(given, Order) else None
+    if not isinstance(args, Release):
+        return ""
+    robot = names.index(args.robot) if args.robot in names else -1
+    if (number := claims.get(robot)) is None:
+        return f"{args.robot} has no territory"
+    if robot in received:
+        return f"{args.robot} is being received: switch it off and take it off the site first"
+    return "" if number == args.claim else f"the territory of {args.robot} is claim {number}, not {args.claim}"
 
 
 def _up(metres: float) -> float:

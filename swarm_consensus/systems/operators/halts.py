@@ -1,7 +1,8 @@
 """Signed halts on one robot: obeyed on arrival, and relayed from robot to robot without the replicated log.
 
 A robot repeats each halt that it knows in its frames, whether or not the halt addresses it. It goes on after the halt
-commits, for robots whose logs lag, and ends once the halt is lifted for all robots.
+commits, for robots whose logs lag, and ends once the halt is lifted for all robots. A halt for a robot that holds a
+territory is in every frame, since that robot may come into range at any time.
 
 Each receiver verifies the operator's signature and judges the halt by its own log. If that log has passed the request's
 number, the log alone says whether the robot is halted, so a replay cannot undo a `resume`. Otherwise the robot stops,
@@ -29,6 +30,7 @@ from swarm_consensus.systems.operators.roles import ALWAYS, Order, Request, Stan
 
 TOPIC = "halt"  # of the note: a `Heard`
 HALTED = "halted"  # file of the halts that hold this robot: a list of `Heard`, or only one up to version 0.3.0
+AWAITING = "halts_to_relay"  # file of the halts that address a holder of a territory: a list of `Heard`
 KEPT = 16  # halts that the log lacks, and as many that it has
 CHECKS = 4  # signature verifications per tick, at most one for each neighbour
 BURST_S = 1  # s for which a new halt is in every frame
@@ -81,8 +83,11 @@ class Halts:
 
     def __init__(self, config: AgentConfig, machine: Commands, disk: Disk, largest: int, refused: Counter[str]) -> None:
         self._config, self._machine, self._disk, self._largest = config, machine, disk, largest
-        self._saved = self._to_save = _load(disk.load(HALTED) or b"")
-        self._known = [halt for heard in self._saved if (halt := _read(heard, holds=True))]
+        self._saved = {file: _load(disk.load(file) or b"") for file in (HALTED, AWAITING)}
+        self._to_save = own = self._saved[HALTED]
+        stored = dict.fromkeys([*own, *self._saved[AWAITING]])
+        self._known = [halt for heard in stored if (halt := _read(heard, holds=heard in own))]
+        self.holders = 0  # bitmap of the robots that hold territories
         self._checked: list[int] = []  # neighbours whose halts were verified in this tick
         self._frames = 0
         # cache: the machine's orders in force, and the authors and motion orders that some robot follows
@@ -143,6 +148,7 @@ class Halts:
         """
         self._checked = []
         self._save(self._to_save)  # one tick late, so that a slow disk cannot delay the stop command
+        self._save([halt.heard for halt in self.awaiting if not halt.holds], AWAITING)
         pending, settled = [], []
         for halt in self._known:
             if self._is_pending(halt):
@@ -160,16 +166,21 @@ class Halts:
         self._to_save = [halt.heard for halt in self._known if halt.holds]
         self._save(self._to_save)
 
-    def _save(self, halts: list[Heard]) -> None:
-        if halts != self._saved:
-            self._saved = halts
+    def _save(self, halts: list[Heard], file: str = HALTED) -> None:
+        if halts != self._saved[file]:
+            self._saved[file] = halts
             with suppress(StorageError):  # they are obeyed anyway
-                self._disk.save(HALTED, msgspec.msgpack.encode(halts))
+                self._disk.save(file, msgspec.msgpack.encode(halts))
 
     @property
     def holding(self) -> Halt | None:
         """The newest halt that holds this robot, or None."""
         return max([halt for halt in self._known if halt.holds], key=lambda halt: halt.heard[0], default=None)
+
+    @property
+    def awaiting(self) -> list[Halt]:
+        """The halts that address a holder of a territory."""
+        return [halt for halt in self._known if addressed(halt.order) & self.holders]
 
     def to_propose(self) -> list[Halt]:
         """Return each author's oldest halt that the log lacks. A later one would use up its number."""
@@ -177,11 +188,17 @@ class Halts:
         return list({halt.request.author: halt for halt in pending}.values())
 
     def notes(self) -> tuple[Raw, ...]:
-        """Return at most one halt for this frame: the one that has been due for longest."""
+        """Return the halt that has been due for longest, if any, after one for the holders of territories."""
         self._frames += 1
-        halt, rate = min(self._known, key=lambda each: each.due, default=None), self._config.rate
-        if halt is None or halt.due > self._frames:
-            return ()
-        halt.sent += 1
-        halt.due = self._frames + (1 if halt.sent < BURST_S * rate else round(REPEAT_S * rate))
-        return note(TOPIC, msgspec.msgpack.encode(halt.heard))
+        halt, rate, awaiting = (
+            min(self._known, key=lambda each: each.due, default=None),
+            self._config.rate,
+            self.awaiting,
+        )
+        widest = [each for each in awaiting if not self.holders & ~addressed(each.order)][:1] or awaiting
+        chosen = [widest[self._frames % len(widest)].heard] if widest else []
+        if halt is not None and halt.due <= self._frames:
+            halt.sent += 1
+            halt.due = self._frames + (1 if halt.sent < BURST_S * rate else round(REPEAT_S * rate))
+            chosen.append(halt.heard)
+        return tuple([raw for heard in dict.fromkeys(chosen) for raw in note(TOPIC, msgspec.msgpack.encode(heard))])

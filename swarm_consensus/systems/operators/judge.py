@@ -24,7 +24,7 @@ from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.device import StationReply
 from swarm_consensus.systems.operators.in_force import in_force
 from swarm_consensus.systems.operators.restraints import Restraint, RestraintJudge
-from swarm_consensus.systems.operators.roles import Ruling
+from swarm_consensus.systems.operators.roles import ONCE, Ruling
 from swarm_consensus.systems.operators.status import RulingsStatus
 from swarm_consensus.systems.shared_log.layout import layout_of
 
@@ -142,7 +142,9 @@ class OrdersJudge(Judge):
         ruling, command = told.ruling, self._scenario.commands[told.command]
         self._answered.add(told.command)
         self._note_commit(ruling.index, time)  # a ruling implies a commit, even if no status shows it yet
-        self._note_ruling(time, ruling if command.task else msgspec.structs.replace(ruling, action=command.order))
+        self._note_ruling(
+            time, ruling if command.order in ONCE else msgspec.structs.replace(ruling, action=command.order)
+        )
         if not ruling.allowed:
             return
         index, committed = ruling.index, self._committed_at(ruling.index, time)

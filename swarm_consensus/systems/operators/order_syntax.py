@@ -16,7 +16,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE, nearest
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.motion.behaviours import SHIPPED, WITH_GOAL
-from swarm_consensus.network.frame import pack_ids
+from swarm_consensus.network.frame import Count, pack_ids
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.safety.filter import CLEARANCE
@@ -85,6 +85,13 @@ class Fence(msgspec.Struct, array_like=True, frozen=True):
     altitude: tuple[Metres, Metres] | None = None
 
 
+class Release(msgspec.Struct, array_like=True, frozen=True):
+    """A robot that is off the site, and the number of the claim that the operator has seen."""
+
+    robot: Annotated[str, Meta(max_length=64)]
+    claim: Count
+
+
 class FleetLimits(msgspec.Struct, array_like=True, frozen=True):
     """What the validity of an order depends on in the roster. Robots differ in when they learn of a change of it."""
 
@@ -113,7 +120,7 @@ def renumbered(given: Order, change: Renumbering) -> Order:
     return given
 
 
-OrderArgs: TypeAlias = Goto | Waypoints | Altitude | Behave | Form | Fence
+OrderArgs: TypeAlias = Goto | Waypoints | Altitude | Behave | Form | Fence | Release
 _KINDS: dict[str, type[Any]] = {
     "goto": Goto,
     "route": Waypoints,
@@ -121,6 +128,7 @@ _KINDS: dict[str, type[Any]] = {
     "behaviour": Behave,
     "formation": Form,
     "fence": Fence,
+    "release": Release,
 }
 _encoder = msgspec.msgpack.Encoder()
 
@@ -202,6 +210,8 @@ class OrderValidator:
             return self._places(args, _standing(standing, "fence", Fence))
         if isinstance(args, Behave):
             return self._behaviour(args)
+        if isinstance(args, Release):  # territories are not in the log, so only the proposer can object
+            return ""
         if isinstance(args, Form):
             found, most = len(args.slots), self.fleet.count
             least = self.fleet.running - (self.fleet.base is not None)  # the base needs no slot

@@ -9,7 +9,7 @@ sequence. A robot obeys a committed order only if the locally applied roles perm
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any
@@ -63,6 +63,8 @@ from swarm_consensus.systems.operators.proposer_turns import FEW, ProposerTurns
 from swarm_consensus.systems.operators.roles import (
     ALWAYS,
     DELEGATED,
+    ONCE,
+    RELEASE,
     Order,
     OrderToSome,
     Request,
@@ -83,7 +85,7 @@ CHECKS = 4  # signature verifications per tick, and one more for each further op
 AROUND = 64  # bytes that a log entry adds to a request: machine name, proposer, tick and session
 LONGEST = 160  # characters of a reason in a reply
 OBJECTION = 14  # bytes that an objection adds to a log entry, besides its reason
-SPARE = OBJECTION + 18  # bytes that a delegated order leaves free: only an objection can deny it for its content
+SPARE = OBJECTION + 18  # bytes that an order in `ONCE` leaves free: only an objection can deny it for its content
 AGAIN_S = 3  # s after which a repeated request without a ruling is proposed again
 _MOTION = {"goal", "altitude", "behaviour"}  # subjects that a landing ends
 _TASK = {*_MOTION, "fence"}  # subjects that change the task
@@ -216,6 +218,8 @@ class OrderDesk:
         self._standing: tuple[dict[str, StandingOrder], dict[str, StandingOrder]] = ({}, {})
         self._resumes = not _TASK.isdisjoint(self._obeyed)  # the restored task differs from the configured one
         self.halts = Halts(config, self.machine, self._disk, self._largest, self.refused)
+        self.is_apart = False  # it holds a territory
+        self.release_objection: Callable[[Order], str] = lambda _: ""  # why a `release` is impossible, or ''
         self.leads = False  # whether this robot is the leader of its log
         self.released = -1  # arrival tick of the last order that released this robot
         self._arming_at = -1  # arrival tick of the `arm` or `disarm` in force; -1: before this robot started
@@ -228,7 +232,7 @@ class OrderDesk:
     def take_request(self, packet: bytes, tick: int) -> None:
         """Handle an untrusted packet from a ground station."""
         request = read_request(packet[len(MAGIC) :])
-        if request is None or len(packet) - len(MAGIC) + SPARE * (_action(request) in DELEGATED) > self._largest:
+        if request is None or len(packet) - len(MAGIC) + SPARE * (_action(request) in ONCE) > self._largest:
             self.refused["garbage" if request is None else "oversized"] += 1
             return
         waits = self._waiting.get((request.author, request.number))
@@ -334,8 +338,8 @@ class OrderDesk:
         body = None if request is None or request.author not in self.machine.roles.people else body_of(request)
         if not isinstance(body, Order) or body.action in RESTRAINTS:
             return None
-        check = self.machine.delegate.objection if body.action in DELEGATED else self._feasibility
-        why, index, fence = check(body), 0, self.machine.standing.get("fence")
+        checks = {RELEASE: self.release_objection, **dict.fromkeys(DELEGATED, self.machine.delegate.objection)}
+        why, index, fence = checks.get(body.action, self._feasibility)(body), 0, self.machine.standing.get("fence")
         if not why and fence is not None and isinstance(args := args_of(fence.order), Fence):
             why, index = self._feasibility(body, args), fence.index
         why = why.encode()[: max(self._largest - len(data) - OBJECTION, 0)].decode(errors="ignore")
@@ -345,7 +349,7 @@ class OrderDesk:
         """Send a provisional denial if a pending request is currently not authorised here."""
         action = _action(request)
         why = self.machine.roles.may(request.author, action)
-        if not why and self._reads_ahead() and action not in DELEGATED:  # no robot has to obey those
+        if not why and self._reads_ahead() and action not in ONCE:  # no robot has to obey those
             why = self._gate.doubt(action, tick)
         if why:
             name = self._called(request.author)
@@ -552,11 +556,17 @@ class OrderDesk:
         return f"disarmed by {given[1].author}" if given[1].action == "disarm" else ""
 
     @property
+    def _is_uncertain(self) -> bool:
+        """Whether the robot waits for the log. One that restarts apart must return first, unless it knows of a halt."""
+        may_return = self.is_apart and not any(concerns(halt.order, self._own) for halt in self.halts.awaiting)
+        return self.behind and not may_return
+
+    @property
     def halted(self) -> str:
         """Why the robot must hold its position, or ''."""
         if self.log_fault:
             return f"cannot learn orders until it is restarted, because its disk has failed: {self.log_fault}"
-        if self.behind:
+        if self._is_uncertain:
             return "what was ordered is not known since the start: the log has not answered"
         return f"halted by {self._halted_by}" if self._halted_by else ""
 
@@ -576,7 +586,7 @@ class OrderDesk:
     def restrain(self, active_orders: ActiveOrders) -> None:
         """Copy the motion and arming orders into the robot's active orders."""
         motion, arming = [self._obeyed[about][1] if about in self._obeyed else None for about in ("motion", "arming")]
-        active_orders.uncertain, active_orders.released = self.behind or bool(self.log_fault), self.released
+        active_orders.uncertain, active_orders.released = self._is_uncertain or bool(self.log_fault), self.released
         active_orders.arming_at = None if arming is None else self._arming_at
         active_orders.descent = Descent.NONE if motion is None else _DESCENTS.get(motion.action, Descent.NONE)
         is_newer = arming is not None and (motion is None or arming.index > motion.index)

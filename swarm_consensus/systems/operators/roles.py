@@ -39,11 +39,14 @@ ACTIONS = {
     "arm": "commander",
     "disarm": "commander",
     "fence": "commander",
+    "release": "commander",
     "bundle": "commander",
     "grant": "administrator",
     "revoke": "administrator",
 }  # the lowest role that may perform each action
-DELEGATED = ("task", "cancel")  # another state machine carries these out, once; they never stand
+DELEGATED = ("task", "cancel")  # another state machine carries these out
+RELEASE = "release"  # frees the territory of a robot that is off the site
+ONCE = (*DELEGATED, RELEASE)  # their log entry carries them out; they never stand, and no robot has to obey them
 ALWAYS = "halt"  # always safe, so it is obeyed from any known operator, even with stale roles or an expired key
 PEOPLE = 256  # most keys with a role; at that number a grant to a new key needs a revocation first
 FORMER = 256  # revoked keys that are remembered
@@ -226,8 +229,8 @@ class Roles:
         person, least = self.people.get(author), ACTIONS.get(action)
         if person is None:
             return f"key {self.called(author)} has no role"
-        if least is None:  # stored logs have rulings from before the delegated actions existed
-            return f"action '{action}' does not exist{nearest(action, ACTIONS.keys() - DELEGATED)}"
+        if least is None:  # stored logs have rulings from before the actions in `ONCE` existed
+            return f"action '{action}' does not exist{nearest(action, ACTIONS.keys() - ONCE)}"
         if not includes(person.role, least):
             return f"{person.name} is {person.role}, '{action}' takes {least}"
         return self.expired(person.name, person.expires) if person.expires and action != ALWAYS else ""
@@ -268,7 +271,7 @@ class Roles:
         if body.action in ("grant", "revoke"):
             return f"'{body.action}' is no order to robots"
         why = self._sense(body)
-        if not why and body.action not in DELEGATED:
+        if not why and body.action not in ONCE:
             self.standing = StandingOrder(index, author, body)
         return why
 

@@ -35,6 +35,7 @@ class CommandSpec(Strict, frozen=True):
         "arm",
         "disarm",
         "fence",
+        "release",
         "grant",
         "revoke",
         "task",
@@ -44,7 +45,7 @@ class CommandSpec(Strict, frozen=True):
     until_s: Positive | None = None  # when the station gives up; None: never
     goal_m: Point | None = None  # goto
     behaviour: str | None = None
-    robot: str | None = None  # behaviour: the leader of follow, the base of explore
+    robot: str | None = None  # behaviour: the leader of follow, the base of explore; release: the holder
     slots_m: list[Point] = []  # formation
     polygon_m: list[Point] = []  # fence: its corners [x, y]
     altitude_m: tuple[Number, Number] | None = None  # fence: lowest and highest altitude of multirotors
@@ -54,6 +55,7 @@ class CommandSpec(Strict, frozen=True):
     points_m: list[Point] = []  # route: its waypoints
     z_m: Number | None = None  # altitude: that of multirotors
     task: str | None = None  # task, cancel: the name of an entry of ``tasks``
+    claim: Annotated[int, Meta(ge=0, le=1_000_000)] | None = None  # release: its number; a robot's first is 0
 
 
 class Attacker(Strict, frozen=True):

@@ -9,7 +9,16 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.roster import members, robot_names
 from swarm_consensus.scenario.systems import shipped_systems
-from swarm_consensus.systems.operators.order_syntax import Altitude, Behave, Fence, Form, Goto, Waypoints, order
+from swarm_consensus.systems.operators.order_syntax import (
+    Altitude,
+    Behave,
+    Fence,
+    Form,
+    Goto,
+    Release,
+    Waypoints,
+    order,
+)
 from swarm_consensus.systems.operators.orders import AROUND
 from swarm_consensus.systems.operators.roles import DELEGATED, Body, Grant, Order, Revoke, sign
 from swarm_consensus.systems.operators.schema import CommandSpec
@@ -54,6 +63,8 @@ def body_of(  # noqa: PLR0911 - one case for each order
     if command.order == "behaviour":
         about = None if command.robot is None else names.index(command.robot)
         return order("behaviour", Behave(command.behaviour or "", about))
+    if command.order == "release":
+        return order("release", Release(command.robot or "", command.claim or 0))
     if command.order == "formation":
         return order("formation", Form([list(slot) for slot in command.slots_m]))
     if command.order == "fence":

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -35,6 +36,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     Form,
     Goto,
     OrderValidator,
+    Release,
     Waypoints,
     args_of,
     order,
@@ -60,6 +62,7 @@ USAGE = {
     "arm": "",
     "disarm": "",
     "fence": "X,Y of each corner, m, and optionally LOW..HIGH, altitudes in m",
+    "release": "ROBOT CLAIM: the number of its claim is in the warning that the robot is overdue",
     "grant": f"WHO {'|'.join(ROLES)}",
     "revoke": "WHO",
 }
@@ -105,6 +108,7 @@ class OperatorStation:
     body: Body | None  # the request to send; None if there is none yet
     # parses an order and its addressees (robots or groups); raises InputError if they are invalid
     asked: Callable[[Sequence[str], Sequence[str]], Body] = lambda *_: Order("look")
+    may_part: bool = False  # the world has ``control.apart_s``
 
 
 def desk(
@@ -173,7 +177,7 @@ def desk(
         return body
 
     ears = FrameVerifier(trust, group, MemoryMarks())
-    return OperatorStation(key, name, ears, asked(words, to) if words else None, asked)
+    return OperatorStation(key, name, ears, asked(words, to) if words else None, asked, bool(scenario.control.apart_s))
 
 
 def listener(scenario: Scenario, names: Sequence[str], seal: Seal, keys: Path | None, swarm: str = "") -> FrameVerifier:
@@ -232,9 +236,11 @@ def body_from(  # noqa: PLR0911, PLR0912 - one case for each order
             return order("altitude", Altitude(_number(z)), robots)
         case "behaviour", [name]:
             return order("behaviour", Behave(name))
+        case ("behaviour", [_, robot]) | ("release", [robot, _]) if robot not in names:
+            raise InputError([f"there is no robot '{robot}'{nearest(robot, names)}"])
+        case "release", [robot, claim] if re.fullmatch("[0-9]{1,15}", claim):
+            return order("release", Release(robot, int(claim)))
         case "behaviour", [name, robot]:
-            if robot not in names:
-                raise InputError([f"there is no robot '{robot}'{nearest(robot, names)}"])
             return order("behaviour", Behave(name, list(names).index(robot)))
         case "formation", [_, *_]:
             return order("formation", Form([_place(each) for each in given]))

@@ -156,6 +156,16 @@ export class Orders {
     this.prompt.open({ question: `Cancel the task ${name}?`, hint: "A robot keeps any load that it carries.", verb: "Yes, cancel it", confirm: true, send });
   }
 
+  release({ name, claim, area }) {
+    this.prompt.open({
+      question: `Is ${name} off the site?`,
+      hint: `Other robots will then enter its territory of ${area}, and may hit it if it is still there.`,
+      verb: "Yes, release its territory",
+      confirm: true,
+      send: () => this.link.send({ order: ["release", name, String(claim)], to: [] }),
+    });
+  }
+
   showActions(actions) {
     if (JSON.stringify(actions) === this.#actions) return;
     this.#actions = JSON.stringify(actions);

@@ -12,6 +12,7 @@ import { showGiven, showInForce, showJournal, toggleJournal } from "./records.js
 import { showReplay } from "./replay.js";
 import { RobotList, isCurrent } from "./robots.js";
 import { TaskQueue } from "./tasks.js";
+import { HolderList } from "./territories.js";
 
 const LATE_S = 1.5; // without an update for this long, the whole page is marked as stale
 
@@ -26,6 +27,7 @@ const link = new Link(receive, showLogin);
 const prompt = new Prompt(map);
 const queue = new TaskQueue((name) => orders.cancelTask(name));
 const orders = new Orders(map.chosen, prompt, link, (kind) => queue.freeName(kind));
+const holders = new HolderList((holder) => orders.release(holder));
 const list = new RobotList(map.chosen, onSelection);
 const alarms = new Alarms((ids) => link.send({ acknowledge: ids }));
 const clock = setInterval(showState, 250);
@@ -72,6 +74,10 @@ function show(update) {
   if (update.tasks) {
     queue.update(update.tasks);
     map.setTasks(update.tasks.rows);
+  }
+  if (update.territories) {
+    holders.update(update.territories, latest.plan.orders);
+    map.setTerritories(update.territories);
   }
   if (update.robots) showRobots(update.robots);
   if (update.moment) map.take(update.moment);
@@ -127,7 +133,7 @@ function showProposal() {
 }
 
 function showLogin() {
-  get("orders").disabled = get("cancelling").disabled = !link.known;
+  get("orders").disabled = get("cancelling").disabled = get("releasing").disabled = !link.known;
   if (!link.known) prompt.close();
   showProposal();
 }
@@ -144,9 +150,10 @@ function showState() {
     return;
   }
   const heard = latest.moment.robots.filter(isCurrent);
-  const expected = latest.plan.robots.length - latest.robots.filter((robot) => robot.gone).length;
+  const expected = latest.plan.robots.length - latest.robots.filter((robot) => robot.gone || robot.apart).length;
+  const apart = latest.robots.filter((robot) => robot.apart).length;
   const parts = new Set(heard.map((robot) => robot[5]).filter((part) => part >= 0)).size;
-  const text = `${heard.length} of ${expected} robots heard${parts > 1 ? `, in ${parts} parts` : ""}`;
+  const text = `${heard.length} of ${expected} robots heard${parts > 1 ? `, in ${parts} parts` : ""}${apart ? `; ${apart} more out of range` : ""}`;
   write(get("state"), text, heard.length < expected ? "error" : "");
 }
 

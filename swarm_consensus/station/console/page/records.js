@@ -34,7 +34,8 @@ export function showGiven(orders, gone) {
     const silent = order.silent.filter((name) => !gone.has(name));
     const replies = [["obeyed by", order.obeyed], ["refused by", order.refused], ["no reply from", silent]];
     const notes = replies.filter(([, names]) => names.length).map(([what, names]) => `${what} ${listed(names)}`);
-    const incomplete = order.state === "allowed" && order.refused.length + silent.length > 0;
+    if (order.apart?.length) notes.unshift(`${listed(order.apart)}: out of range, will obey only on contact`);
+    const incomplete = order.apart?.length || (order.state === "allowed" && order.refused.length + silent.length > 0);
     return {
       title: `${order.words}: ${order.state}`,
       note: [order.why, ...notes].filter(Boolean).join("; "),

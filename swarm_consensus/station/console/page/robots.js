@@ -16,7 +16,7 @@ export function isCurrent(place) {
 }
 
 export function stateOf(robot) {
-  return (robot.gone || robot.state || "unknown").replaceAll("_", " ");
+  return (robot.gone || (robot.apart && "apart") || robot.state || "unknown").replaceAll("_", " ");
 }
 
 function warnBelow(value, least) {
