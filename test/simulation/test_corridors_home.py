@@ -34,7 +34,7 @@ def field(vehicle: str, out: float, side: float, radio: float, **parts: Any) -> 
 def draining(duration: float, **times: float) -> dict[str, Any]:
     faults = [{"robot": name, "kind": "low_battery", "at_s": at, "charge": 0.3} for name, at in times.items()]
     expect = KEPT | {"landed": True, "home_within_m": 2}
-    return field("copter_450", 26, 7, 20, sortie={"faults": faults}, expect=expect, duration_s=duration)
+    return {"sortie": {"faults": faults}, "expect": expect, "duration_s": duration}
 
 
 def home_order(at: float) -> dict[str, Any]:
@@ -53,22 +53,31 @@ def assert_first_corridor_is_reported(verdict: Verdict) -> None:
     assert verdict.metrics["out_of_contact_max_s"] > 0.0
 
 
-@pytest.mark.parametrize("starts", ["file", "anywhere"])
-def test_drones_whose_batteries_run_low_one_after_another_all_land_at_home(starts: str) -> None:
-    world = draining(90, b=28, a=52, c=52)
-    world["control"]["starts"] = starts
+def test_drones_whose_batteries_run_low_one_after_another_all_land_at_home() -> None:
+    """They work 70 m out with a radio range of 50 m, so a link holds the first one back 23 m from its home."""
+    verdict = sc.Simulation(field("copter_450", 70, 8, 50, **draining(148, b=48, a=103, c=103))).run()
+    assert_first_corridor_is_reported(verdict)
+    assert verdict.metrics["corridors"] == 1  # the last two stay linked
+
+
+def test_drones_that_start_anywhere_land_at_home_too() -> None:
+    world = field("copter_450", 26, 7, 20, **draining(78, b=28, a=52, c=52))
+    world["control"]["starts"] = "anywhere"
     assert_first_corridor_is_reported(sc.Simulation(world).run())
 
 
-def test_the_last_drone_lands_at_home_although_its_battery_lasts_much_longer() -> None:
-    assert_first_corridor_is_reported(sc.Simulation(draining(110, b=28, a=52, c=105)).run())
+def test_the_last_drone_goes_home_with_the_majority_although_its_battery_lasts() -> None:
+    """The second corridor passes the first one closely, so it must allow for the GNSS error that the drone reports."""
+    verdict = sc.Simulation(field("copter_450", 45, 7, 18, **draining(104, b=36, a=60, c=600))).run()
+    assert_first_corridor_is_reported(verdict)
+    assert [each["robot"] for each in verdict.metrics["released_links"]] == ["b", "a", "c"]
 
 
 @pytest.mark.parametrize(
     "world",
     [
-        field("copter_450", 26, 7, 20, sortie={}, duration_s=65, **home_order(28)),
-        field("jackal", 7, 1.5, 5, duration_s=45, **home_order(18)),
+        field("copter_450", 26, 7, 20, sortie={}, duration_s=56, **home_order(28)),
+        field("jackal", 7, 1.5, 5, duration_s=34, **home_order(18)),
     ],
     ids=["drone", "rover"],
 )

@@ -107,9 +107,10 @@ class ExcursionControl:
             is_removed = robot < len(fleet.seats) and fleet.stage(robot) is Stage.AWAY and fleet.seats[robot].seated
             if entry.rings and is_removed and not fleet.seats[robot].pending:
                 territories.revoke(robot, entry.number)
-        if [territories.holds, *territories.borders.values()] == self._borders:
+        borders = [territories.holds, round(self._shapes.clearance, 1), *territories.borders.values()]
+        if borders == self._borders:
             return
-        self._borders, own = [territories.holds, *territories.borders.values()], territories.own
+        self._borders, own = borders, territories.own
         others = [border.closed for robot, border in territories.borders.items() if robot != self._config.index]
         excursion.closed = closed = shapely.union_all([shapely.Polygon(), *others])
         excursion.area = shapely.Polygon()

@@ -22,9 +22,13 @@ class TerritoryShapes:
     def __init__(self, config: AgentConfig, neighbours: Neighbours, planner: PathPlanner) -> None:
         me = config.roster[config.index]
         self._config, self._neighbours, self._planner = config, neighbours, planner
-        self.clearance = footprint(me) + CLEARANCE  # m, from the setpoint to the border
         # m, to each side of a path; a robot with a scanner must get past what is not on the map
-        self._leeway = max(0.5 * self.clearance, 0.5) * (3.0 if me.sees else 1.0)
+        self._leeway = max(0.5 * (footprint(me) + CLEARANCE), 0.5) * (3.0 if me.sees else 1.0)
+
+    @property
+    def clearance(self) -> float:
+        """The distance that the shield keeps from a border, m. It grows with the reported position error."""
+        return self._neighbours.footprint(self._config.index) + CLEARANCE
 
     def inner(self, shape: shapely.Geometry) -> shapely.Geometry:
         """Return where the setpoint may go in a territory."""
@@ -44,8 +48,8 @@ class TerritoryShapes:
             for is_lost in [robot in known.lost]
         ]
         taken = shapely.union_all([closed.buffer(_GAP, join_style="mitre"), *robots])
-        others = [peer for index, peer in enumerate(config.roster) if index != config.index and peer.flies]
-        pads = [_wider(shapely.Point(peer.home[:2]), footprint(peer) + 0.3) for peer in others if peer.home]
+        others = {index: peer.home for index, peer in enumerate(config.roster) if index != config.index and peer.flies}
+        pads = [_wider(shapely.Point(pad[:2]), known.footprint(index) + 0.3) for index, pad in others.items() if pad]
         avoided, homes = shapely.union_all([taken, *pads]), [] if home is None else [shapely.Point(home)]
         for blocked, extra in dict.fromkeys([(avoided, (*homes,)), (avoided, ()), (taken, ())]):
             shape = self._joined(area, partly, blocked, extra)
