@@ -33,6 +33,7 @@ class ExcursionPlan:
     duration: float
     partly: bool = False
     is_urgent: bool = False
+    avoided: shapely.Geometry | None = None
 
 
 class Excursion:
@@ -64,7 +65,13 @@ class Excursion:
         self.time_left, self.is_held_back, self.refusal = math.inf, False, ""
 
     def request(
-        self, area: shapely.Geometry, duration: float = math.inf, *, partly: bool = False, is_urgent: bool = False
+        self,
+        area: shapely.Geometry,
+        duration: float = math.inf,
+        *,
+        partly: bool = False,
+        is_urgent: bool = False,
+        avoided: shapely.Geometry | None = None,
     ) -> None:
         """Ask for a territory; ignored unless the robot is TOGETHER.
 
@@ -78,10 +85,12 @@ class Excursion:
             Any part of the area will do, if other robots or their territories take the rest.
         is_urgent
             The trip ranks above connectivity, and `longest` does not apply.
+        avoided
+            Where the others want to go, m. The territory leaves room for them there if it can.
         """
         if self.phase is ExcursionPhase.TOGETHER and (self.longest or is_urgent):
             duration = duration if is_urgent else min(duration, self.longest)
-            self.plan, self.refusal = ExcursionPlan(area, duration, partly, is_urgent), ""
+            self.plan, self.refusal = ExcursionPlan(area, duration, partly, is_urgent, avoided), ""
 
     def finish(self) -> None:
         """Withdraw the request. A robot that has left returns."""

@@ -42,6 +42,11 @@ _REJOINING: Final = Hold(Reason.PARTING, "waiting for a majority, to release its
 RETURNING: Final = Hold(Reason.PARTING, "returning to the others")
 
 
+def is_leaver(entry: Territory) -> bool:
+    """Return whether a robot may leave radio range. A drone that only waits, and so still votes, has an odd `due`."""
+    return bool(entry.rings) and entry.due % 2 == 0
+
+
 class ExcursionControl:
     """Call `observe` in each tick, after the life cycle. It sets `hold`, and `goal`, (3,) m, for the way back."""
 
@@ -154,7 +159,7 @@ class ExcursionControl:
 
     def _own_plan(self, now: TickContext, home: tuple[float, float] | None, goal: Array | None) -> ExcursionPlan | None:
         excursion, sortie = self._excursion, self._sortie
-        leavers = [each for each in self._territories.table.entries.values() if each.rings]
+        leavers = [each for each in self._territories.table.entries.values() if is_leaver(each)]
         if leavers and sortie.lands_if_cut_off and not self._leave_a_quorum(now):
             due = max([each.due for each in leavers])
             sortie.is_left_behind = sortie.is_left_behind or due <= now.tick
@@ -176,7 +181,12 @@ class ExcursionControl:
         """Return whether those that stay are a quorum and in range: of this robot or, if it leaves, of each other."""
         known, entries, own = now.neighbours, self._territories.table.entries, self._config.index
         places = {robot: known.positions([robot])[0] for robot in known.living.tolist()}
-        stayers = [robot for robot in (own, *places) if robot not in entries or not entries[robot].rings]
+        places |= {
+            robot: np.array(each.return_place)
+            for robot, each in entries.items()
+            if each.rings and robot != own and known.liveness.present >> robot & 1
+        }
+        stayers = [robot for robot in (own, *places) if robot not in entries or not is_leaver(entries[robot])]
         places[own], reached = now.reference, stayers[:1]
         for robot in reached:
             near = [each for each in stayers if math.dist(places[each], places[robot]) < self._config.radio_range]
@@ -185,8 +195,9 @@ class ExcursionControl:
 
     def _claim(self, now: TickContext, plan: ExcursionPlan) -> bool:
         excursion, pad = self._excursion, self._sortie.pad if self._sortie.lands_if_cut_off else None
-        shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad)
+        shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad, plan.avoided)
         due = now.tick + round(plan.duration * self._rate) if math.isfinite(plan.duration) else 0
+        due -= (due - self._waits(plan)) % 2 if due else 0
         if shape is None and plan is self._automatic and not self._leave_a_quorum(now):  # better than being cut off
             shape = self._shapes.around(shapely.Point(now.here.numbers[:2]), False, excursion.closed)
         if shape is not None and self._territories.claim(shape, due):
@@ -194,9 +205,13 @@ class ExcursionControl:
         self._refuse(now, "other robots, their territories or walls are in the way")
         return False
 
+    def _waits(self, plan: ExcursionPlan | None) -> bool:
+        """Return whether a plan is that of a drone which only waits for the others to come back."""
+        return plan is not None and plan is self._automatic and plan.is_urgent and math.isfinite(plan.duration)
+
     def _refuse(self, now: TickContext, why: str) -> None:
         self._excursion.plan, self._excursion.refusal = None, why
-        self._retry = now.tick + round(_CLAIM_S * self._rate)
+        self._retry = now.tick + round(_CLAIM_S * self._rate) * self._leave_a_quorum(now)
         self._territories.release()
 
     def _await_grant(self, now: TickContext, own: Territory) -> None:
@@ -227,6 +242,8 @@ class ExcursionControl:
         if plan is not None and plan is self._automatic and not plan.is_urgent:
             is_same = goal is not None and plan.area.distance(shapely.Point(goal[:2])) < _THERE
             excursion.plan = plan if is_same else None
+        elif self._waits(plan) and self._leave_a_quorum(now):
+            excursion.plan = None
         if is_down or goes_home or not own.due:
             self._leave_for_good(now, own, home if goes_home else None, is_down)
         elif not self._sortie.has_goal or home is not None:

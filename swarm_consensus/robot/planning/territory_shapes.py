@@ -35,11 +35,16 @@ class TerritoryShapes:
         return shape.buffer(-self.clearance, quad_segs=4)
 
     def around(
-        self, area: shapely.Geometry, partly: bool, closed: shapely.Geometry, home: tuple[float, float] | None = None
+        self,
+        area: shapely.Geometry,
+        partly: bool,
+        closed: shapely.Geometry,
+        home: tuple[float, float] | None = None,
+        spared: shapely.Geometry | None = None,
     ) -> shapely.Polygon | None:
         """Return a territory for an area, or None if there is none.
 
-        If possible it includes the way to `home`, and leaves the other robots' homes free. All are in m.
+        If possible it includes the way to `home`, and leaves the other robots' homes and `spared` free. All are in m.
         """
         config, known, places = self._config, self._neighbours, self._neighbours.places
         robots = [
@@ -51,7 +56,8 @@ class TerritoryShapes:
         others = {index: peer.home for index, peer in enumerate(config.roster) if index != config.index and peer.flies}
         pads = [_wider(shapely.Point(pad[:2]), known.footprint(index) + 0.3) for index, pad in others.items() if pad]
         avoided, homes = shapely.union_all([taken, *pads]), [] if home is None else [shapely.Point(home)]
-        for blocked, extra in dict.fromkeys([(avoided, (*homes,)), (avoided, ()), (taken, ())]):
+        best = avoided if spared is None else avoided.union(_wider(spared, self.clearance + self._leeway))
+        for blocked, extra in dict.fromkeys([(best, (*homes,)), (avoided, (*homes,)), (avoided, ()), (taken, ())]):
             shape = self._joined(area, partly, blocked, extra)
             if shape is not None:
                 return shape

@@ -19,6 +19,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.agreement.raft.messages import Count
+from swarm_consensus.agreement.semaphore import PermitGrant
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, Way
 from swarm_consensus.motion.planning.passage import planning_walls
@@ -146,6 +147,16 @@ class ChargingPlanner:
         self.occupancy = Occupancy(config, rights, fleet)
         self._entered: int | None = None  # the dock that the robot last found room on
         self._blocked = [0] * len(self.docks)  # per dock: slots known to be blocked by lost robots, or without power
+        self.permit: tuple[int, PermitGrant] | None = None  # the dock and the grant, while it may enter and means to
+        self.exclusive: tuple[int, PermitGrant] | None = None  # the same, while that dock is in its own territory
+
+    @property
+    def has_plan(self) -> bool:
+        return bool(self._plan)
+
+    def end_visit(self) -> None:
+        """Leave the dock. A robot that is still at its reserve then queues again."""
+        self._plan = []
 
     @property
     def must_charge(self) -> bool:
@@ -181,7 +192,7 @@ class ChargingPlanner:
             return self._stay(on[0])
         self._make_plan(apart, place)
         self._charge_early(tick, apart)
-        if self._plan and not (on or self._leaving):
+        if self._plan and not (on or self._leaving or self.exclusive):
             if not self.rights.keeps_turn:
                 self._reconsider(apart, neighbours)
             elif self._hears_most(neighbours):  # a minority partition keeps its place
@@ -190,10 +201,15 @@ class ChargingPlanner:
         self._advance_plan(on)
         self.rights.wanted, self.rights.charge = frozenset(self._wanted(place)), self._charge
         opened = self._opened(apart, on, neighbours, view)
+        grant = self._grant(self._plan[0]) if opened is not None else None
+        self.permit = None if opened is None or grant is None else (opened, grant)
         closed = tuple(dock for dock in range(len(self.docks)) if dock != opened)
         task = self._task(place, apart, on, opened, closed, neighbours)
         self._docked = None if task.token is None else task.token.dock
         return task
+
+    def _grant(self, queue: str) -> PermitGrant | None:
+        return self.rights.grant(queue) if self.exclusive is None else self.exclusive[1]
 
     def _hears_most(self, neighbours: Neighbours) -> bool:
         """Return whether the robots that are not lost are a quorum."""
@@ -247,7 +263,7 @@ class ChargingPlanner:
         if not self.is_idle or not any(set(rights.waiting(queue)) - {own} for queue, _ in rights.config.queues):
             self._uncontested = tick
         if self._is_early:
-            queues = rights.grant(self._plan[0]) is None and not self._is_free(self._plan[0])
+            queues = self._grant(self._plan[0]) is None and not self._is_free(self._plan[0])
             if not self.is_idle or queues or tick - self._uncontested > rights.config.lease.delay_ticks:
                 self._leaving = True
             self._next_early = tick + round(PAUSE_S * (1.0 + own * 0.618034 % 1.0) * self._config.rate)
@@ -334,7 +350,7 @@ class ChargingPlanner:
         if not self._plan:
             self._leaving = False
             return
-        here = bool(on) and self.rights.grant(self._plan[0]) is not None
+        here = bool(on) and self._grant(self._plan[0]) is not None
         if here:
             last = len(self._plan) == 1
             done = self._charge >= FULL if last else self.rights.left(self._plan[1]) > 0
@@ -350,6 +366,8 @@ class ChargingPlanner:
         """Return the dock that the robot may enter, if any."""
         if not self._plan or self._leaving:
             return None
+        if self.exclusive is not None:
+            return self.exclusive[0]
         queue = self._plan[0]
         grant, left = self.rights.grant(queue), self.rights.left(queue)
         if grant is None or left <= self._leave:
@@ -374,7 +392,7 @@ class ChargingPlanner:
         neighbours: Neighbours,
     ) -> ChargingTask:
         queue = self._plan[0] if self._plan else ""
-        grant = self.rights.grant(queue) if queue else None
+        grant = self._grant(queue) if queue else None
         if on and opened not in on:
             target = self._exit(on[0], place, neighbours)
             return ChargingTask(f"leaves {self.docks[on[0]].name}", target, closed, turn=LEAVES)
@@ -385,6 +403,8 @@ class ChargingPlanner:
             return ChargingTask(f"waiting for {queue}{f': no power at {dead}' if dead else ''}", None, closed)
         dock, number = self.rights.berth(queue, grant)
         name, spot = self.docks[dock].name, self._spot(dock, number, neighbours)
+        if holders := self.occupancy.enclosing(dock):
+            return ChargingTask(f"waiting for {name}: in the territory of {holders[0]}", None, closed)
         if opened is None and apart[dock] < self.keep[dock] + EDGE:
             unplaced = [self._config.roster[robot].name for robot in self.occupancy.unplaced(dock, neighbours)]
             why = f": {', '.join(unplaced[:3])} may be on it" if unplaced else ""

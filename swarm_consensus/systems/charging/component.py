@@ -20,6 +20,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanner, ChargingTask, packed_token
+from swarm_consensus.systems.charging.corridor import DockCorridor
 from swarm_consensus.systems.charging.dock_claims import CLAIM, DockClaims
 from swarm_consensus.systems.charging.docks import DockConfig, Rights
 from swarm_consensus.systems.charging.permits import DockPermits, check_stored
@@ -62,7 +63,7 @@ class ChargingComponent(SystemComponent):
         self.charging = ChargingPlanner(
             robot.config, rights, robot.fleet, planner.ahead, planner.cut_off, robot.clearance, planner.past_walls
         )
-        self._fence = robot.geofence.corners
+        self._fence, self._corridor = robot.geofence.corners, DockCorridor(robot, self.charging)
 
     def _permits(self) -> DockPermits:
         log = self._robot.components.find(LogComponent)
@@ -82,6 +83,11 @@ class ChargingComponent(SystemComponent):
     def must_charge(self) -> bool:
         """Whether the robot is on a required visit to a dock: from reaching its reserve until it has left the dock."""
         return self.charging.must_charge
+
+    @property
+    def is_docking(self) -> bool:
+        """Whether the robot approaches, waits for, uses or leaves a dock."""
+        return bool(self.errand.what)
 
     def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         claims, rate = self.claims, self._robot.config.rate
@@ -103,6 +109,8 @@ class ChargingComponent(SystemComponent):
             self._fence = fence
             self.charging.keep_to(fence)
         self._place, self.charging.is_idle = context.reference[:2], self.is_idle
+        self.charging.occupancy.territories = self._robot.territories.table.entries
+        self._corridor.update(context)
         self.errand = self.charging.tick(context.tick, context.reference, charge, context.neighbours, context.view)
 
     def reason_to_hold(self) -> str | None:

@@ -8,7 +8,7 @@ or else on every dock, until it is heard or declared away.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 
 import numpy as np
 import shapely
@@ -17,6 +17,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours, View
 from swarm_consensus.safety.ledger import Ledger, Stage
+from swarm_consensus.safety.territory import Tenure, Territory
 from swarm_consensus.systems.charging.docks import DockModel, Rights
 
 
@@ -35,6 +36,7 @@ class Occupancy:
         self._past: dict[tuple[int, int], int] = {}  # by dock and robot: tick since which it has had no permit
         self._out: dict[int, frozenset[int]] = {}  # by dock: permit holders in the previous tick
         self._tokens: dict[int, int] = {}  # by dock: this robot's newest token
+        self.territories: Mapping[int, Territory] = {}  # by robot
 
     def remember(self, tick: int) -> None:
         """Record since when each robot has had no permit for each dock.
@@ -62,7 +64,19 @@ class Occupancy:
     def blocked(self, dock: int, neighbours: Neighbours, view: View) -> int:
         """Return how many slots of a dock lost robots occupy, counted as in `has_room`."""
         bodies = self._there(dock, neighbours.lost, neighbours, view)
-        return min(len(bodies), len(self._docks[dock].spots))
+        return len(self._docks[dock].spots) if self.enclosing(dock) else min(len(bodies), len(self._docks[dock].spots))
+
+    def enclosing(self, dock: int) -> list[str]:
+        """Return the names of the other robots whose territories reach a dock."""
+        held = [each.robot for each in self.territories.values() if self._may_reach(each.robot, dock)]
+        return [self._config.roster[robot].name for robot in held if robot != self._own]
+
+    def _may_reach(self, robot: int, dock: int) -> bool | None:
+        """Return whether a robot's territory reaches a dock; None if it holds none."""
+        entry, model = self.territories.get(robot), self._docks[dock]
+        if entry is None or entry.tenure is not Tenure.HELD:
+            return None
+        return bool(entry.shape.distance(shapely.Point(model.position)) <= model.reach)
 
     def places(self, neighbours: Neighbours) -> Array:
         """Return each robot's last known setpoint, or where it shut down; far away if neither is known, (n, 2) m."""
@@ -79,6 +93,8 @@ class Occupancy:
             if neighbours.newest(robot) >= 0 or seat.place or seat.stage is Stage.AWAY or robot in neighbours.absent:
                 continue
             is_parked = self._fleet.is_gone(robot) or not seat.boot
+            if self._may_reach(robot, dock) is False:
+                continue
             if not is_parked or self._to_parking[dock] <= self._docks[dock].reach + self._config.roster[robot].reach:
                 found.append(robot)
         return found
@@ -91,6 +107,8 @@ class Occupancy:
             last_seen = neighbours.newest(robot)
             # a robot seen without a permit stays in or out; one last seen before that may have moved on
             drift = float(view.rho[robot]) if last_seen <= self._past.get((dock, robot), -1) else 0.0
-            if robot in unplaced or away[robot] - drift <= self._docks[dock].reach + self._config.roster[robot].reach:
+            if (may_reach := self._may_reach(robot, dock)) is not None:
+                found += [robot] * may_reach
+            elif robot in unplaced or away[robot] - drift <= self._docks[dock].reach + self._config.roster[robot].reach:
                 found.append(robot)
         return found

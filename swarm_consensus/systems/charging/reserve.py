@@ -11,6 +11,7 @@ DETOUR = 1.5  # assumed maximum ratio of path length to straight-line distance
 SPARE = 0.06  # fraction of the capacity kept as a safety margin
 AWAY = 0.3  # m outside a dock's edge to which a robot leaves
 SLACK = 0.02  # m
+HELD_S = 10.0  # for which a robot asks the linked robots to follow it to a dock, before it leaves them
 
 
 def reserve(

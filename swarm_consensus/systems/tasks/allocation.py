@@ -38,6 +38,7 @@ class Bidder:
         config = robot.config
         self._robot, self._board, self._validator, self._name = robot, board, validator, config.names[config.index]
         self.speed = pace(config.vehicle, config.roster[config.index].speed, config.rate)
+        self._is_apart = bool(config.apart)  # parts are then whole lanes, since territories cannot touch
         self._can_do: dict[int, bool] = {}  # by number, for the tasks that were candidates
         self.seen = 0  # number of the newest task at the last round
         self._lanes: dict[int, Lanes] = {}
@@ -144,12 +145,13 @@ class Bidder:
         idle = self._idle_robots(entry.task, context)
         for part in entry.parts:
             size = part.end - part.start
-            if part.robot == self._name or self._avoided.get((entry.number, part.end), 0) > context.tick:
+            if part.robot == self._name or part.due or self._avoided.get((entry.number, part.end), 0) > context.tick:
                 continue
             if part.robot:  # both then finish at the same time
                 away = math.dist(here, lanes.point(part.start + size // 2))
                 away -= math.dist(np.array(part.place) / 100.0, lanes.point(part.start))
-                start, end = lanes.cut(round(min(part.start + max(size + away / unit, size) / 2, part.end))), part.end
+                middle = round(min(part.start + max(size + away / unit, size) / 2, part.end))
+                start, end = lanes.cut(middle, self._is_apart), part.end
                 if min(end - start, start - part.start) < least:
                     continue
             else:
@@ -157,12 +159,18 @@ class Bidder:
                 # A returned part is taken whole, since the other free robots may have landed.
                 sharing = idle[: max(int(size / least), 1)] if size == EXTENT else []
                 start, end = self._start_of_share(lanes, part, sharing, context), part.end
+                start = self._past_territories(lanes, start, end)
             distance = math.dist(here, lanes.point(start))
             offers.append((not part.robot, (end - start) * unit - distance, start, end, distance))
         if not offers:
             return None
         *_, start, end, distance = max(offers)
         return Bid(entry.number, start, end, self.cost(distance, context.charge))
+
+    def _past_territories(self, lanes: Lanes, start: int, end: int) -> int:
+        """Return the first progress outside the territories, such as that of an overdue holder; `start` if none is."""
+        steps = range(start, end, (end - start) // 64 + 1) if self._is_apart else ()
+        return next((each for each in steps if not self._robot.planner.closed_at(*lanes.point(each))), start)
 
     def _start_of_share(self, lanes: Lanes, part: Part, sharing: list[str], context: TickContext) -> int:
         """Divide a free part so that the robots finish together, if each first travels to its share."""
@@ -180,7 +188,7 @@ class Bidder:
                 for at, start in zip(places, starts, strict=True)
             ]
             ways *= 0.5 if step else 1.0  # damped, since the way depends on where along a lane a share begins
-        start = lanes.cut(round(starts[sharing.index(self._name)]))
+        start = lanes.cut(round(starts[sharing.index(self._name)]), self._is_apart)
         return start if sharing[0] != self._name and part.start <= start < part.end else part.start
 
     def _idle_robots(self, task: StoredTask, context: TickContext) -> list[str]:

@@ -3,7 +3,8 @@
 The work that remains of a task is a list of *parts*, each an interval of its progress. A task with stops has one part.
 A survey is divided when a robot bids for the end of another robot's part. A robot holds at most one part, under a lease
 (`agreement.lease`) and with a fencing token. Progress counts only with the current token, so a robot that has lost a
-part cannot advance or finish it. A part whose holder may have a load on board is never given to another robot.
+part cannot advance or finish it. A part whose holder may have a load on board is never given to another robot, and
+neither are stops that it may be serving out of radio range.
 """
 
 from __future__ import annotations
@@ -37,8 +38,9 @@ class Part(msgspec.Struct, array_like=True, omit_defaults=True):
     place: Place = (0, 0)  # cm, of the holder then
     cost: int = 0  # the bid to beat; 0 once the holder has begun
     is_loaded: bool = False
-    stranded: str = ""  # why a loaded holder does not go on
+    stranded: str = ""  # why a holder that keeps the part does not go on
     attempts: int = 0  # that ended blocked since the last progress
+    due: int = 0  # as in the holder's latest `Update`
 
 
 class OpenTask(msgspec.Struct, array_like=True):
@@ -195,7 +197,7 @@ class TaskBoard:
     def _advance(self, entry: OpenTask, part: Part, update: Update) -> None:
         if update.progress > part.start:
             part.start, part.attempts = update.progress, 0
-        part.renewed, part.place = update.proposed, update.place
+        part.renewed, part.place, part.due = update.proposed, update.place, update.due
         part.stranded = part.stranded if update.phase == "stranded" else ""
         part.cost = min(part.cost, update.cost) if update.phase == "approaching" else 0
         part.is_loaded = entry.task.area is None and update.phase in ("loaded", "stranded")
@@ -214,7 +216,7 @@ class TaskBoard:
         entry = self.open.get(bid.task)
         parts = [] if entry is None else entry.parts
         part = next((each for each in parts if each.start <= bid.start < each.end), None)
-        if entry is None or part is None:
+        if entry is None or part is None or part.due:
             return False
         start, end = part.start, part.end
         if entry.task.area is not None and len(entry.parts) + 2 <= PARTS and bid.start < bid.end:
@@ -235,8 +237,8 @@ class TaskBoard:
         for entry, part in list(self.held.values()):
             if (part.token, part.renewed) != (expiry.token, expiry.renewed):
                 continue
-            if part.is_loaded:
-                self._strand(entry, part, "it does not answer")
+            if part.is_loaded or (part.due and entry.task.area is None):
+                self._strand(entry, part, "it is overdue" if part.due else "it does not answer")
             else:
                 self._free(entry, part, False)
 

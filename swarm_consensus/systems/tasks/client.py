@@ -106,7 +106,7 @@ class TaskClient(LogClient):
             if not board.is_filed(task.name):
                 break
             self._next_filed += 1
-        parts = [part for _, part in board.held.values() if not part.stranded] if leads else []
+        parts = [part for _, part in board.held.values() if leads and not part.stranded and part.due <= self._tick]
         leases = Place(len(parts), [PermitGrant(0, part.token, part.renewed) for part in parts])
         for overdue in self._grantor.overdue({TASKS: leases}, self._tick, leads)[:1]:
             self._send("expiry", Expire(overdue.token, overdue.renewed))

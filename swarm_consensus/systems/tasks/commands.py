@@ -54,6 +54,7 @@ class Update(msgspec.Struct, array_like=True, frozen=True, tag=2, omit_defaults=
     cost: Count = 0  # as in `Bid`, while it is approaching
     bids: Annotated[tuple[Bid, ...], Meta(max_length=8)] = ()
     why: Why = ""  # it is blocked
+    due: Count = 0  # tick up to which it may be out of radio range with its part; 0: it stays
 
 
 class Expire(msgspec.Struct, array_like=True, frozen=True, tag=3):

@@ -125,6 +125,7 @@ class TasksComponent(SystemComponent):
     def _find(self, find: Find) -> None:
         if not any(isinstance(each, Find) and each.task == find.task for each in self._client.queued):
             self._client.queued.append(find)
+            self._worker.rounds.end()
 
     @property
     def action(self) -> TaskAction | None:
@@ -141,6 +142,7 @@ class TasksComponent(SystemComponent):
             self._failed = execution
             why = shortened(f"{request.action!r} has failed on {self._name}: {error}")
             self._client.queued.append(Fail(request.number, why, request.token))
+            self._worker.rounds.end()
         else:
             execution.advance()
 

@@ -16,10 +16,11 @@ from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.status import Activity
 from swarm_consensus.systems.tasks.surveying import LaneFollower
-from swarm_consensus.systems.tasks.task import LOAD
+from swarm_consensus.systems.tasks.task import LOAD, STOPS
 from swarm_consensus.systems.tasks.validation import SLACK
 
 ACTION_S = 300.0  # without a result, after which an action counts as blocked
+LEAST_S = 5.0  # of a survey, that are worth a round
 
 
 class Execution:
@@ -41,6 +42,7 @@ class Execution:
         self.number, self.task, self.token = entry.number, entry.task, part.token
         self.progress, self.end, self.is_loaded = part.start, part.end, part.is_loaded
         self.remaining, self.blocked = math.inf, ""
+        self.is_reserved = False  # the log keeps the part for this robot while it is apart
         self.activity: Activity = "travelling"
         self.action: TaskAction | None = None  # waits for its result
 
@@ -53,6 +55,10 @@ class Execution:
 
         A robot that `is_trying` is not stopped, so that a lack of progress is due to its way.
         """
+
+    def ahead(self) -> list[tuple[Array, float]]:
+        """Return the next places of unfinished work, m, each with the least time to spend there, s."""
+        raise NotImplementedError
 
     def override(self, situation: Situation) -> Override | None:
         """Return how to move; None if the behaviour does that."""
@@ -107,8 +113,11 @@ class StopsExecution(Execution):
         """Return whether no other robot can hold the task now."""
         if self.is_loaded:
             # A report on its way to the log may say that the last load is gone, so a further one waits for that.
-            return part.is_loaded and (self._stop.action != LOAD or part.start == self.progress)
+            return part.is_loaded and (self._stop.action != LOAD or part.start == self.progress or self.is_reserved)
         return has_lease and not part.cost
+
+    def ahead(self) -> list[tuple[Array, float]]:
+        return [(stop.place(), stop.stay_ms / 1000.0) for stop in self.task.stops[self.progress :]]
 
     def _queues(self, own: Part) -> bool:
         """Return whether another robot is working at the stop."""
@@ -138,9 +147,14 @@ class SurveyExecution(Execution):
         super().__init__(entry, part)
         assert entry.task.area is not None
         self.follower, self.remaining = LaneFollower(entry.task.area, lanes, robot, part.start), 0.0
+        self._lanes = lanes
+
+    def ahead(self) -> list[tuple[Array, float]]:
+        first, *others = self._lanes.between(self.progress, self.end)[:STOPS]
+        return [(first, LEAST_S), *[(place, 0.0) for place in others]]
 
     def update(self, context: TickContext, part: Part, has_lease: bool, is_trying: bool) -> None:
-        follower, self.end = self.follower, part.end
+        follower = self.follower
         follower.update(context, part.end, has_lease)
         self.progress, self.blocked = follower.progress, follower.blocked if has_lease and is_trying else ""
         self.activity = "surveying" if follower.on_lane else "travelling" if has_lease else "waiting"

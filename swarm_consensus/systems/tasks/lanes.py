@@ -100,10 +100,15 @@ class Lanes:
         (first, last), (start, end) = self.marks[lane], self.ends[lane]
         return np.asarray(start + (end - start) * min(max((progress - first) / max(last - first, 1), 0.0), 1.0))
 
-    def cut(self, progress: int) -> int:
-        """Return a progress near this one at which to divide the work: the start of a lane, if one is near."""
-        starts = self.marks[:, 0]
-        near = starts[np.abs(starts - progress) * self.length < min(2.0 * self._swath, 0.01 * self.length) * EXTENT]
+    def between(self, start: int, end: int) -> Array:
+        """Return the ends of the lanes between two values of the progress, and the points at those, (k, 2) m."""
+        inner = self.ends[(start < self.marks) & (self.marks < end)]
+        return np.array([self.point(start), *inner, *[self.point(end - 1)] * (end not in self.marks[:, 0])])
+
+    def cut(self, progress: int, is_whole: bool = False) -> int:
+        """Return a progress near this one at which to divide the work: a lane's start, if near or if `is_whole`."""
+        starts, within = self.marks[:, 0], np.inf if is_whole else min(2.0 * self._swath, 0.01 * self.length)
+        near = starts[np.abs(starts - progress) * self.length < within * EXTENT]
         return int(near[np.abs(near - progress).argmin()]) if len(near) else progress
 
     def _share(self, rows: _LaneRows, flown: Stretches, free: Stretches) -> float:

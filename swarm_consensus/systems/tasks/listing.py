@@ -133,6 +133,7 @@ def describe(machine: str, data: bytes) -> str:  # noqa: PLR0911 - one case for 
             return f"cancel {name}"
         case Update() as said:
             held = f", {said.phase} with token {said.token}, progress {said.progress}" if said.token else ""
+            held += f", apart until tick {said.due}" if said.due else ""
             bids = ", ".join(f"no. {bid.task} ({bid.cost / 10.0:g} s)" for bid in said.bids)
             return (
                 f"{said.robot} {at(said.place)}{held}{said.why and f': {said.why}'}{bids and f', bids for task {bids}'}"

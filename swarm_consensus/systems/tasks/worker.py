@@ -8,6 +8,7 @@ from dataclasses import replace
 import numpy as np
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.charging.component import ChargingComponent
@@ -17,8 +18,9 @@ from swarm_consensus.systems.tasks.board import Part, TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient, shortened
 from swarm_consensus.systems.tasks.commands import Bid, Phase, Update
 from swarm_consensus.systems.tasks.execution import Execution, StopsExecution, SurveyExecution
+from swarm_consensus.systems.tasks.rounds import Rounds
 from swarm_consensus.systems.tasks.status import Activity
-from swarm_consensus.systems.tasks.task import centimetres
+from swarm_consensus.systems.tasks.task import LOAD, centimetres
 
 BEHAVIOUR = "tasks"
 BID_S = 1.0  # between two rounds of bids of an idle robot
@@ -40,11 +42,13 @@ class TaskWorker:
         self._name, self._rate = config.names[config.index], config.rate
         self.charging: ChargingComponent | None = None
         self.execution: Execution | None = None
+        self.rounds = Rounds(robot, board, bidder)
         self.activity: Activity = "idle"
         self.is_working = False  # in this tick, `execution` moves the robot
         self.asked_at = -math.inf  # last tick in which the robot was free to follow its mission
         self.is_leaving = False  # the robot shuts down
-        self._reported: tuple[int, int, Phase] | None = None  # token, stops served and phase in the last update
+        self._reported: tuple[int, int, Phase, int] | None = None  # token, stops served, phase and due, as last sent
+        self._may_have_loaded = False  # in a round before its restart
         self._home: Array | None = None  # (3,) m, where it parks
         self._parking: Leg | None = None  # the way there
         self._idle, self._next_bid = 0, 0  # ticks without work, and the tick of its next bids
@@ -53,35 +57,42 @@ class TaskWorker:
     def observe(self, context: TickContext) -> None:
         orders, charging = self._robot.active_orders, self.charging
         part = self._follow_log()
-        execution = self.execution
+        execution, rounds = self.execution, self.rounds
+        is_together = self._robot.planner.excursion.phase is ExcursionPhase.TOGETHER
+        if rounds.waits and not is_together:  # the excursion stops or steers the robot
+            self.asked_at = context.tick
         is_free = orders.task.behaviour == BEHAVIOUR and orders.cruises and orders.stop is None and not self.is_leaving
         is_free = is_free and context.tick - self.asked_at <= HELD_S * self._rate
         is_at_stop = execution is not None and self.activity in _AT_STOP
         must_charge = charging is not None and charging.must_charge and not is_at_stop
         is_available = is_free and not must_charge
-        token, _, phase = self._reported or (0, 0, "working")
+        token, _, phase, _ = self._reported or (0, 0, "working", 0)
         # the log may have given the part to another robot since
         has_given_up = execution is not None and execution.token == token and phase in ("releasing", "blocked")
         self.is_working = is_available and execution is not None and not has_given_up
-        if execution is not None and part is not None and self.is_working:
-            execution.update(context, part, self._client.has_lease(part), context.tick - self.asked_at <= 1)
+        if self._robot.config.apart:
+            rounds.update(context, execution if self.is_working else None, part, self._home)
+        if execution is not None and part is not None and self.is_working and not rounds.waits:
+            execution.is_reserved = 0 < rounds.due == part.due
+            has_lease = execution.is_reserved or self._client.has_lease(part)
+            execution.update(context, part, has_lease, context.tick - self.asked_at <= 1)
         elif execution is not None:
             execution.action = None
         if execution is not None and self.is_working:
-            self.activity = execution.activity
+            self.activity = "waiting" if rounds.waits else execution.activity
         else:
-            is_docking = charging is not None and bool(charging.errand.what)
+            is_docking = charging is not None and charging.is_docking
             self.activity = "paused" if not is_free else "charging" if is_docking else "idle"
         if not self._client.is_updating:
-            self._report(context, is_available and not has_given_up)
+            self._report(context, is_available and not has_given_up, is_together)
         self._idle = self._idle + 1 if execution is None and orders.cruises else 0
         self._rest(context)
 
     @property
     def steering(self) -> Execution | None:
         """The execution, unless the robot is paused, or has to leave a dock first."""
-        is_docking = self.charging is not None and self.charging.errand.what and self.activity not in _AT_STOP
-        return self.execution if self.is_working and not is_docking else None
+        is_docking = self.charging is not None and self.charging.is_docking and self.activity not in _AT_STOP
+        return self.execution if self.is_working and not (is_docking or self.rounds.waits) else None
 
     def _follow_log(self) -> Part | None:
         """Begin or end the execution as the log says, and return the part that this robot holds."""
@@ -91,47 +102,52 @@ class TaskWorker:
             return None
         entry, part = held
         if self.execution is None or self.execution.token != part.token:
-            self._has_seen_work = True
+            self._has_seen_work, self._may_have_loaded = True, part.is_loaded
             if entry.task.area is None:
                 self.execution = StopsExecution(entry, part, self._robot, self._board)
             else:
                 self.execution = SurveyExecution(entry, part, self._robot, self._bidder.lanes(entry))
+        self.execution.end = part.end
         return part
 
     def _phase(self, execution: Execution, is_available: bool) -> Phase:
+        # The log learns of a load that is taken apart only afterwards, or never if the robot restarts.
+        unserved = execution.task.stops[execution.progress :] if self.rounds.due or self._may_have_loaded else ()
+        is_loaded = execution.is_loaded or any(stop.action == LOAD for stop in unserved)
         if execution.blocked:
-            return "stranded" if execution.is_loaded else "blocked"
-        if execution.is_loaded:
+            return "stranded" if is_loaded else "blocked"
+        if is_loaded:
             return "loaded"
         if not is_available:
             return "releasing"
-        return "approaching" if execution.remaining > NEAR_S * self._bidder.speed else "working"
+        is_far = execution.remaining > NEAR_S * self._bidder.speed
+        return "approaching" if is_far and not self.rounds.due else "working"
 
-    def _report(self, context: TickContext, is_available: bool) -> None:
+    def _report(self, context: TickContext, is_available: bool, may_bid: bool) -> None:
         """Send an update if the state has changed, the lease needs a renewal, or the robot has a bid."""
         execution, client, (x, y, _) = self.execution, self._client, context.here.numbers
         sender = self._name, max(context.tick, 1), (centimetres(x), centimetres(y))
         if execution is None:
             is_due = context.tick >= self._next_bid or self._bidder.seen != self._board.submitted
-            bids = self._bids(context) if is_available and client.is_current and is_due else ()
+            bids = self._bids(context) if is_available and may_bid and client.is_current and is_due else ()
             if bids or not client.is_current:
                 client.update(Update(*sender, bids=bids))
             return
         phase = self._phase(execution, is_available)
-        state = execution.token, execution.progress if execution.task.area is None else 0, phase
+        state = execution.token, execution.progress if execution.task.area is None else 0, phase, self.rounds.due
         if state == self._reported and not client.is_renewal_due and not execution.is_done:
             return
         if phase == "blocked":
             self._bidder.avoid(execution.number, execution.end, context.tick)
         cost = self._bidder.cost(min(execution.remaining, 1e6), context.charge) if phase == "approaching" else 0
-        bids = self._bids(context) if is_available and execution.is_done else ()
-        why = shortened(execution.blocked)
-        if client.update(Update(*sender, execution.token, execution.progress, phase, cost, bids, why)):
+        bids = self._bids(context) if is_available and may_bid and execution.is_done else ()
+        why = shortened(execution.blocked and "; ".join(filter(None, [self.rounds.obstacle, execution.blocked])))
+        if client.update(Update(*sender, execution.token, execution.progress, phase, cost, bids, why, self.rounds.due)):
             self._reported = state
 
     def _bids(self, context: TickContext) -> tuple[Bid, ...]:
         charging, charge = self.charging, 1.0 if context.charge is None else context.charge
-        if charging is not None and charging.errand.what and charge < TOPPED_UP:
+        if charging is not None and charging.is_docking and charge < TOPPED_UP:
             bids: tuple[Bid, ...] = ()
         else:
             bids = self._bidder.bids(context, math.inf if charging is None or charge >= FULL else charging.spare)
@@ -147,7 +163,7 @@ class TaskWorker:
         is_idle = self._idle > IDLE_S * self._rate
         if self.charging is not None:
             self.charging.is_idle = is_idle
-        has_stop = self.is_working and isinstance(self.execution, StopsExecution)
+        has_stop = self.is_working and not self.rounds.waits and isinstance(self.execution, StopsExecution)
         if not is_idle or self._home is None:
             self._parking = None
         elif self._parking is None:

@@ -1,0 +1,146 @@
+"""Does the work that lies beyond radio range in *rounds*: excursions of at most ``control.apart_s`` each.
+
+A robot that is apart cannot renew its lease. So it first has the log record the tick by which it is `due` back, and
+only then requests a territory for as much of its part as fits into the time.
+"""
+
+from __future__ import annotations
+
+import math
+
+import numpy as np
+import shapely
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.excursion import PACE, SPARE_S, ExcursionPhase, ExcursionPlan
+from swarm_consensus.robot.planning.excursions import is_leaver
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.territory import Tenure
+from swarm_consensus.systems.tasks.allocation import Bidder
+from swarm_consensus.systems.tasks.board import Part, TaskBoard
+from swarm_consensus.systems.tasks.execution import Execution
+
+GATHER_S = 3.0  # between the plan and the request, so that all who leave can still reach the log
+CLAIM_S = 10.0  # allowed for the log's record, and again for the claim
+PAUSE_S = 10.0  # after a round without progress
+_NEAR = 0.8  # share of the radio range within which work is done connected
+_MARGIN = 0.6  # m around the work; half of it must remain, since a robot never quite reaches a border
+
+
+class Rounds:
+    """Call `update` in each tick of a world with ``control.apart_s``.
+
+    Attributes
+    ----------
+    due
+        The tick up to which the log must keep the part for this robot; 0 unless a round is planned or under way.
+    waits
+        The execution must not move the robot: it prepares a round, returns, or waits for others to return.
+    obstacle
+        Why the next work cannot be done apart; '' if that is not known.
+    """
+
+    def __init__(self, robot: RobotContext, board: TaskBoard, bidder: Bidder) -> None:
+        self._robot, self._board, self._bidder, self._excursion = robot, board, bidder, robot.planner.excursion
+        self._rate: int = robot.config.rate
+        self.due, self.waits, self.obstacle = 0, False, ""
+        self._plan: ExcursionPlan | None = None
+        self._count = 0  # most places of the round
+        self._begun = (0, 0)  # token and progress at the start of the round
+        self._planned, self._next = -math.inf, 0  # ticks: of the plan, and from which another may be made
+
+    def end(self) -> None:
+        """Return from this round."""
+        if self._excursion.plan is self._plan:
+            self._excursion.finish()
+
+    def update(self, context: TickContext, execution: Execution | None, part: Part | None, home: Array | None) -> None:
+        """`execution` is None unless the robot is free to work. `home`, (3,) m, stands in for a missing base."""
+        excursion, tick = self._excursion, context.tick
+        is_blocked = execution is not None and bool(execution.blocked)
+        if execution is None or part is None or execution.is_done or is_blocked:
+            execution = None
+        if execution is None or execution.token != self._begun[0]:
+            self.end()
+            self._planned = -math.inf
+        is_requested = self._plan is not None and excursion.plan is self._plan
+        if is_requested or excursion.phase is not ExcursionPhase.TOGETHER:
+            self.waits = not (is_requested and excursion.phase is ExcursionPhase.APART)
+            if execution is not None and not self.waits:
+                place = shapely.Point(execution.ahead()[0][0][:2])
+                if not excursion.area.covers(place.buffer(0.5 * _MARGIN, quad_segs=1)):
+                    self.end()
+            return
+        if self._plan is not None and execution is not None and (execution.token, execution.progress) == self._begun:
+            self._next = tick + round(PAUSE_S * self._rate)
+        if self._plan is not None or tick > self._planned + CLAIM_S * self._rate:
+            self._plan, self.due = None, 0
+        entries = self._robot.territories.table.entries.values()
+        if execution is None or part is None or home is None:
+            self.waits = is_blocked and part is not None and part.due > 0  # until the log has heard of it
+        elif self.due:
+            is_urged = any(each.tenure is Tenure.CLAIMED for each in entries)
+            if part.due == self.due and (is_urged or tick >= self._planned + GATHER_S * self._rate):
+                self._request(context.reference, execution, part)
+        elif tick % self._rate == 0 or execution.token != self._begun[0]:
+            self._begun, self.obstacle = (execution.token, execution.progress), ""
+            self._consider(context, execution, home)
+
+    def _consider(self, context: TickContext, execution: Execution, home: Array) -> None:
+        """Plan a round if the work is out of range. Otherwise, or if it is too far, the robot goes on connected."""
+        robot, tick, ahead = self._robot, context.tick, execution.ahead()
+        base, reach = robot.active_orders.task.base, _NEAR * robot.config.radio_range
+        anchor = context.neighbours.positions([base])[0, :2] if base in context.neighbours.placed else home[:2]
+        self._count = len(ahead)
+        if is_survey := execution.task.area is not None:  # if some of its robots leave, the others have no quorum
+            ends = self._bidder.lanes(self._board.open[execution.number]).ends
+            is_beyond = bool(np.linalg.norm(ends - anchor, axis=2).max() > reach)
+        else:  # it leaves from halfway out, and returns before a near stop, so that a shared depot stays open
+            far = [math.dist(place[:2], anchor) > reach for place, _ in ahead]
+            is_beyond = far[0] and math.dist(context.reference[:2], anchor) > 0.5 * reach
+            self._count = max([*far, False].index(False), 1)
+        self.waits = False
+        if not (is_beyond or self._excursion.is_held_back):
+            return
+        away = [each for each in robot.territories.table.entries.values() if is_leaver(each)]
+        awaited = [each for each in away if each.due > tick]
+        is_minority = 2 * (len(away) + 1) >= len(robot.config.roster)
+        x, y = ahead[0][0][:2].tolist()
+        if tick < self._next or robot.planner.closed_at(x, y):
+            self.waits = bool(awaited)
+            names = [robot.config.names[each.robot] for each in away if each.shape.intersects(shapely.Point(x, y))]
+            self.obstacle = f"in the territory of {names[0]}" if names else self._excursion.refusal
+        elif base is None and is_minority and any(tick > each.tick + CLAIM_S * self._rate for each in awaited):
+            self.waits = True  # they would come back to nobody
+        elif self._ways(context.reference, ahead[:1], is_survey):
+            self.due = tick + round((2.0 * CLAIM_S + self._excursion.longest) * self._rate)
+            self._planned, self.waits = tick, True
+
+    def _request(self, here: Array, execution: Execution, own: Part) -> None:
+        """Ask for the hull of the work that fits, with a corridor that leaves room for the others' lanes."""
+        others = [
+            shapely.MultiPoint(self._bidder.lanes(entry).between(part.start, part.end)).convex_hull
+            for entry, part in self._board.held.values()
+            if part is not own and entry.task.area is not None
+        ]
+        if ways := self._ways(here, execution.ahead()[: self._count], execution.task.area is not None):
+            area = shapely.MultiPoint(np.concatenate(ways)).convex_hull.buffer(_MARGIN, quad_segs=1)
+            self._excursion.request(area, partly=True, avoided=shapely.union_all(others) if others else None)
+            self._plan = self._excursion.plan
+
+    def _ways(self, here: Array, ahead: list[tuple[Array, float]], is_survey: bool) -> list[Array]:
+        """Return the paths between the places that fit into one round, each (k, 2) m."""
+        planner, speed, longest = self._robot.planner, self._bidder.speed, self._excursion.longest
+        ways, last, spent = list[Array](), here[:2], CLAIM_S + SPARE_S
+        for place, stay in ahead:
+            way = planner.way(last, place[:2])
+            spent, last = spent + shapely.LineString(way).length / speed + stay, place[:2]
+            needed = spent + shapely.LineString(planner.way(last, here[:2])).length / (PACE * speed)
+            if needed <= longest or (ways and is_survey):  # a lane may be left unfinished
+                ways.append(way if ways else last[None])
+            elif not ways:
+                self.obstacle = f"it needs {needed:.0f} s out of range, but control.apart_s is {longest:g}"
+            if needed > longest:
+                break
+        return ways
