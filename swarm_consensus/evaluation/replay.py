@@ -21,6 +21,7 @@ from swarm_consensus.scenario.placement import place
 
 STEP_S = 0.25  # s, minimum interval between position samples; the page interpolates
 MOST = 60_000  # position samples of all robots together
+_TERRITORIES = 5000  # changes; a longer run shows the last ones
 _MOMENT = re.compile(r"\bat (\d+(?:\.\d+)?) s\b")  # a time in an evaluator's text
 _MODULE_SYNTAX = re.compile(r"^@?import .*|^export ", re.MULTILINE)  # dropped when the files are joined into one
 
@@ -36,7 +37,7 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
         ``map``; ``label``; ``end`` and ``step``, s; ``x``, ``y`` and ``z``: each robot's first position and then its
         increments, cm; ``unknown``: robot, first sample and end of each period without a position;
         ``off``: robot, begin and end of each period without power; ``carried``, ``links``, ``parts``, ``in_force``,
-        ``sent`` and ``events``: a time and what changes or happens then; ``verdict``: each expectation's name,
+        ``territories``, ``sent`` and ``events``: a time and what changes or happens then; ``verdict``: each expectation's name,
         measured value, result, detail, and the first time in that detail. Times are in s.
     """
     time, path = series["time"], series["path"]
@@ -48,7 +49,6 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
     steps = np.diff(np.rint(100.0 * _filled(places, unknown)).astype(int), axis=0, prepend=0)
     sent = series.get("sent", np.zeros((0, 4)))
     held, parts = series.get("held", np.zeros((0, 3), int)), series.get("heard_part", np.zeros((0, 1), int))
-    in_force = map(msgspec.json.decode, series["in_force"].tobytes().splitlines() if "in_force" in series else ())
     return {
         "map": map_of(scenario, place(scenario, np.random.default_rng(0))),
         "label": str(series.get("label", "")),
@@ -57,7 +57,8 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
         **{name: steps[..., axis].T.tolist() for axis, name in enumerate("xyz")},
         "unknown": list(_periods(unknown)),
         "off": [[int(robot), round(float(begin), 2), round(float(end), 2)] for robot, begin, end in _off(series)],
-        "in_force": [[change["time"], change["orders"]] for change in in_force],
+        "in_force": [[change["time"], change["orders"]] for change in _lines(series, "in_force")],
+        "territories": _lines(series, "territories")[-_TERRITORIES:],
         "carried": [[at * tick, *rest] for at, *rest in series.get("carried", np.zeros((0, 3), int)).tolist()],
         "links": [[round(at * tick, 2), *ends] for at, *ends in held.tolist()],
         "parts": [[round(at * tick, 2), each] for at, *each in parts.tolist()],
@@ -72,6 +73,10 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
         "events": [[round(event.time, 2), event.what] for event in verdict.events],
         **_sensed(scenario, series, np.asarray(time)[rows], tick),
     }
+
+
+def _lines(series: Mapping[str, Any], name: str) -> list[Any]:
+    return [msgspec.json.decode(line) for line in series[name].tobytes().splitlines()] if name in series else []
 
 
 def _sensed(scenario: Scenario, series: Mapping[str, Any], times: Array, tick: float) -> dict[str, Any]:

@@ -123,7 +123,7 @@ class TerritoryJudge(Judge):
             del self._held[entry.robot]
             self._ended[entry.robot] = entry.number
             self._tell(record.time, f"the territory of {self._names[entry.robot]} is released")
-            self._store(record, entry.robot, (), 0)
+            self._store(record, entry.robot)
 
     def _hold(self, record: TickRecord, entry: Territory) -> None:
         robot, known = entry.robot, self._held.get(entry.robot)
@@ -138,7 +138,7 @@ class TerritoryJudge(Judge):
                 self._excursions += 1
                 self._tell(record.time, f"{self._names[robot]} leaves by agreement, due at {self._due(entry):.2f} s")
         known.entry = entry
-        self._store(record, robot, entry.rings, entry.due and self._due(entry))
+        self._store(record, robot)
         for other, holding in self._held.items():
             if other != robot and holding.entry.shape.intersection(entry.shape).area > 0.0:
                 what = f"the territories of {self._names[other]} and {self._names[robot]} overlap"
@@ -147,8 +147,13 @@ class TerritoryJudge(Judge):
     def _due(self, entry: Territory) -> float:
         return (entry.due - self.origin) / self._rate
 
-    def _store(self, record: TickRecord, robot: int, rings: Sequence[Sequence[int]], due: float) -> None:
-        self._changes.extend(msgspec.json.encode([round(record.time, 2), robot, rings, round(due, 2)]) + b"\n")
+    def _store(self, record: TickRecord, robot: int) -> None:
+        change: dict[str, Any] = {"time": round(record.time, 2), "robot": robot, "rings": []}
+        if holding := self._held.get(robot):
+            rings = [np.reshape(ring, (-1, 2)) / 100.0 for ring in holding.entry.rings]
+            place = holding.entry.return_place[:2] if holding.entry.due else None
+            change |= {"rings": [ring.tolist() for ring in rings], "place": place, "overdue": holding.is_overdue}
+        self._changes.extend(msgspec.json.encode(change) + b"\n")
 
     def _open_corridor(self, record: TickRecord, holding: _Holding) -> None:
         """A robot that does not return gives up its links, and with them the connection between its neighbours."""
@@ -214,6 +219,7 @@ class TerritoryJudge(Judge):
             if holding.returns and not holding.is_overdue and time > self._due(holding.entry):
                 holding.is_overdue = not (is_back and alive[robot])
                 if holding.is_overdue:
+                    self._store(record, robot)
                     self._note_late(time, robot, "is overdue", counts=not holding.has_failed)
         absent = np.nan_to_num(time - self._in_contact)
         if absent.max() > self._most.value:

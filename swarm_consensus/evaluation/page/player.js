@@ -83,9 +83,19 @@ export class Player {
     this.caption.textContent = what ? `${at} s: ${what}` : "";
     const orders = this.inForce();
     this.map.inForce = orders;
+    this.showTerritories();
     if (run.discovered) this.map.discovered.replace(run.discovered.side, this.tiles());
     this.map.take({ time: this.time, robots: this.robots(), links: this.links(), people: this.people() }, this.trails());
     this.onSeek(this.time, orders);
+  }
+
+  // They are on the lower canvas, which is redrawn only when they change.
+  showTerritories() {
+    const past = (this.run.territories ?? []).filter(({ time }) => time <= this.time + 0.001);
+    if (past.length === (this.territoryChanges ?? 0)) return;
+    this.territoryChanges = past.length;
+    const latest = new Map(past.map((each) => [each.robot, { ...each, name: this.run.map.robots[each.robot].name, held: true }]));
+    this.map.setTerritories([...latest.values()]);
   }
 
   tiles() {

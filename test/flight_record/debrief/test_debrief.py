@@ -306,3 +306,19 @@ def test_other_swarms_and_unreadable_files_are_listed(
     assert main(["report", "--list", *map(str, paths)]) == 0
     assert "broken.flight: not a flight record" in capsys.readouterr().out
     assert main(["report", str(tmp_path / "broken.flight")]) == main(["report", "--list", str(tmp_path / "no")]) == 2
+
+
+@pytest.mark.slow
+def test_a_robot_that_does_not_come_back_is_overdue_on_the_sortie_s_own_clock(
+    tmp_path: Path, debrief: Callable[..., Run]
+) -> None:
+    goals = {"a": [-6, -2], "b": [-6, 0], "c": [-6, 4]}
+    parts = {"agreement": {}, "control": {"rate_hz": RATE, "apart_s": 20}, "radio": {"range_m": 3}}
+    halt: Script = {100: lambda loop: loop.agents[2].order("halt")}
+    fly(tmp_path / "records", 270, halt, mission={"behaviour": "go_to", "goals_m": goals}, **parts)
+    verdict = debrief(tmp_path / "records").verdict
+    found = {each.name: each for each in verdict.expectations}
+    assert found["territories"].held
+    assert verdict.metrics["excursions"] == 1
+    assert "c is overdue" in found["connected"].detail
+    assert "cut off" not in found["connected"].detail
