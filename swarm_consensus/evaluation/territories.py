@@ -66,6 +66,7 @@ class TerritoryJudge(Judge):
         self.since, self.late, self.parted, self.origin = math.inf, "", -math.inf, 0
         self.split: Extreme | None = None
         self._names, self._radii = [each.name for each in robots], np.array([each.model.radius for each in robots])
+        self._near = [each.model.radius + each.model.reach + each.model.uncertainty for each in robots]  # m, to a place
         self._links, self._tell, self._rate, self._longest = links, tell, control.rate_hz, control.apart_s
         self._groups = LinkedGroups(scenario, self._names)
         self._recent: deque[Ends] = deque(maxlen=round(_LINKS_S * control.rate_hz))
@@ -215,7 +216,7 @@ class TerritoryJudge(Judge):
         self._excused = ~is_main & (self._excused | ~self._groups.joined_to(is_main))
         for robot, holding in self._held.items():
             self._excused[robot] |= holding.has_failed
-            is_back = is_main[robot] or math.dist(position[robot, :2], places[robot, :2]) < 1.0 + self._radii[robot]
+            is_back = is_main[robot] or math.dist(position[robot, :2], places[robot, :2]) < self._near[robot]
             if holding.returns and not holding.is_overdue and time > self._due(holding.entry):
                 holding.is_overdue = not (is_back and alive[robot])
                 if holding.is_overdue:

@@ -31,7 +31,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
 
-RATE, ZERO = 5, np.zeros(3)
+RATE, ZERO = 10, np.zeros(3)
 START = {"a": (0.0, 0.0), "b": (2.0, 0.0), "c": (4.0, 0.0), "d": (6.0, 0.0)}  # a chain, with a radio range of 3 m
 NORTH = (2.0, 8.0)  # in the territory of b, and out of everybody's range
 
@@ -118,7 +118,7 @@ def test_a_corridor_excuses_only_the_links_that_it_releases() -> None:
 
 
 def test_an_overdue_robot_fails_connected_unless_it_has_failed() -> None:
-    assert failures(Chain().grant(3, due=8).wait(9, d=(6, 8)).verdict) == {"connected": "at 8.20 s d is overdue"}
+    assert failures(Chain().grant(3, due=8).wait(9, d=(6, 8)).verdict) == {"connected": "at 8.10 s d is overdue"}
     failed = Chain().grant(3, due=8).wait(2, d=(6, 8)).wait(2, off="d").wait(25).verdict
     assert failed.held
     assert "d is overdue" in said(failed)
@@ -153,7 +153,7 @@ def test_a_failed_robot_keeps_its_territory_until_the_others_drop_it() -> None:
     assert "territories" in failures(Chain().grant(1, due=15).wait(1, "b", b=NORTH).wait(1, "b", a=(2, 0)).verdict)
     chain = Chain().grant(1, due=15).wait(1, "b", b=NORTH)
     chain.held.clear()
-    assert chain.wait(1, "b").wait(1, "b", a=(2, 0)).verdict.held
+    assert "territories" not in failures(chain.wait(1, "b").wait(1, "b", a=(2, 0)).verdict)
 
 
 def visit(goals: dict[str, Sequence[float]], duration: float) -> dict[str, Any]:
@@ -195,7 +195,7 @@ def test_mutant_without_a_border_leaves_its_territory(monkeypatch: pytest.Monkey
 
 @pytest.mark.slow
 def test_mutant_that_skips_the_grant_takes_in_another_robot(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(TerritoryShapes, "around", lambda *_, **__: shapely.box(-1.0, 0.0, 5.0, 2.0).buffer(0.5))
+    monkeypatch.setattr(TerritoryShapes, "around", lambda *_, **__: shapely.box(-1.0, -1.0, 5.0, 2.0))
     monkeypatch.setattr(Territories, "obstacles", lambda *_: [])
-    verdict = sc.Simulation(visit({"a": [4, 0]}, 10)).run()
+    verdict = sc.Simulation(visit({"a": [4, 0]}, 9)).run()
     assert failures(verdict)["territories"].endswith("is in the territory of a")

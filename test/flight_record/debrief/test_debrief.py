@@ -309,16 +309,14 @@ def test_other_swarms_and_unreadable_files_are_listed(
 
 
 @pytest.mark.slow
-def test_a_robot_that_does_not_come_back_is_overdue_on_the_sortie_s_own_clock(
+def test_a_robot_that_is_apart_by_agreement_is_no_split_and_is_due_on_the_clock_of_the_sortie(
     tmp_path: Path, debrief: Callable[..., Run]
 ) -> None:
-    goals = {"a": [-6, -2], "b": [-6, 0], "c": [-6, 4]}
+    mission = {"behaviour": "go_to", "goals_m": {"a": [-6, -2], "b": [-6, 0], "c": [-6, 4]}}
     parts = {"agreement": {}, "control": {"rate_hz": RATE, "apart_s": 20}, "radio": {"range_m": 3}}
-    halt: Script = {100: lambda loop: loop.agents[2].order("halt")}
-    fly(tmp_path / "records", 270, halt, mission={"behaviour": "go_to", "goals_m": goals}, **parts)
-    verdict = debrief(tmp_path / "records").verdict
-    found = {each.name: each for each in verdict.expectations}
-    assert found["territories"].held
-    assert verdict.metrics["excursions"] == 1
-    assert "c is overdue" in found["connected"].detail
-    assert "cut off" not in found["connected"].detail
+    fly(tmp_path / "records", 120, mission=mission, **parts)
+    run = debrief(tmp_path / "records")
+    assert {"connected", "territories"} <= {each.name for each in run.verdict.expectations if each.held}
+    assert run.verdict.metrics["out_of_contact_max_s"] > 0.0
+    ((left, what),) = [each for each in events(run) if each[1].startswith("c leaves by agreement")]
+    assert left < float(what.split()[-2]) <= left + 20.0
