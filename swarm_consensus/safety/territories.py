@@ -54,6 +54,7 @@ class Territories:
         self.keeps: list[Territory] = []
         self.borders: dict[int, Border] = {}  # by robot index
         self._applied: dict[int, Territory] = {}
+        self._in_force: object = None  # the table from which they were taken
         self._made: Territory | None = None  # the last entry that this robot has made since its start
         self._resumes = self.own if config.restarted else None  # the entry under which it may go on after a restart
         self._tick = 0
@@ -115,14 +116,15 @@ class Territories:
     def accepts(self, digest: bytes, entries: Raw | None, tick: int) -> bool:
         """Read a frame's notes; return whether its states, its echo and its links may be used."""
         is_contained = self.table.hear(digest, entries, tick)
-        self.apply(tick)
+        if self.table.entries is not self._in_force:
+            self.apply(tick)
         return is_contained
 
     def apply(self, tick: int) -> None:
         """Put the stored table in force. Call it before a frame is used, and before the peers are measured."""
         self.table.store(tick)
         entries, peers = self.table.entries, self._peers
-        self.is_used = bool(self.table.latest)
+        self.is_used, self._in_force = bool(self.table.latest), entries
         for robot, entry in entries.items():
             if robot != self._own and robot < peers.places.count and self._applied.get(robot) is not entry:
                 self._note_border(entry)
@@ -226,14 +228,14 @@ class Territories:
 
     def keep(self, into: Constraints, clearance: float, horizon: float, step: float, gain: float) -> None:
         """Add the constraints of the territories. The arguments are those of `keep_others`; `clearance` is in m."""
-        peers, segment = self._peers, self._segment
+        peers, segment = self._peers, self._segment if self.borders else None
         if peers.is_confined and not (self.holds and self._own in self.borders):
             into.add_stop(Limit("territory", self._own))
         for robot, border in self.borders.items():
             if self.holds and robot != self._own:
                 continue
             if not border.is_crossed(segment):
-                border.keep(into, peers.here, clearance, horizon, gain)
+                border.keep(into, peers.here, segment, clearance, horizon, gain)
             elif self._applied[robot].tenure is Tenure.HELD:  # it was carried or blown there
                 into.add_stop(border.limit)
         for entry in () if self.holds else self.keeps:

@@ -88,7 +88,7 @@ def footprint(peer: Peer) -> float:
 def segment_of(robot: RobotPlace) -> shapely.Geometry:
     """Return a robot's segment in the plane."""
     ends = [(robot.x, robot.y), (robot.u, robot.v)]
-    return shapely.Point(ends[0]) if ends[0] == ends[1] else shapely.LineString(ends)
+    return shapely.points(ends[0]) if ends[0] == ends[1] else shapely.linestrings(ends)
 
 
 class Border:
@@ -105,7 +105,15 @@ class Border:
         """Return whether any point of a segment is on the border or on its wrong side."""
         return bool(not self._shape.contains_properly(segment) if self._inside else self._shape.intersects(segment))
 
-    def keep(self, into: Constraints, own: RobotPlace, clearance: float, horizon: float, gain: float) -> None:
+    def keep(
+        self,
+        into: Constraints,
+        own: RobotPlace,
+        segment: shapely.Geometry,
+        clearance: float,
+        horizon: float,
+        gain: float,
+    ) -> None:
         """Add the constraints for a segment that has not crossed; the arguments are those of `FreeSpace.keep_clear`."""
-        if shapely.dwithin(self.closed, segment_of(own), clearance + horizon):
+        if shapely.dwithin(self.closed, segment, clearance + horizon):
             keep_clear(self._pieces, into, own, clearance, clearance + horizon, gain)

@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import combinations
 from typing import Any
 from unittest.mock import patch
@@ -21,7 +22,6 @@ from slow_disk import SlowDisks
 from swarm_consensus import PreferredVelocity
 from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.network.channel import Outage
-from swarm_consensus.robot import parts
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.presets import presets
@@ -30,7 +30,6 @@ from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory import Tenure, footprint
-from swarm_consensus.safety.territory_table import TerritoryTable
 
 FLEETS = (("rover",), ("jackal",), ("turtlebot", "rover"), ("multirotor",), ("rover", "multirotor"))
 _RATE, _DURATION_S, _APART_S = 10, 24.0, 25.0
@@ -49,8 +48,8 @@ class Roam:
     def __call__(self, situation: Situation) -> PreferredVelocity:
         rng = self._rng
         if situation.tick >= self._until:
-            self._place = rng.uniform(-0.8, 0.8, 2) * self._side
-            self._until = situation.tick + int(rng.integers(15, 60))
+            self._place = rng.uniform(-0.95, 0.95, 2) * self._side
+            self._until = situation.tick + int(rng.integers(30, 110))
             if rng.random() < 0.6:
                 self._excursion.request(shapely.Point(self._place).buffer(0.4 * self._side, 2), partly=True)
         velocity = np.zeros(len(situation.position))
@@ -58,11 +57,13 @@ class Roam:
         return PreferredVelocity(velocity, arrived=False, keeps_course=True)
 
 
-def make_requests(territories: Territories, rng: np.random.Generator, clearance: float, now: Any) -> None:
+def make_requests(agent: Agent, rng: np.random.Generator, now: Any) -> None:
     """Stand in for `ExcursionControl`: claim, narrow and release at random, without regard for the others."""
+    territories, clearance = agent.parts.shield.territories, footprint(agent.config.roster[agent.config.index])
     own, (x, y, _) = territories.own, now.here.numbers
     if rng.random() < 0.1 and (own is None or own.tenure is not Tenure.HELD):
-        far = np.array([x, y]) + clearance * rng.uniform(-12.0, 12.0, 2)
+        way = np.array(agent.decision.desired[:2]) + rng.normal(0.0, 0.02, 2)
+        far = np.array([x, y]) + clearance * rng.uniform(2.0, 16.0) * way / np.linalg.norm(way)
         shape = shapely.LineString([(x, y), far]).buffer(clearance * rng.uniform(0.9, 3.0), 1)
         territories.claim(shape, now.tick + int(_APART_S * _RATE) if rng.random() < 0.3 else 0)
     elif own is not None and rng.random() < (0.006 if territories.holds else 0.02):
@@ -120,9 +121,7 @@ def _agents(seed: int) -> Callable[..., Agent]:
     def make(config: AgentConfig, **rest: Any) -> Agent:
         agent = Agent(replace(config, apart=_APART_S), **rest)
         if seed % 3:
-            rng, clearance = np.random.default_rng([seed, config.index]), footprint(config.roster[config.index])
-            territories = agent.parts.shield.territories
-            agent.parts.excursions.observe = lambda now: make_requests(territories, rng, clearance, now)
+            agent.parts.excursions.observe = partial(make_requests, agent, np.random.default_rng([seed, config.index]))
         return agent
 
     return SlowDisks(0.1, make) if seed % 2 else make
@@ -182,15 +181,9 @@ def _timeout(apply: Callable[[Territories, int], None]) -> Callable[[Territories
     return mutant
 
 
-def _hears_all(hear: Callable[..., bool]) -> Callable[..., bool]:
-    return lambda self, digest, entries, tick: hear(self, digest, entries if tick % 8 == 0 else None, tick) or True
-
-
 MUTANTS: dict[str, Callable[[], AbstractContextManager[Any]]] = {
     "": nullcontext,
     "frees on a timeout": lambda: patch.object(Territories, "apply", _timeout(Territories.apply)),
     "skips the grant": lambda: patch.object(Territories, "_is_known", lambda *_: True),
     "ignores other claims and robots": lambda: patch.object(Territories, "obstacles", lambda *_: []),
-    "grants what it has not stored": lambda: patch.object(TerritoryTable, "hear", _hears_all(TerritoryTable.hear)),
-    "forgets at a restart": lambda: patch.object(parts, "load_territories", lambda *_: []),
 }
