@@ -14,6 +14,7 @@ from PIL import Image
 from scipy.spatial import KDTree
 from station.console.browser import CHROMIUM, Browser
 from station.console.operating import CODE, click_map, select, visit
+from support.parting_world import parting_world
 
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
@@ -128,6 +129,19 @@ async def shoot_tasks(session: Session) -> None:
         save("console-tasks.png", [await browser.screenshot()])
 
 
+async def shoot_territories(session: Session) -> None:
+    station = session.station
+    station.actions = []
+    session.advance(12.0)
+    session.engine.radio_cut = frozenset({0})  # this station would hear it anywhere
+    session.advance(6.0)
+    station.give(["halt"], [])
+    session.advance(2.0)
+    async with Browser() as browser, visit(browser, ConsoleServer(station.picture.map, station, CODE)):
+        await browser.size(1360, 850)
+        save("console-territories.png", [await browser.screenshot()])
+
+
 async def shoot_replay(report: Path) -> None:
     async with Browser() as browser:
         await browser.size(900, 620)
@@ -146,6 +160,8 @@ def main() -> None:
         asyncio.run(shoot(session))
     with closing(Session(Options("warehouse", physics="kinematic"))) as session:
         asyncio.run(shoot_tasks(session))
+    with closing(Session(Options(parting_world(), physics="kinematic"))) as session:
+        asyncio.run(shoot_territories(session))
     with tempfile.TemporaryDirectory() as folder:
         result = run(Options("docks", physics="kinematic", duration=25.0, out=Path(folder) / "run"))
         asyncio.run(shoot_replay(result.folder / "report.html"))

@@ -47,6 +47,9 @@ class LandingSite:
         near = math.dist(here[:2], self._preferred) < 6.0 * self._step
         others = [robot for robot in neighbours.placed if self._is_in_the_way(neighbours, robot, near)]
         spot = next((each for each in kept if self._is_free(neighbours, others, each, -NOISE)), None)
+        excursion = self._planner.excursion  # a holder that returns first can reach its home once it has released
+        if math.isfinite(excursion.time_left) and excursion.area.distance(shapely.Point(self._preferred)) > self._step:
+            spot = self._preferred
         spot = spot or self._nearest_free(neighbours, others, here) or self.spot
         if spot != self.spot and self._changes < _CHANGES:
             self._best, self._changes = math.inf, self._changes + 1

@@ -13,7 +13,7 @@ export class HolderList {
   /** The panel appears with the first territory, and then stays, so that the others do not move again. */
   update(holders, takesOrders) {
     const away = holders.filter(({ held, heard }) => held && !heard).map(({ name }) => name);
-    const warning = `Out of range: ${listed(away)}. They will obey orders, including HALT ALL, only on contact.`;
+    const warning = `Out of range: ${listed(away)}. ${away.length > 1 ? "They" : "It"} will obey orders, including HALT ALL, only on contact.`;
     write(get("on-contact"), away.length ? warning : "No robot is out of range.", away.length ? "warning" : "");
     get("apart").hidden &&= !holders.length;
     const items = new Map();
