@@ -67,13 +67,14 @@ class Territories:
 
     # Requests. Each returns whether it was accepted.
 
-    def claim(self, shape: shapely.Polygon, due: int) -> bool:
-        """Claim a polygon, m, in place of any pending claim. `due` is as in `Territory`."""
+    def claim(self, shape: shapely.Polygon, due: int, waits: bool = False) -> bool:
+        """Claim a polygon, m, in place of any pending claim. `due` and `waits` are as in `Territory`."""
         own = self.own
         if not self.is_ready or (own is not None and own.tenure is not Tenure.CLAIMED and self._peers.is_confined):
             return False
         number = 0 if own is None else own.number + 1
-        return self._put(Territory(self._own, number, Tenure.CLAIMED, self._tick, *self._ends(), rings_of(shape), due))
+        entry = Territory(self._own, number, Tenure.CLAIMED, self._tick, *self._ends(), rings_of(shape), due)
+        return self._put(replace(entry, waits=waits))
 
     def narrow(self, shape: shapely.Polygon) -> bool:
         """Give up the territory outside a polygon, m. That needs no quorum."""

@@ -49,9 +49,15 @@ class Territory(msgspec.Struct, array_like=True, frozen=True, gc=False):
     rings: Rings = ()  # empty once it is REVOKED or RELEASED
     due: Count = 0  # tick by which the holder is back at `place`; 0: it does not return
     links: Bitmap = b""  # the robots that keep their links to `place` until then
+    waits: bool = False  # the holder means to stay at `place`, and so to go on voting; no guarantee rests on this
 
     def is_newer(self, known: Territory | None) -> bool:
         return known is None or msgspec.structs.astuple(self) > msgspec.structs.astuple(known)
+
+    @property
+    def leaves(self) -> bool:
+        """Whether the robot is out of range, or about to be."""
+        return bool(self.rings) and not self.waits
 
     @property
     def return_place(self) -> tuple[float, float, float]:

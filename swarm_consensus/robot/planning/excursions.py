@@ -42,11 +42,6 @@ _REJOINING: Final = Hold(Reason.PARTING, "waiting for a majority, to release its
 RETURNING: Final = Hold(Reason.PARTING, "returning to the others")
 
 
-def is_leaver(entry: Territory) -> bool:
-    """Return whether a robot may leave radio range. A drone that only waits, and so still votes, has an odd `due`."""
-    return bool(entry.rings) and entry.due % 2 == 0
-
-
 class ExcursionControl:
     """Call `observe` in each tick, after the life cycle. It sets `hold`, and `goal`, (3,) m, for the way back."""
 
@@ -159,7 +154,7 @@ class ExcursionControl:
 
     def _own_plan(self, now: TickContext, home: tuple[float, float] | None, goal: Array | None) -> ExcursionPlan | None:
         excursion, sortie = self._excursion, self._sortie
-        leavers = [each for each in self._territories.table.entries.values() if is_leaver(each)]
+        leavers = [each for each in self._territories.table.entries.values() if each.leaves]
         if leavers and sortie.lands_if_cut_off and not self._leave_a_quorum(now):
             due = max([each.due for each in leavers])
             sortie.is_left_behind = sortie.is_left_behind or due <= now.tick
@@ -186,7 +181,7 @@ class ExcursionControl:
             for robot, each in entries.items()
             if each.rings and robot != own and known.liveness.present >> robot & 1
         }
-        stayers = [robot for robot in (own, *places) if robot not in entries or not is_leaver(entries[robot])]
+        stayers = [robot for robot in (own, *places) if robot not in entries or not entries[robot].leaves]
         places[own], reached = now.reference, stayers[:1]
         for robot in reached:
             near = [each for each in stayers if math.dist(places[each], places[robot]) < self._config.radio_range]
@@ -197,10 +192,9 @@ class ExcursionControl:
         excursion, pad = self._excursion, self._sortie.pad if self._sortie.lands_if_cut_off else None
         shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad, plan.avoided)
         due = now.tick + round(plan.duration * self._rate) if math.isfinite(plan.duration) else 0
-        due -= (due - self._waits(plan)) % 2 if due else 0
         if shape is None and plan is self._automatic and not self._leave_a_quorum(now):  # better than being cut off
             shape = self._shapes.around(shapely.Point(now.here.numbers[:2]), False, excursion.closed)
-        if shape is not None and self._territories.claim(shape, due):
+        if shape is not None and self._territories.claim(shape, due, self._waits(plan)):
             return True
         self._refuse(now, "other robots, their territories or walls are in the way")
         return False

@@ -13,7 +13,6 @@ import shapely
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.excursion import PACE, SPARE_S, ExcursionPhase, ExcursionPlan
-from swarm_consensus.robot.planning.excursions import is_leaver
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.territory import Tenure
@@ -103,7 +102,7 @@ class Rounds:
         self.waits = False
         if not (is_beyond or self._excursion.is_held_back):
             return
-        away = [each for each in robot.territories.table.entries.values() if is_leaver(each)]
+        away = [each for each in robot.territories.table.entries.values() if each.leaves]
         awaited = [each for each in away if each.due > tick]
         is_minority = 2 * (len(away) + 1) >= len(robot.config.roster)
         x, y = ahead[0][0][:2].tolist()
