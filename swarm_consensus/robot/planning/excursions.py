@@ -93,6 +93,8 @@ class ExcursionControl:
             self._enter(ExcursionPhase.RETURNING, now.tick)
             self.hold = _REJOINING
             territories.release()
+        if self._orders.descends and self._sortie.homeward is None:  # a landing ranks above the way back
+            self.goal = None
         self._sortie.awaits_territory = self.hold is _CLAIMING or (self.goal is not None and not self._is_stuck(now))
 
     def _enter(self, phase: ExcursionPhase, tick: int) -> None:

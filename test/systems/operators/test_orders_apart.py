@@ -112,6 +112,9 @@ def test_other_orders_wait_for_a_quorum_and_for_contact(action: str) -> None:
     assert swarm.obeyed(A) == swarm.obeyed(C) == [action]
     if action == "home":  # which is outside its territory
         assert math.dist(swarm.until(42).status(B).reference[:2], STARTS["b"]) < 0.4
+    elif action != "fence":  # it neither returns nor approaches the others
+        place = swarm.status(A).reference
+        assert np.array_equal(swarm.until(38).status(A).reference, place)
 
 
 @pytest.mark.slow
