@@ -37,8 +37,8 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
         ``map``; ``label``; ``end`` and ``step``, s; ``x``, ``y`` and ``z``: each robot's first position and then its
         increments, cm; ``unknown``: robot, first sample and end of each period without a position;
         ``off``: robot, begin and end of each period without power; ``carried``, ``links``, ``parts``, ``in_force``,
-        ``territories``, ``sent`` and ``events``: a time and what changes or happens then; ``verdict``: each expectation's name,
-        measured value, result, detail, and the first time in that detail. Times are in s.
+        ``territories``, ``sent`` and ``events``: a time and what changes or happens then; ``verdict``:
+        each expectation's name, measured value, result, detail, and the first time in that detail. Times are in s.
     """
     time, path = series["time"], series["path"]
     tick, stride = 1.0 / scenario.control.rate_hz, int(series.get("stride", 1))  # a row has `stride` ticks
