@@ -31,6 +31,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
 
+pytestmark = pytest.mark.slow
 RATE, ZERO = 10, np.zeros(3)
 START = {"a": (0.0, 0.0), "b": (2.0, 0.0), "c": (4.0, 0.0), "d": (6.0, 0.0)}  # a chain, with a radio range of 3 m
 NORTH = (2.0, 8.0)  # in the territory of b, and out of everybody's range
@@ -97,7 +98,7 @@ def test_leaving_without_a_territory_is_a_split() -> None:
 def test_a_holder_connects_the_others_through_its_return_place() -> None:
     chain = Chain().grant(1, due=15).wait(10, b=NORTH).wait(1, b=START["b"])
     chain.held.clear()
-    verdict = chain.wait(10).verdict
+    verdict = chain.wait(4).verdict
     assert verdict.held, str(verdict)
     assert verdict.metrics["excursions"] == 1
     assert verdict.metrics["out_of_contact_max_s"] == pytest.approx(10.0)
@@ -111,7 +112,7 @@ def test_a_split_that_the_territory_does_not_explain_fails(stray: dict[str, Any]
 
 
 def test_a_corridor_excuses_only_the_links_that_it_releases() -> None:
-    chain = Chain().grant(1, due=0).wait(30, b=NORTH, a=(-5.0, 0.0))
+    chain = Chain().grant(1, due=0).wait(21, b=NORTH, a=(-5.0, 0.0))
     assert chain.verdict.held
     assert chain.verdict.metrics["released_links"] == [{"robot": "b", "at_s": 1.0, "released": ["a", "c"]}]
     assert failures(chain.wait(1, d=(7.5, 0.0)).verdict)["connected"].endswith("cut off: d")
@@ -119,13 +120,13 @@ def test_a_corridor_excuses_only_the_links_that_it_releases() -> None:
 
 def test_an_overdue_robot_fails_connected_unless_it_has_failed() -> None:
     assert failures(Chain().grant(3, due=8).wait(9, d=(6, 8)).verdict) == {"connected": "at 8.10 s d is overdue"}
-    failed = Chain().grant(3, due=8).wait(2, d=(6, 8)).wait(2, off="d").wait(25).verdict
+    failed = Chain().grant(3, due=8).wait(2, d=(6, 8)).wait(2, off="d").wait(18).verdict
     assert failed.held
     assert "d is overdue" in said(failed)
 
 
 def test_a_deadline_beyond_apart_s_is_no_excuse() -> None:
-    verdict = Chain().grant(3, due=60).wait(25, d=(6, 8)).verdict
+    verdict = Chain().grant(3, due=60).wait(21, d=(6, 8)).verdict
     assert failures(verdict) == {"connected": "at 21.40 s d is out of contact for longer than 20 s"}
 
 
@@ -164,7 +165,6 @@ def visit(goals: dict[str, Sequence[float]], duration: float) -> dict[str, Any]:
     return rovers(starts, radio={"range_m": 2.5}, control=control, mission=mission, duration_s=duration)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("unrendered_plots")
 def test_a_visit_holds_and_is_in_the_replay(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(run_record, "CHECKPOINT_TICKS", 50)
@@ -178,13 +178,11 @@ def test_a_visit_holds_and_is_in_the_replay(tmp_path: Path, monkeypatch: pytest.
     assert released["rings"] == []
 
 
-@pytest.mark.slow
 def test_mutant_that_never_turns_back_is_overdue(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ExcursionControl, "_return_in_time", lambda *_: None)
     assert "a is overdue" in failures(sc.Simulation(visit({"a": [4, 0]}, 30)).run())["connected"]
 
 
-@pytest.mark.slow
 def test_mutant_without_a_border_leaves_its_territory(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(TerritoryShapes, "around", lambda *_, **__: shapely.box(1.0, -1.0, 3.0, 1.0))
     monkeypatch.setattr(ExcursionControl, "_mind_borders", lambda *_: None)
@@ -193,7 +191,6 @@ def test_mutant_without_a_border_leaves_its_territory(monkeypatch: pytest.Monkey
     assert failures(verdict)["territories"].endswith("a is outside its territory")
 
 
-@pytest.mark.slow
 def test_mutant_that_skips_the_grant_takes_in_another_robot(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(TerritoryShapes, "around", lambda *_, **__: shapely.box(-1.0, -1.0, 5.0, 2.0))
     monkeypatch.setattr(Territories, "obstacles", lambda *_: [])

@@ -60,15 +60,11 @@ def test_drones_whose_batteries_run_low_one_after_another_all_land_at_home() -> 
     assert verdict.metrics["corridors"] == 1  # the last two stay linked
 
 
-def test_drones_that_start_anywhere_land_at_home_too() -> None:
-    world = field("copter_450", 26, 7, 20, **draining(78, b=28, a=52, c=52))
-    world["control"]["starts"] = "anywhere"
-    assert_first_corridor_is_reported(sc.Simulation(world).run())
-
-
 def test_the_last_drone_goes_home_with_the_majority_although_its_battery_lasts() -> None:
     """The second corridor passes the first one closely, so it must allow for the GNSS error that the drone reports."""
-    verdict = sc.Simulation(field("copter_450", 45, 7, 18, **draining(104, b=36, a=60, c=600))).run()
+    world = field("copter_450", 45, 7, 18, **draining(106, b=38, a=62, c=600))
+    world["control"]["starts"] = "anywhere"
+    verdict = sc.Simulation(world).run()
     assert_first_corridor_is_reported(verdict)
     assert [each["robot"] for each in verdict.metrics["released_links"]] == ["b", "a", "c"]
 
