@@ -128,7 +128,7 @@ class TerritoryJudge(Judge):
 
     def _hold(self, record: TickRecord, entry: Territory) -> None:
         robot, known = entry.robot, self._held.get(entry.robot)
-        if entry.number <= self._ended[robot] or not entry.is_newer(known and known.entry):
+        if entry.number <= self._ended[robot] or (known is not None and not entry.is_newer(known.entry)):
             return
         if self.since == math.inf:
             self.since = record.time
