@@ -15,7 +15,6 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
-from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.sight import Sight
 
 _SPARE_S: Final = 0.2  # s of both robots' travel by which a link stays short of its length, to keep its certificate
@@ -24,7 +23,7 @@ _SPARE_S: Final = 0.2  # s of both robots' travel by which a link stays short of
 class Attenuation:
     """The length of one robot's links through walls. Ranges are those of the radio, between two vehicles, m."""
 
-    def __init__(self, config: SafetyConfig, peers: PeerTable) -> None:
+    def __init__(self, config: SafetyConfig, peers: Any) -> None:  # a `PeerTable`, which imports this module
         self._config, self._peers, self.speed = config, peers, config.roster[config.index].speed
         self.step = self.speed * config.period  # m
 
@@ -50,7 +49,7 @@ class Attenuation:
 class MappedSight(Sight):
     """The constraints of one robot's links for the walls of the world file."""
 
-    def __init__(self, config: SafetyConfig, peers: PeerTable) -> None:
+    def __init__(self, config: SafetyConfig, peers: Any) -> None:
         super().__init__(config.blocking)
         self._config, self._peers, self._through = config, peers, Attenuation(config, peers)
 

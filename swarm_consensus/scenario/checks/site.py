@@ -181,7 +181,7 @@ def unmapped_notes(scenario: Scenario) -> list[str]:
         return notes
     length, crossed = unmapped_range(wall_ranges(scenario.radio.attenuation))
     senses = not blind and all(model.dims == 2 for model in models_of(scenario))
-    if length and senses and scenario.control.redundancy:
+    if length and senses and scenario.control.redundancy and sum(len(names_of(each)) for each in scenario.robots) > 1:
         notes.append(
             f"radio.wall_loss_db is {scenario.radio.wall_loss_db:g}: robots assume that a link of up to {length:.1f} m "
             f"crosses at most {crossed} walls; if the site has more, increase it or use radio.walls: block instead"
