@@ -49,6 +49,10 @@ class Excursion:
         Where the setpoint may go while the robot holds a territory, m; else empty.
     closed
         The other robots' territories and claims, m. The path planner knows both.
+    away
+        For each of these whose robot returns, the ticks at which it was claimed and at which the robot is due.
+    clearance
+        How far the setpoint stays from a border, m.
     time_left
         Until the robot must turn back, s.
     is_held_back
@@ -58,10 +62,11 @@ class Excursion:
     """
 
     def __init__(self, longest: float = 0.0) -> None:
-        self.longest, self.phase = longest, ExcursionPhase.TOGETHER
+        self.longest, self.phase, self.clearance = longest, ExcursionPhase.TOGETHER, 0.0
         self.plan: ExcursionPlan | None = None
         self.area: shapely.Geometry = shapely.Polygon()
         self.closed: shapely.Geometry = shapely.Polygon()
+        self.away: list[tuple[int, int]] = []
         self.time_left, self.is_held_back, self.refusal = math.inf, False, ""
 
     def request(

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Generator
-from itertools import product
+from itertools import accumulate, product
 from typing import Any, TypeAlias, TypeVar
 
 import numpy as np
@@ -21,12 +21,14 @@ from scipy.sparse.csgraph import connected_components
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.merge import grown
 from swarm_consensus.motion.mapping.site_map import SiteMap
+from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, TILE, UNKNOWN, Cells, Points
 
 _Result = TypeVar("_Result")
 Work: TypeAlias = Generator[int, None, _Result]
 Mask: TypeAlias = NDArray[np.bool_]
 
+BLOCK = 2.0 * CELL  # m, side of the squares on which paths are searched
 SPACING = 5  # cells; one target stands for the frontier in a square of this side
 STRIP = 20_000  # cells in one step, but at least 10 rows
 _FRONT = 2000  # blocks that one step of the path search expands
@@ -37,12 +39,27 @@ _NOOK = 25  # cells; less unknown space that the robot would fit into is not rep
 _RIM = 4  # cells around the mapped tiles, so that the frontier at their edge is found
 
 
-def travel_costs(cells: Cells, x: float, y: float, clearance: float) -> Work[Array]:
-    """Return the path length to each cell, m, from (x, y), m from the window's corner; infinite if there is no path.
+def advance(work: Work[None], budget: float) -> bool:
+    """Do one tick's part of some work, and return whether it has ended."""
+    return all(spent < budget for spent in accumulate(work))
 
-    Paths keep `clearance`, m, from occupied cells, and may cross unknown ones. The search runs on blocks of 2 by 2
-    cells.
-    """
+
+def window(site: SiteMap, borders: StaticLayer | None, low: NDArray[np.intp], high: NDArray[np.intp]) -> Work[Cells]:
+    """Return the cells from `low` up to `high`, in which all that `borders` close is occupied."""
+    (west, south), (east, north) = (low // TILE).tolist(), ((high - 1) // TILE + 1).tolist()
+    cells = np.empty((east - west, TILE, north - south, TILE), np.uint8)
+    for key in product(range(west, east), range(south, north)):
+        before = site.computed + (borders.rasterised if borders else 0)
+        cells[key[0] - west, :, key[1] - south] = (
+            site.tile(key) if borders is None else np.maximum(site.tile(key), borders.tile(key))
+        )
+        yield 500 + 8000 * (site.computed + (borders.rasterised if borders else 0) - before)
+    (i, j), (nx, ny) = low % TILE, high - low
+    return cells.reshape(len(cells) * TILE, -1)[i : i + nx, j : j + ny]
+
+
+def open_blocks(cells: Cells, clearance: float) -> Work[tuple[Mask, Array]]:
+    """Return the cells that keep `clearance`, m, from occupied ones, and the blocks of 2 by 2 cells for `flood`."""
     passable, ny = (yield from _clear(cells, max(clearance - 0.5 * CELL, _LEAST))), cells.shape[1]
     lengths = np.empty(((len(cells) + 1) // 2 + 2, (ny + 1) // 2 + 2))  # -1 on the rim and where impassable
     lengths[[0, -1]] = -1.0
@@ -51,12 +68,21 @@ def travel_costs(cells: Cells, x: float, y: float, clearance: float) -> Work[Arr
         blocks = even[::2, ::2] | even[1::2, ::2] | even[::2, 1::2] | even[1::2, 1::2]
         lengths[1 + strip.start // 2 :][: len(blocks)] = np.where(blocks, math.inf, -1.0)
         yield even.size
+    return passable, lengths
+
+
+def travel_costs(cells: Cells, x: float, y: float, clearance: float) -> Work[Array]:
+    """Return the path length to each cell, m, from (x, y), m from the window's corner; infinite if there is no path.
+
+    Paths keep `clearance`, m, from occupied cells, and may cross unknown ones.
+    """
+    (passable, lengths), ny = (yield from open_blocks(cells, clearance)), cells.shape[1]
     span = math.ceil(_ATTACHED / CELL) + 3
     west, south = (max(math.floor(each / CELL) - span, 0) // 2 for each in (x, y))
     i, j = np.nonzero(lengths[west : west + span + 2, south : south + span + 2] > 0.0)
     away = np.hypot(2.0 * CELL * (west + i - 0.5) - x, 2.0 * CELL * (south + j - 0.5) - y)
     if (nearest := away.min(initial=math.inf)) <= _ATTACHED:
-        yield from _flood(lengths, (west + i[away.argmin()]) * lengths.shape[1] + south + j[away.argmin()])
+        yield from flood(lengths, ((west + i) * lengths.shape[1] + south + j)[[away.argmin()]])
     costs = np.empty(cells.shape)
     for strip in _strips(cells):
         doubled = (lengths[1 + strip.start // 2 : 1 + strip.stop // 2, 1:] + nearest).repeat(2, 0).repeat(2, 1)
@@ -65,16 +91,22 @@ def travel_costs(cells: Cells, x: float, y: float, clearance: float) -> Work[Arr
     return costs
 
 
-def _flood(lengths: Array, start: int) -> Work[None]:
-    """Lower the lengths, m, to those of the shortest paths from a flat index, one wavefront at a time (Moore, 1959)."""
-    flat, moves, steps = lengths.ravel(), _MOVES @ (lengths.shape[1], 1), 2.0 * CELL * np.hypot(*_MOVES.T)
-    flat[start], front, places = 0.0, np.array([start]), np.empty(flat.shape, np.intp)
+def flood(lengths: Array, front: NDArray[np.intp], parents: NDArray[np.intp] | None = None) -> Work[None]:
+    """Lower the lengths, m, to those of the shortest paths from flat indices, one wavefront at a time (Moore, 1959).
+
+    `parents` receives the flat index of the block from which each is reached.
+    """
+    flat, moves, steps = lengths.ravel(), _MOVES @ (lengths.shape[1], 1), BLOCK * np.hypot(*_MOVES.T)
+    flat[front], places = 0.0, np.empty(flat.shape, np.intp)
     while len(front):
         now = front[:_FRONT]
         reached, offered = (moves[:, None] + now).ravel(), (steps[:, None] + flat[now]).ravel()
         better = np.flatnonzero(offered < flat[reached])
         reached = reached[better]
         np.minimum.at(flat, reached, offered[better])
+        if parents is not None:
+            best = offered[better] == flat[reached]
+            parents[reached[best]] = now[better[best] % len(now)]
         places[reached] = better  # of repeated blocks, one remains
         front = np.concatenate((front[_FRONT:], reached[places[reached] == better]))
         yield 3000 + 20 * len(now)
@@ -83,8 +115,8 @@ def _flood(lengths: Array, start: int) -> Work[None]:
 class Frontiers:
     """The targets for a robot at `here` in the part of the map that is within `radius`, m, along both axes.
 
-    Slivers along walls, the space beyond the fence and everything behind too narrow a gap are no frontier. Points are
-    complex numbers, x + iy, m. Run `search` first.
+    Slivers along walls, the space beyond the fence or `borders`, and everything behind too narrow a gap are no
+    frontier. Points are complex numbers, x + iy, m. Run `search` first.
 
     Attributes
     ----------
@@ -94,7 +126,8 @@ class Frontiers:
         Whether the whole map is searched.
     """
 
-    def __init__(self, site: SiteMap, here: complex, radius: float) -> None:
+    def __init__(self, site: SiteMap, here: complex, radius: float, borders: StaticLayer | None = None) -> None:
+        self._borders = borders
         i, j, nx, ny = site.bounds()
         first, last = np.array((i, j)) - _RIM, np.array((i + nx, j + ny)) + _RIM
         centre, half = np.floor(np.array((here.real, here.imag)) / CELL).astype(int), math.ceil(radius / CELL)
@@ -104,7 +137,7 @@ class Frontiers:
 
     def search(self, slack: float = 0.0) -> Work[None]:
         """Find the targets. Paths may come `slack`, m, nearer to walls than the clearance."""
-        cells = self._cells = yield from self._window()
+        cells = self._cells = yield from window(self._site, self._borders, self._low, self._high)
         start = self._here - self._corner
         # thick enough that no sample of a line skips them
         self._walls = yield from _locally(lambda part: grown(part == OCCUPIED, 1), 1, cells)
@@ -136,16 +169,6 @@ class Frontiers:
         """Return the centres of cells, given by flat index."""
         x, y = np.divmod(cells, self._cells.shape[1])
         return np.asarray(self._corner + CELL * (x + 0.5 + 1j * (y + 0.5)))
-
-    def _window(self) -> Work[Cells]:
-        site, (west, south), (east, north) = self._site, self._low // TILE, (self._high - 1) // TILE + 1
-        cells = np.empty((east - west, TILE, north - south, TILE), np.uint8)
-        for column, row in product(range(west, east), range(south, north)):
-            before = site.computed
-            cells[column - west, :, row - south] = site.tile((column, row))
-            yield 500 + 8000 * (site.computed - before)
-        (i, j), (nx, ny) = self._low % TILE, self._high - self._low
-        return cells.reshape(len(cells) * TILE, -1)[i : i + nx, j : j + ny]
 
     def _stands(self) -> Work[tuple[Mask, NDArray[np.intp], int]]:
         """Return where the robot's centre fits, and from where each cell is explored, as an offset of its flat index.

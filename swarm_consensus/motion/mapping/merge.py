@@ -120,6 +120,9 @@ class SharedLayers:
         """Return the tiles that any layer has."""
         return self._tiles.keys()
 
+    def authors(self) -> set[int]:
+        return {robot for robot, _ in self._keys}
+
     def tile(self, layer: Layer, key: Key) -> Tile | None:
         return self._tiles.get(key, {}).get(layer)
 

@@ -7,6 +7,7 @@ from itertools import product
 from typing import Final
 
 import numpy as np
+import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
@@ -34,11 +35,14 @@ class Observations:
     ----------
     changes
         For each tile, the `version` at which one of its cells last changed state.
+    foreign
+        Other robots' territories, m. A return on a free cell in them is not mapped: it is probably their holder.
     """
 
     def __init__(self) -> None:
         self.changes: dict[Key, int] = {}
         self.version = 0
+        self.foreign: shapely.Geometry = shapely.Polygon()
         self.touched: set[Key] = set()  # tiles that changed; the reader empties it
         self._slots: dict[Key, int] = {}  # the place of each tile in the arrays below
         self._keys: dict[int, Key] = {}  # the inverse
@@ -120,6 +124,8 @@ class Observations:
         self._hits[cells] = np.where(is_new, hits, 0.75 * self._hits[cells] + 0.25 * hits)
         self._since[cells[is_new]], self._last[cells] = time, time
         lasts = (self._since[cells] <= time - _LASTING) | (is_near & (states == UNKNOWN))
+        if not self.foreign.is_empty:
+            lasts[states == FREE] &= ~shapely.contains_xy(self.foreign, points.real, points.imag)[states == FREE]
         new = cells[lasts & (states != OCCUPIED)]
         self._seen[cells[lasts | (states == OCCUPIED)]], self._before[new] = time, self._states[new]
         self._set(new, OCCUPIED)

@@ -29,6 +29,9 @@ class TeamReports(Protocol):
     def keys(self) -> Iterable[Key]:
         """Return the tiles that teammates have reported."""
 
+    def authors(self) -> Collection[int]:
+        """Return the robots that have reported tiles, including this one."""
+
     def merged(self, key: Key, own: Cells | None, seen: Array | None) -> Cells | None:
         """Return a tile merged with this robot's `own`, whose cells were `seen` at these times, s."""
 

@@ -14,15 +14,15 @@ from swarm_consensus.motion.mapping.tiles import CELL, OCCUPIED, SIDE, TILE, Cel
 
 _CACHED = 1024  # tiles
 _EXPLAINS = 0.15  # m, within which a return belongs to a known wall
-_FAR = 1e7  # m, the extent of a site without a geofence
+EVERYWHERE = shapely.box(-1e7, -1e7, 1e7, 1e7)  # m, a site without a geofence
 _CENTRES = CELL * (np.indices((TILE, TILE)) + 0.5)
 
 
 class StaticLayer:
-    """`walls` and `fence` are polygons, each (m, 2) m. An empty fence means none."""
+    """`walls` and `fence` are polygons, each (m, 2) m. An empty fence means none. The fence may also be an area."""
 
-    def __init__(self, walls: Collection[Array], fence: Array) -> None:
-        inside = shapely.Polygon(fence) if len(fence) else shapely.box(-_FAR, -_FAR, _FAR, _FAR)
+    def __init__(self, walls: Collection[Array], fence: Array | shapely.Geometry) -> None:
+        inside = fence if isinstance(fence, shapely.Geometry) else shapely.Polygon(fence) if len(fence) else EVERYWHERE
         solid = shapely.union_all([shapely.Polygon(wall) for wall in walls])
         area = inside.difference(solid)
         self._boundary = area.boundary

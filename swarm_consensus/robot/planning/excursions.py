@@ -112,10 +112,13 @@ class ExcursionControl:
         borders = [territories.holds, round(self._shapes.clearance, 1), *territories.borders.values()]
         if borders == self._borders:
             return
-        self._borders, own = borders, territories.own
+        self._borders, own, excursion.clearance = borders, territories.own, self._shapes.clearance
         others = [border.closed for robot, border in territories.borders.items() if robot != self._config.index]
         excursion.closed = closed = shapely.union_all([shapely.Polygon(), *others])
-        excursion.area = shapely.Polygon()
+        entries = [territories.table.entries[robot] for robot in territories.borders if robot != self._config.index]
+        excursion.area, excursion.away = shapely.Polygon(), [(each.tick, each.due) for each in entries if each.due]
+        if self._planner.map is not None:
+            self._planner.map.own.foreign = closed
         if own is not None and territories.holds:
             excursion.area, closed = self._shapes.inner(own.shape), self._outside(own.shape)
         self._planner.close(closed, self._shapes.clearance)
@@ -271,6 +274,8 @@ class ExcursionControl:
     def _return_in_time(self, now: TickContext, own: Territory, must_return: bool) -> None:
         excursion, (x, y, z) = self._excursion, own.return_place
         if now.tick % self._rate == 0 or excursion.time_left == math.inf:
+            if self._planner.map is not None:  # sensed obstacles count only in a path that has been asked for
+                self._planner.guidance.way(now.reference[:2], np.array((x, y)))
             way = self._planner.distance(now.reference, np.array((x, y, z)))
             excursion.time_left = (own.due - now.tick) / self._rate - way / (PACE * self._speed) - SPARE_S
             self._best = (way, now.tick) if way < self._best[0] - _THERE else self._best

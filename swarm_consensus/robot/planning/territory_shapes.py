@@ -47,8 +47,9 @@ class TerritoryShapes:
         If possible it includes the way to `home`, and leaves the other robots' homes and `spared` free. All are in m.
         """
         config, known, places = self._config, self._neighbours, self._neighbours.places
+        gap = 3.0 * _GAP if partly else _GAP  # robots that part together each need room for a territory
         robots = [
-            _wider(segment_of(places.span(robot).other), known.footprint(robot) + places.rho[robot] * is_lost + _GAP)
+            _wider(segment_of(places.span(robot).other), known.footprint(robot) + places.rho[robot] * is_lost + gap)
             for robot in known.placed
             for is_lost in [robot in known.lost]
         ]
@@ -68,6 +69,8 @@ class TerritoryShapes:
     ) -> shapely.Polygon | None:
         here, width = segment_of(self._neighbours.here), self.clearance + self._leeway
         free = area.difference(_wider(blocked, self.clearance + _GAP)) if partly else area
+        if partly and area.distance(here) < width:  # leeway would shut in the robots that part with it
+            free, width = free if area.area else _wider(here, _GAP).envelope, self.clearance + 4.0 * _GAP
         if free.is_empty:
             return None
         start, paths = self._neighbours.here.points[0][:2], self._planner.past(blocked, self.clearance + 3.0 * _GAP)
@@ -75,8 +78,10 @@ class TerritoryShapes:
         ends = [shapely.get_coordinates(shapely.shortest_line(each, here))[0] for each in (*stops, *extra)]
         ways = [paths.way(start, end) for end in ends if paths.leads(start, end) or not partly]
         lines = shapely.union_all([here, *[shapely.LineString(way) for way in ways if np.ptp(way, axis=0).any()]])
-        margin = self.clearance + _GAP if partly else width
-        shape = self._own_part(_wider(free, margin).union(_wider(lines, width)).difference(blocked))
+        padded = (
+            free.buffer(self.clearance + _GAP, join_style="mitre", mitre_limit=1.3) if partly else _wider(free, width)
+        )
+        shape = self._own_part(padded.union(_wider(lines, width)).difference(blocked))
         if shape is None:
             return None
         inner = [part.buffer(_GAP) for part in shapely.get_parts(self.inner(shape))]

@@ -1,4 +1,4 @@
-"""Exploration of an unknown site by robots that stay connected: `explore` where a robot has a scanner.
+"""Exploration of an unknown site by connected robots, which may part (`parting`): `explore` with a scanner.
 
 Each robot picks the target on the frontier with the lowest cost, and announces it in a note. The cost is the path
 length plus penalties for a target that reveals little, that a teammate reaches sooner, that would split the team, or
@@ -27,9 +27,12 @@ from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situat
 from swarm_consensus.motion.behaviours.common.escort import Escort, Teammate
 from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.making_way import making_way
+from swarm_consensus.motion.behaviours.common.parting import Parting
 from swarm_consensus.motion.behaviours.common.survey import unexplored_at
-from swarm_consensus.motion.mapping.frontiers import Frontiers, Work
+from swarm_consensus.motion.excursion import ExcursionPhase
+from swarm_consensus.motion.mapping.frontiers import Frontiers, Work, advance
 from swarm_consensus.motion.mapping.site_map import SiteMap
+from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, Points
 from swarm_consensus.motion.potential import attraction, saturate
 
@@ -38,6 +41,7 @@ NOTE_S, PLAN_S, KEPT_S = 0.2, 1.0, 2.0  # s between notes, between target select
 LOCAL = 20.0  # m, first search radius; it doubles until there is a target
 BUDGET = 400_000  # cost of the search for targets in one tick; see `frontiers`
 SMALL, WORTH = 15.0, 2.5  # m, penalty for a tiny unknown region; it falls to 0 at this area, m^2
+NOOK = 0.6  # m^2 that a small region must have for each m of the way, for a robot that is apart in a large share
 LOYALTY = 2.0  # m, reward for keeping the target
 CLAIMED = 20.0  # m, penalty for a teammate's target; it falls to 0 at the scanner's range
 SPLIT = 1.0  # m per teammate, and per m by which a target is too far from that teammate's group
@@ -91,18 +95,32 @@ class SiteExplorer:
         self._escort = Escort(briefing)
         self._goal: Array | None = None  # (2,) m
         self._unreachable = ""
+        self._parting = Parting(briefing, site, self._sight, 2 * BUDGET) if briefing.excursion.longest else None
+        self._borders: StaticLayer | None = None  # of the territories, within which it has selected its target
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
         briefing, position = self._briefing, situation.position
         if briefing.index == briefing.task.base:
             return PreferredVelocity(np.zeros(len(position)), arrived=True)
+        if self._parting is not None:
+            is_held = len(self._failures) >= TRIES or (self._target is None and not self._is_searching)
+            waiting = self._parting.update(situation, is_held)
+            if self._parting.borders is not self._borders:  # what has failed or was out of reach may be open
+                self._borders, self._failures = self._parting.borders, self._failures[:0]
+                self._target = self._selection = self._goal = None
+                self._next_plan, self._unreachable, self._is_searching = 0, "", bool(self._sight)
+            if waiting is not None:
+                self._progress = situation.tick
+                return waiting
         self._receive(situation)
         is_due = (situation.tick + briefing.index) % self._note_ticks == 0
         if self._plan(situation, is_due) or is_due:
             self._goal = self._destination(situation)
+        if self._is_apart and self._target is None and not self._is_searching:
+            briefing.excursion.finish()
         if self._goal is None:
             aside = saturate(making_way(situation), situation.speed)
-            is_done = not (self._is_searching or self._leaders())
+            is_done = not (self._is_searching or self._leaders() or self._is_apart)
             return PreferredVelocity(aside, arrived=is_done, unreachable=self._unreachable)
         escort, goal = self._escort, briefing.task.above(self._goal, position)
         rank = self._rank if escort.followed is None else escort.rank
@@ -110,10 +128,14 @@ class SiteExplorer:
         velocity = attraction(position, ahead, goal, GAIN, situation.speed)
         if escort.followed is None:  # teammates compare this with their own fresh path lengths
             self._left = max(self._left - self._period * math.hypot(*situation.velocity), 0.0)
-        note = self._note(rank, position + AHEAD_S * velocity) if is_due else None
+        note = self._note(rank, position + AHEAD_S * velocity) if is_due and not self._is_apart else None
         # The filter knows better than `Escort` which link blocks, but its requests cannot ask for a straight approach.
         asks = briefing.walls_block or (situation.tick - self._progress) * self._period > HELD_S
         return PreferredVelocity(velocity, arrived=False, pushing=True, left=rank if asks else None, note=note)
+
+    @property
+    def _is_apart(self) -> bool:
+        return self._briefing.excursion.phase is not ExcursionPhase.TOGETHER
 
     def _note(self, rank: float, ahead: Array) -> bytes:
         target, (x, y) = self._target, np.rint(10.0 * ahead[:2]).astype(int).tolist()
@@ -134,7 +156,7 @@ class SiteExplorer:
             self._teammates[sender] = Teammate(
                 situation.tick, 0.1 * note.rank, ahead, note.follows, note.rejoins, target, 0.1 * left
             )
-        oldest = situation.tick - KEPT_S / self._period
+        oldest = math.inf if self._is_apart else situation.tick - KEPT_S / self._period
         self._teammates = {robot: each for robot, each in self._teammates.items() if each.tick >= oldest}
 
     def _leaders(self) -> dict[int, complex]:
@@ -175,10 +197,9 @@ class SiteExplorer:
                 return False
             self._count_failure(situation)
             self._selection, self._next_plan = self._select(), situation.tick + round(PLAN_S / self._period)
-        self._now, spent = situation, 0
-        for cost in self._selection:
-            if (spent := spent + cost) >= BUDGET:
-                return False
+        self._now = situation
+        if not advance(self._selection, BUDGET):
+            return False
         self._selection, self._is_searching = None, False
         return True
 
@@ -190,19 +211,22 @@ class SiteExplorer:
         """
         radius, slack, unreachable = LOCAL, 0.0, None
         while True:
-            found, radius = Frontiers(self._site, _places(self._now)[0], radius), 2.0 * radius
+            found, radius = Frontiers(self._site, _places(self._now)[0], radius, self._borders), 2.0 * radius
             yield from found.search(slack)
             others, separation = _places(self._now)[1], self._now.separation
             failures = (np.abs(found.places[:, None] - self._failures) <= AROUND).sum(axis=1)
             # nobody sees the floor under a robot
             covered = (np.abs(found.places[:, None] - others) < separation).any(axis=1)
             wanted = (failures < TRIES) & ~covered & self._within_chain(self._now, found.places)
+            if self._is_apart and self._parting is not None and self._parting.has_much:  # the others wait for it
+                wanted &= found.areas >= np.minimum(NOOK * found.costs, 2.0 * WORTH)
             if wanted.any() or slack:
                 break
             if found.is_whole:
                 unreachable, slack = (yield from found.unexplored(others, separation)), CELL
                 if unreachable is None:
                     break
+        unreachable = None if self._borders else unreachable  # a territory may be all that closes it
         self._unreachable = "" if unreachable is None else unexplored_at(unreachable.real, unreachable.imag)
         if not wanted.any():
             self._target = None
@@ -242,7 +266,7 @@ class SiteExplorer:
         """Return which targets the last robot of a straight chain from the base could see."""
         _, others = _places(situation)
         base = others[~situation.moving]
-        chain = len(others) * self._briefing.link + self._sight
+        chain = math.inf if self._is_apart else len(others) * self._briefing.link + self._sight
         return np.asarray((np.abs(targets[:, None] - base) < chain).all(axis=1))
 
     def _claims(self, found: Frontiers) -> Work[Array]:
