@@ -25,6 +25,12 @@ _AREA: Final = TILE * TILE
 _AROUND: Final = list(product(range(-6, 8), repeat=2))  # offsets of the tiles that a scan of `RANGE` can reach
 
 
+def free_range(model: ScannerModel) -> float:
+    """Return about how far a scanner maps free space, m."""
+    resolved = math.inf if model.wide_beams else model.thinnest * model.beams / model.field_of_view
+    return min(model.range, resolved, _FREE_RANGE)
+
+
 class Observations:
     """A cell is free if one scan showed all of it empty.
 

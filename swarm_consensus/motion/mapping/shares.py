@@ -84,6 +84,10 @@ class Shares:
         self._owners = np.where(np.isfinite(lengths), owners[roots].reshape(lengths.shape), -1)
         return BLOCK**2 * np.bincount(self._owners.take(unknown) + 1, minlength=len(routes) + 1)[1:].astype(float)
 
+    def entries(self, routes: Sequence[Points]) -> Points:
+        """Return where each route enters unknown space."""
+        return np.array([each[self._unknown.take(self._blocks(each)).argmax()] for each in map(_along, routes)])
+
     def area(self, routes: Sequence[Points], number: int) -> shapely.Geometry:
         """Return where the setpoint of the robot with this route may go, after `divide`."""
         own, rest = self._owners == number, (self._owners >= 0) & (self._owners != number)

@@ -136,6 +136,16 @@ def test_robots_do_not_part_for_one_way_or_for_little(walls: tuple[shapely.Polyg
     assert outputs[-1].velocity.any()
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("west", "parts"), [(-10.0, False), (-20.0, True)])
+def test_a_team_moves_up_before_it_parts_if_all_frontiers_lie_far_to_one_side(west: float, parts: bool) -> None:
+    fence = np.array([[west, -2.5], [20.0, -2.5], [20.0, 2.5], [west, 2.5]])
+    site = mapped(fence=fence)
+    for x in range(-8, 9, 2):
+        look(site, (), x, 0.0, 10.0 + x)
+    assert bool(plans(run(scout(site, fence=fence)[0], range(40)))) == parts
+
+
 def test_a_round_that_has_added_nothing_is_not_repeated() -> None:
     law, excursion = scout(mapped())
     assert plans(run(law, range(40)))

@@ -95,7 +95,7 @@ class SiteExplorer:
         self._escort = Escort(briefing)
         self._goal: Array | None = None  # (2,) m
         self._unreachable = ""
-        self._parting = Parting(briefing, site, self._sight, 2 * BUDGET) if briefing.excursion.longest else None
+        self._parting = Parting(briefing, site, 2 * BUDGET) if briefing.excursion.longest else None
         self._borders: StaticLayer | None = None  # of the territories, within which it has selected its target
 
     def __call__(self, situation: Situation) -> PreferredVelocity:

@@ -20,6 +20,7 @@ from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation
 from swarm_consensus.motion.excursion import ExcursionPhase, round_trip
 from swarm_consensus.motion.mapping.frontiers import Work, advance
+from swarm_consensus.motion.mapping.observations import free_range
 from swarm_consensus.motion.mapping.shares import ROUTE, Shares
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import EVERYWHERE, StaticLayer
@@ -30,8 +31,9 @@ from swarm_consensus.network.frame import Count, Index
 MOST = 8  # robots that part in one round, so that the plan fits into a note
 FARTHEST = 40.0  # m from the team, along both axes, up to which the site is divided
 OUTWARD = 0.3  # share of a round that a robot may need to get to its work
-SWATH = 0.4  # m^2 that a robot explores for each m of its path and each m of its scanner's range
+SWATH = 0.4  # m^2 that a robot explores for each m of its path and each m of its `free_range`
 ELBOW = 0.8  # m beyond the separation, up to which waiting robots make room for the borders between them
+ASIDE = 1.5  # times the `free_range` from the team, within which the centre of its frontiers must be
 MUCH = 25.0  # m^2, unknown area of a large share
 SPARE = 1.5  # factor on the mean time that the shares need, in the duration of a round
 OVERHEAD_S, VAIN = 12.0, 3.0  # s that a round must save; m^2 by which the unknown area must have changed since the last
@@ -55,11 +57,12 @@ _decoder = msgspec.msgpack.Decoder(RoundNote)
 
 
 class Parting:
-    """One explorer's side of the rounds. `sight` is its scanner's range, m, and `budget` the work of one tick."""
+    """One explorer's side of the rounds. `budget` is the work of one tick while it stands, and half of it otherwise."""
 
-    def __init__(self, briefing: Briefing, site: SiteMap, sight: float, budget: int) -> None:
+    def __init__(self, briefing: Briefing, site: SiteMap, budget: int) -> None:
         self._briefing, self._site, self._excursion = briefing, site, briefing.excursion
-        self._sight, self._budget, self._rate = sight, budget, 1.0 / briefing.period
+        self._sight = max(map(free_range, briefing.scanners), default=0.0)  # m
+        self._budget, self._rate = budget, 1.0 / briefing.period
         self._reach = min(OUTWARD * briefing.speed * briefing.excursion.longest, FARTHEST)  # m
         self.borders: StaticLayer | None = None  # what territories close to the robot
         self._shape: shapely.Geometry | None = None  # that they are made of
@@ -94,7 +97,7 @@ class Parting:
             if self._scouts()[:1] != [self._briefing.index] or 2 * (len(situation.others) + 1) <= situation.count:
                 self._work = None
             elif self._work is None and tick >= self._next_test:
-                self._work, self._calls = self._propose(is_held or bool(awaited)), False
+                self._work, self._calls = self._propose(is_held and not awaited), False
         if self._work is not None and advance(self._work, self._budget // (1 if self._note else 2)):
             self._work, self._next_test = None, tick + TEST_S * rate
         if self._work is not None and self._calls:
@@ -147,10 +150,18 @@ class Parting:
         areas, ways = (yield from shares.divide(routes)), np.array([np.abs(np.diff(each)).sum() for each in routes])
         times = np.where(ways > 0.0, areas / (SWATH * self._sight) + 0.5 * ways, 0.0) / speed
         times = times.clip(max=0.5 * self._excursion.longest)  # the rest of a round is the way back
-        saved = times.sum() - (0.0 if is_held else times.max())
+        is_waiting = self._limit < self._now.tick + self._excursion.longest * self._rate  # for robots that are away
+        saved = times.sum() - (0.0 if is_held or is_waiting else times.max())
         busy = EVEN * (len(scouts) - 1) * math.exp((self._met - now.tick) / self._rate / EAGER_S)
         is_late = self._limit < now.tick + OUTWARD * self._excursion.longest * self._rate
-        if is_late or abs(areas.sum() - self._unknown) < VAIN or saved < max(busy * times.max(), OVERHEAD_S):
+        # if the work lies far to one side, the team moves there first, and saves the way back
+        is_aside = abs(times @ (shares.entries(routes) - here)) > ASIDE * self._sight * times.sum() and not is_held
+        if (
+            is_late
+            or is_aside
+            or abs(areas.sum() - self._unknown) < VAIN
+            or saved < max(busy * times.max(), OVERHEAD_S)
+        ):
             return {}, 0.0
         words = [np.rint(10.0 * route).view(float).astype(int).tolist() for route in routes]
         duration = SPARE * times[ways > 0.0].mean() + round_trip(ways.max(), speed)
