@@ -20,6 +20,7 @@ SHIPPED = {
     "tasks": "tasks mission.behaviour=tasks expect.tasks_done expect.makespan_s expect.covered_share",  # likewise
     "charging": "docks claims battery mission.points_m expect.run_dry expect.over_places expect.stale_charges "
     "expect.permit_back_s expect.claim_back_s expect.tours_done expect.patrol_within_s",
+    "relays": "mission.relays mission.base",  # after charging: a relay leaves its post for a dock
     "estimates": "quantities lies mission.agreed_goal expect.agreed_within expect.apart_by expect.mean_within "
     "expect.honest_range",
     "choices": "choices mission.agreed_speed mission.agreed_goal expect.chosen_within expect.chosen_after_s "

@@ -94,10 +94,12 @@ def chain_problems(scenario: Scenario) -> Iterator[str]:
         # the suggested values lie on the safe side of the bound
         x, y = line.interpolate(max(movers * link - base_error, 0.0)).coords[0]
         needed = line.length + base_error
+        count = math.ceil(needed / link)
+        more = f"add {count - movers} to the relays" if mission.relays else f"use {count} robots besides the base"
         yield (
             f"{path} is [{place[0]:g}, {place[1]:g}], {line.length:.2f} m from the base, {base!r}, but "
             f"{_chain(movers)} of at most {link:.2f} m reaches only {movers * link:.2f} m; move it to "
-            f"[{x:.1f}, {y:.1f}], use {math.ceil(needed / link)} robots besides the base, or set radio.range_m "
+            f"[{x:.1f}, {y:.1f}], {more}, or set radio.range_m "
             f"to {rounded_up(scenario.radio.range_m + needed / movers - link):g}{visit_repair(scenario, needed)}"
         )
 
