@@ -22,7 +22,7 @@ MISSIONS: dict[str, dict[str, Any]] = {
     "follow": {"leader": "rover_1", "goal_m": [5, 0]},
     "formation": {"goal_m": [5, 0], "slots_m": [[-1, -1], [-1, 1], [1, -1], [1, 1]]},  # one robot is a spare
     "go_to": {"goal_m": [5, 0], "informed": ["rover_1"]},
-    "patrol": {"points_m": [[5, 3], [5, -3], [-5, -3], [-5, 3]]},
+    "patrol": {"points_m": [[5, 3], [5, -3], [-5, -3], [-5, 3]], "base": "rover_1", "relays": ["rover_3"]},
     "rendezvous": {"goal_m": [5, 0]},
     "seek": {"agreed_goal": "gas", "spread_s": 2},
     "external": {},

@@ -211,6 +211,8 @@ CASES: dict[str, tuple[dict[str, Any], Callable[[Story], bool] | str]] = {
     ),
     "squads": (world(11, agreement={}, squads={"size": 4}), "squads are formed"),
     "leader": (world(**mission("follow", leader="r_4", goal_m=[3, 2])), "mission.leader"),
+    "relays": (world(**mission("go_to", base="r_1", relays=["r_2"], goal_m=[3, 2])), has_set_off),
+    "new relay": (world(**mission("go_to", base="r_1", relays=["r_4"], goal_m=[3, 2])), "mission.relays"),
     "first scanner": (world(new="seeing", vehicles=SEEING), "first scanner"),
     "sight": (world(vehicle="seeing", vehicles=SEEING, radio={"range_m": 20, "walls": "block"}), "line of sight"),
     "wall margin": (world(new="outdoor_rover", radio={"range_m": 20, "walls": "block"}), "margin from walls"),

@@ -21,7 +21,7 @@ from swarm_consensus.scenario.checks.fields import (
 )
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import each_sure
-from swarm_consensus.scenario.roster import names_of, robot_names
+from swarm_consensus.scenario.roster import is_listed, names_of, robot_names
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.scenario.world import FAULT_STARTS, starts_of, stop_of
 
@@ -161,6 +161,8 @@ def _roles(scenario: Scenario, names: list[str]) -> Iterator[str]:
     for field, name in (("leader", scenario.mission.leader), ("base", scenario.mission.base)):
         if name in names:
             yield f"the robot is mission.{field}, which the others must know from their start"
+    if any(is_listed(name, scenario.mission.relays) for name in names):
+        yield "the robot is in mission.relays, which the others must know from their start"
 
 
 def _vehicles(scenario: Scenario, founders: list[VehicleModel], model: VehicleModel) -> Iterator[str]:

@@ -78,10 +78,12 @@ class Feasibility:
     def _motion(self, given: Order, args: OrderArgs, active: Sequence[int], fence: Fence | None) -> Iterator[str]:
         """Describe why the `active` robots cannot reach a goal, a waypoint or an altitude."""
         config = self._config
-        movers = [config.roster[robot] for robot in reversed(active) if robot != config.task.base]
+        idle = (config.task.base, *config.task.relays)
+        movers = [config.roster[robot] for robot in reversed(active) if robot not in idle]
         sizes = {_Size.of(peer): peer.name for peer in movers}
         if not sizes:
-            yield f"{config.roster[active[0]].name} is the base, which does not move: choose another robot"
+            role = "the base, which does not move" if active[0] == idle[0] else "a relay, which places itself"
+            yield f"{config.roster[active[0]].name} is {role}: choose another robot"
         if isinstance(args, Altitude) and not any(size.flies for size in sizes):
             yield "it addresses only ground robots, which have no altitude: choose a multirotor"
         band = config.altitude if fence is None or fence.altitude is None else fence.altitude

@@ -62,5 +62,6 @@ def notes(scenario: Scenario) -> Iterator[str]:
             what = f"[{places[0][0]:g}, {places[0][1]:g}]" if len(places) == 1 else "the goals"
             then = "a broken chain is not restored, since that takes a spare on the side with a quorum"
             then = then if len(posts) == len(relays) else "links may hold workers back"
-            yield f"mission.relays: reaching {what} takes {len(posts)} of {len(relays)} relays, so {then}; use {len(posts) + 1}"
+            takes = f"reaching {what} takes {len(posts)} relays and there are {len(relays)}"
+            yield f"mission.relays: {takes}, so {then}; use {len(posts) + 1}"
             return

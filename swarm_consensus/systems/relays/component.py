@@ -4,12 +4,13 @@ Every relay computes the same plan from the states that all robots relay anyway,
 
 Only the side with a quorum can mend a broken chain, so that side must have a spare. Of n robots, the first spare stands
 beside the post j = ceil(n / 2) - 1 of the chain, and replaces that relay at once. If an earlier relay fails, more than
-n / 2 robots remain beyond it; if a later one fails, more than n / 2 remain before it. Both majorities include the spare.
+n / 2 robots remain beyond it; if a later one fails, more than n / 2 remain before it. The spare is in both majorities.
 """
 
 from __future__ import annotations
 
 import math
+from collections.abc import Iterator
 
 import numpy as np
 from scipy.optimize import linear_sum_assignment
@@ -18,7 +19,6 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.behaviours.go_to import GAIN
-from swarm_consensus.motion.planning.budget import Resumable
 from swarm_consensus.motion.planning.path_planner import GRAZE
 from swarm_consensus.motion.potential import attraction, saturate
 from swarm_consensus.robot.guidance.yield_requests import FIRST, HOME
@@ -46,7 +46,7 @@ class RelayComponent(SystemComponent):
         self._walls = RadioWalls(robot.config.blocking, GRAZE * robot.clearance)
         self._failed: set[int] = set()  # lost although they were in range; other lost robots may only be cut off
         self._is_cut_off, self._mended = False, 0  # from the base, and the tick at which that ends
-        self._plan: Resumable[None] = (each for each in ())
+        self._plan: Iterator[None] = iter(())
         self._due = 0  # tick of the next plan
         self._target: Array | None = None  # (3,) m
         self._gap = 0.0  # m, at which it stops before the target
@@ -55,9 +55,9 @@ class RelayComponent(SystemComponent):
         if any(next(self._plan, True) for _ in range(STEPS)) and context.tick >= self._due:
             self._plan, self._due = self._replan(context), context.tick + round(EVERY_S * self._robot.config.rate)
 
-    def _replan(self, context: TickContext) -> Resumable[None]:
+    def _replan(self, context: TickContext) -> Iterator[None]:
         config, table = self._robot.config, context.neighbours
-        places = dict(zip(table.heard, table.positions(table.heard), strict=True)) | {config.index: context.reference}
+        places = dict(zip(table.placed, table.positions(table.placed), strict=True)) | {config.index: context.reference}
         lost, link = [robot for robot in table.lost if robot in places], float(table.range.min())
         living = sorted({*places} - {*lost})
         placement = self._placement(table, {robot: places[robot] for robot in lost})
@@ -111,7 +111,7 @@ class RelayComponent(SystemComponent):
     def prefer(self, situation: Situation) -> Override | None:
         """Follow any worker that a link holds back; but while the base is cut off, pull the workers along."""
         here = situation.position
-        if self._target is None and not self._robot.config.task.relays:
+        if not self._robot.config.task.relays and (self._target is None or self._robot.active_orders.is_directed):
             return None
         goal = here if self._target is None else self._target[: len(here)].copy()
         goal[2:] = self._robot.active_orders.task.altitude

@@ -101,6 +101,7 @@ class Placement:
         if not len(places):
             return np.asarray(last)
         reached = self.walls.reaches(places[:, None], np.vstack((samples, end)), hop)
-        farthest = (reached * np.arange(reached.shape[1])).max(axis=1)
+        farthest = (reached * np.append(along[: len(samples)], bends[-1] + hop)).max(axis=1)
+        farthest = np.minimum(farthest, farthest.max() - self.apart)  # a slight gain is not worth a detour
         roomy = self.walls.reaches(places[:, None], np.array((start, end)), hop, _ROOMY).sum(axis=1)
         return np.asarray(places[np.lexsort((length(places - end), -roomy, -farthest))[0]])

@@ -1,4 +1,4 @@
-"""A worker leaves its base with relays, one of them spare, at 20 % packet loss, and one of them fails. Judged by ground truth."""
+"""A worker leaves its base with a chain of relays and one spare, and each fails in turn. Judged by ground truth."""
 
 from __future__ import annotations
 
