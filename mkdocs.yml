@@ -69,6 +69,7 @@ nav:
       - how-to/scanner.md
       - how-to/explore.md
       - how-to/apart.md
+      - how-to/relays.md
       - how-to/external.md
       - how-to/learning.md
       - how-to/docks.md
