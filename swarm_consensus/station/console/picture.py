@@ -17,7 +17,7 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.territory import Tenure, Territory
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.station.console.territories import Holder, newest_claims
+from swarm_consensus.station.console.territories import TerritoryHolder, newest_claims
 from swarm_consensus.station.relay.packets import period_of
 
 SILENT_S = 3.0  # s without a frame, after which a robot counts as out of radio range
@@ -115,7 +115,7 @@ class SwarmPicture:
             if entry.is_newer(self._territories.get(entry.robot)) and not entry.shape.is_empty:
                 self._territories[entry.robot] = entry
 
-    def holders(self, now: float) -> dict[int, Holder]:
+    def holders(self, now: float) -> dict[int, TerritoryHolder]:
         """Return the robots that hold or claim a territory, according to the last status of any robot."""
         found = {}
         for robot, (number, tenure) in newest_claims(self.status.values(), len(self.names)).items():
@@ -124,7 +124,7 @@ class SwarmPicture:
             if entry is not None and entry.due and self.frames:
                 due_in = (entry.due - self._tick) / self._rate - (now - self._tick_at)
             if tenure <= Tenure.HELD:
-                found[robot] = Holder(number, tenure is Tenure.HELD, self.is_heard(robot, now), entry, due_in)
+                found[robot] = TerritoryHolder(number, tenure is Tenure.HELD, self.is_heard(robot, now), entry, due_in)
         return found
 
     def _last_frame(self, robot: int) -> float:

@@ -15,7 +15,7 @@ def newest_claims(statuses: Iterable[Status], count: int) -> dict[int, tuple[int
     return {robot: (number, tenure) for robot, number, tenure in claims if robot < count}
 
 
-class Holder(NamedTuple):
+class TerritoryHolder(NamedTuple):
     """A robot that holds a territory, or has claimed one."""
 
     claim: int  # its number

@@ -29,7 +29,13 @@ from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.errors import try_decode
 from swarm_consensus.robot.identity import Person
 from swarm_consensus.systems.operators.merkle_journal import ORIGIN, JournalCheckpoint
-from swarm_consensus.systems.operators.order_syntax import FleetLimits, OrderValidator, Release, args_of, renumbered
+from swarm_consensus.systems.operators.order_syntax import (
+    FleetLimits,
+    OrderValidator,
+    TerritoryRelease,
+    args_of,
+    renumbered,
+)
 from swarm_consensus.systems.operators.roles import (
     ALWAYS,
     DELEGATED,
@@ -277,7 +283,7 @@ class Commands:
         self._began = NEVER  # earliest tick in the journal
         self.standing: dict[str, StandingOrder] = {}  # orders in force, by subject and addressees (`_key`)
         self.lapsed: list[tuple[str, StandingOrder, str]] = []  # subject, order and reason; the reader clears it
-        self.released: list[tuple[Release, int]] = []  # with the tick of reception; the reader clears it
+        self.released: list[tuple[TerritoryRelease, int]] = []  # with the tick of reception; the reader clears it
         # by subject: each author's newest order for each robot, in log order
         self._given: dict[str, list[StandingOrder]] = {}
         self._arrived: dict[int, int] = {}  # by log index of those orders: tick at which a robot received it
@@ -320,7 +326,7 @@ class Commands:
         return True
 
     def _title(self, order: Order) -> str:
-        if isinstance(args := args_of(order), Release):
+        if isinstance(args := args_of(order), TerritoryRelease):
             return f"{order.action} {args.robot} {args.claim}"
         return self.delegate.title(order) if order.action in DELEGATED else order.action
 
@@ -332,7 +338,7 @@ class Commands:
                 return f"'{order.action}' is for all robots"
             return objection.why if objection else self.delegate.carry_out(self._index, order)
         why = self._superseded(order) or self._infeasible(order)
-        if not why and objection is None and isinstance(args := args_of(order), Release):
+        if not why and objection is None and isinstance(args := args_of(order), TerritoryRelease):
             self.released.append((args, self._brought))
         if why or objection is None or order.action in RESTRAINTS:
             return why

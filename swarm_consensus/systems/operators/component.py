@@ -19,7 +19,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.audit_log import KEPT, SPAN, AuditLog
 from swarm_consensus.systems.operators.feasibility import release_objection
-from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator, Release
+from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator, TerritoryRelease
 from swarm_consensus.systems.operators.ordered_goal import OrderedGoal
 from swarm_consensus.systems.operators.orders import COMMANDS, OrderDesk
 from swarm_consensus.systems.operators.proposer_turns import ProposerTurns
@@ -134,7 +134,7 @@ class OperatorsComponent(SystemComponent):
         received = [robot for robot in claims if self._present >> robot & 1 or robot == config.index]
         return release_objection(order, config.names, claims, received)
 
-    def _release(self, release: Release, tick: int) -> None:
+    def _release(self, release: TerritoryRelease, tick: int) -> None:
         """Revoke a claim that predates the order. Numbers begin again if all robots lose their tables."""
         names, territories = self._robot.config.names, self._robot.territories
         entry = territories.table.latest.get(names.index(release.robot)) if release.robot in names else None

@@ -25,7 +25,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     Fence,
     Goto,
     OrderArgs,
-    Release,
+    TerritoryRelease,
     Waypoints,
     args_of,
     waypoints,
@@ -124,7 +124,7 @@ class Feasibility:
 def release_objection(given: Body, names: Sequence[str], claims: Mapping[int, int], received: Container[int]) -> str:
     """Return why a `release` is impossible, or ''. `claims` has the number of each robot's territory, by index."""
     args = args_of(given) if isinstance(given, Order) else None
-    if not isinstance(args, Release):
+    if not isinstance(args, TerritoryRelease):
         return ""
     robot = names.index(args.robot) if args.robot in names else -1
     if (number := claims.get(robot)) is None:

@@ -85,7 +85,7 @@ class Fence(msgspec.Struct, array_like=True, frozen=True):
     altitude: tuple[Metres, Metres] | None = None
 
 
-class Release(msgspec.Struct, array_like=True, frozen=True):
+class TerritoryRelease(msgspec.Struct, array_like=True, frozen=True):
     """A robot that is off the site, and the number of the claim that the operator has seen."""
 
     robot: Annotated[str, Meta(max_length=64)]
@@ -120,7 +120,7 @@ def renumbered(given: Order, change: Renumbering) -> Order:
     return given
 
 
-OrderArgs: TypeAlias = Goto | Waypoints | Altitude | Behave | Form | Fence | Release
+OrderArgs: TypeAlias = Goto | Waypoints | Altitude | Behave | Form | Fence | TerritoryRelease
 _KINDS: dict[str, type[Any]] = {
     "goto": Goto,
     "route": Waypoints,
@@ -128,7 +128,7 @@ _KINDS: dict[str, type[Any]] = {
     "behaviour": Behave,
     "formation": Form,
     "fence": Fence,
-    "release": Release,
+    "release": TerritoryRelease,
 }
 _encoder = msgspec.msgpack.Encoder()
 
@@ -210,7 +210,7 @@ class OrderValidator:
             return self._places(args, _standing(standing, "fence", Fence))
         if isinstance(args, Behave):
             return self._behaviour(args)
-        if isinstance(args, Release):  # territories are not in the log, so only the proposer can object
+        if isinstance(args, TerritoryRelease):  # territories are not in the log, so only the proposer can object
             return ""
         if isinstance(args, Form):
             found, most = len(args.slots), self.fleet.count

@@ -15,7 +15,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     Fence,
     Form,
     Goto,
-    Release,
+    TerritoryRelease,
     Waypoints,
     order,
 )
@@ -64,7 +64,7 @@ def body_of(  # noqa: PLR0911 - one case for each order
         about = None if command.robot is None else names.index(command.robot)
         return order("behaviour", Behave(command.behaviour or "", about))
     if command.order == "release":
-        return order("release", Release(command.robot or "", command.claim or 0))
+        return order("release", TerritoryRelease(command.robot or "", command.claim or 0))
     if command.order == "formation":
         return order("formation", Form([list(slot) for slot in command.slots_m]))
     if command.order == "fence":

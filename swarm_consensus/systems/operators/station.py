@@ -36,7 +36,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     Form,
     Goto,
     OrderValidator,
-    Release,
+    TerritoryRelease,
     Waypoints,
     args_of,
     order,
@@ -239,7 +239,7 @@ def body_from(  # noqa: PLR0911, PLR0912 - one case for each order
         case ("behaviour", [_, robot]) | ("release", [robot, _]) if robot not in names:
             raise InputError([f"there is no robot '{robot}'{nearest(robot, names)}"])
         case "release", [robot, claim] if re.fullmatch("[0-9]{1,15}", claim):
-            return order("release", Release(robot, int(claim)))
+            return order("release", TerritoryRelease(robot, int(claim)))
         case "behaviour", [name, robot]:
             return order("behaviour", Behave(name, list(names).index(robot)))
         case "formation", [_, *_]:

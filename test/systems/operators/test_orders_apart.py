@@ -20,7 +20,7 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.territory import Tenure
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.operators.halts import TOPIC
-from swarm_consensus.systems.operators.order_syntax import Release, order
+from swarm_consensus.systems.operators.order_syntax import TerritoryRelease, order
 from swarm_consensus.systems.operators.station import body_from
 from swarm_consensus.systems.operators.status import RulingsStatus
 
@@ -34,7 +34,7 @@ def at(time: float, name: str, **keys: Any) -> dict[str, Any]:
     return {"at_s": time, "order": name, **keys}
 
 
-class Swarm:
+class PartingSwarm:
     def __init__(self, world: dict[str, Any]) -> None:
         options = Options(world, physics="kinematic")
         self.loop = TickLoop(make_engine(options, resolve(options)))
@@ -50,7 +50,7 @@ class Swarm:
         for report in self.status(C).reports_of(RulingsStatus) if self.outputs[C] else ():
             self.rulings |= {each.index: (each.action, each.why) for each in report.rulings}
 
-    def until(self, time: float) -> Swarm:
+    def until(self, time: float) -> PartingSwarm:
         while self.tick < time * RATE:
             self.step()
         return self
@@ -78,7 +78,7 @@ class Swarm:
 def test_a_halt_without_a_quorum_survives_a_restart_and_stops_its_robot_at_the_first_frame() -> None:
     orders = at(ALONE_S, "halt", to=["a"], until_s=ALONE_S + 0.3), at(36, "resume")
     restart = {"robot": "c", "crash_s": ALONE_S + 1, "restart_s": ALONE_S + 2}
-    swarm = Swarm(parting_world("ab", *orders, faults=[restart])).until(ALONE_S + 3)
+    swarm = PartingSwarm(parting_world("ab", *orders, faults=[restart])).until(ALONE_S + 3)
     assert swarm.rulings == {}
     for _ in range(RATE):  # whichever frame a receives first
         swarm.step()
@@ -95,7 +95,7 @@ def test_a_halt_without_a_quorum_survives_a_restart_and_stops_its_robot_at_the_f
 def test_a_halt_stops_a_robot_at_the_first_frame_although_the_membership_has_changed() -> None:
     control = {"rate_hz": RATE, "apart_s": 26, "starts": "anywhere"}
     faults = [{"robot": "b", "shutdown_s": AWAY_S + 2}]
-    swarm = Swarm(parting_world("a", at(AWAY_S + 2, "halt"), control=control, faults=faults)).until(AWAY_S + 6)
+    swarm = PartingSwarm(parting_world("a", at(AWAY_S + 2, "halt"), control=control, faults=faults)).until(AWAY_S + 6)
     assert swarm.status(C).members == (("b", "left"),)
     swarm.until_contact()
     assert swarm.status(A).reason is Reason.HALTED
@@ -105,7 +105,7 @@ def test_a_halt_stops_a_robot_at_the_first_frame_although_the_membership_has_cha
 @pytest.mark.parametrize("action", ["land", "home", "disarm", "fence"])
 def test_other_orders_wait_for_a_quorum_and_for_contact(action: str) -> None:
     corners = {"polygon_m": [[-8, -4], [8, -4], [8, 4], [-8, 4]]} if action == "fence" else {}
-    swarm = Swarm(parting_world("ab", at(ALONE_S, action, **corners))).until(ALONE_S + 3)
+    swarm = PartingSwarm(parting_world("ab", at(ALONE_S, action, **corners))).until(ALONE_S + 3)
     assert swarm.obeyed(C) == []
     swarm.until_contact()
     swarm.until(swarm.tick / RATE + 4)  # an election, the commit, and a read of the roles
@@ -119,7 +119,7 @@ def test_other_orders_wait_for_a_quorum_and_for_contact(action: str) -> None:
 
 @pytest.mark.slow
 def test_a_robot_that_restarts_out_of_range_returns_without_the_log() -> None:
-    swarm = Swarm(parting_world("a", faults=[{"robot": "a", "crash_s": AWAY_S, "restart_s": AWAY_S + 1}]))
+    swarm = PartingSwarm(parting_world("a", faults=[{"robot": "a", "crash_s": AWAY_S, "restart_s": AWAY_S + 1}]))
     assert swarm.until(AWAY_S + 7).status(A).mode == "moving"
     swarm.until_contact()
 
@@ -131,7 +131,7 @@ def test_an_overdue_robot_is_reported_until_a_commander_releases_the_claim_that_
 
     orders = release(10), release(11, "b"), release(20, claim=3), release(21, operator="bob"), release(35)
     carried = {"robot": "a", "crash_s": AWAY_S, "removed_s": 34, "position_m": [1.5, 0], "restart_s": 37}
-    swarm = Swarm(parting_world("a", *orders, faults=[carried])).until(22)
+    swarm = PartingSwarm(parting_world("a", *orders, faults=[carried])).until(22)
     [territory] = swarm.status(C).territories
     assert swarm.until(territory.due / RATE).status(C).overdue == ()
     [(name, area)] = swarm.until(35).status(C).overdue
@@ -148,12 +148,12 @@ def test_an_overdue_robot_is_reported_until_a_commander_releases_the_claim_that_
     assert swarm.until(51).status(C).claims == ((A, 1, Tenure.HELD),)
     # a replay of the log, and one after all tables were lost, so that the number is in use again
     operators = swarm.loop.agents[C].part(OperatorsComponent)
-    operators.desk.machine.released += [(Release("a", 0), 35 * RATE), (Release("a", 1), 35 * RATE)]
+    operators.desk.machine.released += [(TerritoryRelease("a", 0), 35 * RATE), (TerritoryRelease("a", 1), 35 * RATE)]
     assert swarm.until(51.5).status(C).claims == ((A, 1, Tenure.HELD),)
 
 
 def test_release_takes_a_robot_and_the_number_of_its_claim() -> None:
-    assert body_from(["release", "b", "7"], "abc", None) == order("release", Release("b", 7))
+    assert body_from(["release", "b", "7"], "abc", None) == order("release", TerritoryRelease("b", 7))
     for words in (["b"], ["b", "-1"], ["b", "1.5"], ["b", "9" * 16]):
         with pytest.raises(InputError, match="takes ROBOT CLAIM"):
             body_from(["release", *words], "abc", None)
