@@ -46,7 +46,12 @@ class Disks:
         def make(config: AgentConfig) -> Agent:
             robot = config.index
             parts: dict[str, Any] = {}
-            if make_agent is Agent or config.anywhere or any(system.keeps_files for system in config.systems):
+            if (
+                make_agent is Agent
+                or config.anywhere
+                or config.apart
+                or any(system.keeps_files for system in config.systems)
+            ):
                 parts["disk"] = self.files.setdefault(robot, MemoryDisk())
             if config.founders is not None:
                 if robot not in self._disks:

@@ -17,6 +17,7 @@ from hypothesis import strategies as st
 from msgspec import Raw
 from msgspec.structs import replace
 from scipy.sparse.csgraph import connected_components
+from slow_disk import SlowDisks
 from small_world import small_world
 
 import swarm_consensus as sc
@@ -24,6 +25,7 @@ from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.network.frame import message_in
 from swarm_consensus.robot.admission.territory_store import FILE, load_territories, save_territories
 from swarm_consensus.robot.disk import MemoryDisk
+from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
@@ -174,9 +176,9 @@ def test_each_rule_of_territories_is_needed(mutant, seed):
 
 
 class Run:
-    def __init__(self, values):
+    def __init__(self, values, **options):
         scenario = parse_values(values)
-        self.loop, self.time = TickLoop(make_engine(Options(world=scenario), scenario)), 0.0
+        self.loop, self.time = TickLoop(make_engine(Options(world=scenario), scenario), **options), 0.0
         self.status = []
 
     @property
@@ -233,6 +235,23 @@ def test_a_holder_that_restarts_out_of_range_comes_back():
     run.until(lambda: False, 21)
     assert not run.is_connected
     assert run.until(lambda: run.status[0] is not None and run.status[0].held, APART_S - 15)
+
+
+@pytest.mark.slow
+def test_a_holder_with_a_new_disk_learns_of_its_territory_and_releases_it():
+    disks = Disks()
+    faults = [{"robot": "a", "crash_s": (crash := first_time_apart()), "restart_s": crash + 1}]
+    run = Run(world({"a": [8, 0]}, faults=faults), disks=disks, make_agent=SlowDisks(0.1))
+    assert run.until(lambda: run.status[0] is None, 20)
+    assert run.status[1].territories[0].tenure is Tenure.HELD
+    disks.files.pop(0)
+    assert run.until(lambda: not run.status[1].territories, 10)
+
+
+def first_time_apart():
+    run = Run(world({"a": [8, 0]}), make_agent=SlowDisks(0.1))
+    assert run.until(lambda: run.status[0].excursion is ExcursionPhase.APART, 20)
+    return run.time
 
 
 @pytest.mark.slow

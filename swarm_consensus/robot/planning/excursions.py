@@ -77,6 +77,7 @@ class ExcursionControl:
         ):
             return
         self.hold, self.goal, own = None, None, territories.own
+        stored = territories.table.entries.get(self._config.index)
         self._mind_borders(now)
         if self._orders.task.behaviour != self._behaviour:
             self._behaviour, excursion.plan = self._orders.task.behaviour, None
@@ -84,7 +85,7 @@ class ExcursionControl:
             self._regroup(now, own)
         elif own.tenure is Tenure.CLAIMED:
             self._await_grant(now, own)
-        elif own.tenure is Tenure.HELD and territories.table.entries[own.robot].tenure is Tenure.CLAIMED:
+        elif own.tenure is Tenure.HELD and stored is not None and stored.tenure is Tenure.CLAIMED:
             self.hold = _CLAIMING  # until its disk has the grant
         elif territories.holds:
             self._work_apart(now, own)

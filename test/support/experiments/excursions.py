@@ -6,7 +6,7 @@ See ``bench/campaigns/territories.py``.
 from __future__ import annotations
 
 import math
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, field, replace
@@ -24,6 +24,7 @@ from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.network.channel import Outage
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
@@ -124,7 +125,8 @@ def _agents(seed: int) -> Callable[..., Agent]:
             agent.parts.excursions.observe = partial(make_requests, agent, np.random.default_rng([seed, config.index]))
         return agent
 
-    return SlowDisks(0.1, make) if seed % 2 else make
+    disks, boot = defaultdict(MemoryDisk), SlowDisks(0.1, make) if seed % 2 else make
+    return lambda config, **_: boot(config, disk=disks[config.index])
 
 
 def _problem(loop: TickLoop, bodies: np.ndarray, result: ExcursionResult) -> str:
