@@ -183,8 +183,8 @@ def seen_apart(content: dict[str, Any], seed: int) -> tuple[float, str]:
             awaited = {robot for robot in awaited if states[robot].excursion is not ExcursionPhase.TOGETHER}
     verdict = record.verdict(0.0, [], complete=True)
     metrics, failed = verdict.metrics, ", ".join([each.name for each in verdict.expectations if not each.held])
-    columns = f"{metrics.get('out_of_contact_max_s', 0.0):.0f} | {metrics['explored_share']:.3f} | {failed or 'none'}"
-    return metrics["explored_95_s"] or math.inf, columns
+    columns = f"{metrics.get('out_of_contact_max_s', 0.0):.0f} | {area.share:.3f} | {failed or 'none'}"
+    return area.metrics()["explored_95_s"] or math.inf, columns
 
 
 def compare_apart(public: Path, names: list[str], seeds: range) -> None:
