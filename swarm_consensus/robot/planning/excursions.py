@@ -196,7 +196,9 @@ class ExcursionControl:
 
     def _claim(self, now: TickContext, plan: ExcursionPlan) -> bool:
         excursion, pad = self._excursion, self._sortie.pad if self._sortie.lands_if_cut_off else None
-        shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad, plan.avoided)
+        docks = [shapely.Point(each.middle).buffer(each.radius, quad_segs=2) for each in self._systems.closed()]
+        avoided = shapely.union_all([plan.avoided, *docks]) if docks else plan.avoided
+        shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad, avoided)
         due = now.tick + round(plan.duration * self._rate) if math.isfinite(plan.duration) else 0
         if shape is None and plan is self._automatic and not self._leave_a_quorum(now):  # better than being cut off
             shape = self._shapes.around(shapely.Point(now.here.numbers[:2]), False, excursion.closed)

@@ -15,6 +15,7 @@ from swarm_consensus.safety.filter import CLEARANCE
 from swarm_consensus.safety.territory import CORNERS, footprint, segment_of
 
 _GAP: Final = 0.03  # m from what the polygon must not touch, for the rounding to centimetres
+_SEAM: Final = 0.01  # m between two territories; a robot that stands at a border must still fit into its own
 _PIECES: Final = 16  # of an area, to each of which a corridor is planned
 
 
@@ -53,21 +54,26 @@ class TerritoryShapes:
             for robot in known.placed
             for is_lost in [robot in known.lost]
         ]
-        taken = shapely.union_all([closed.buffer(_GAP, join_style="mitre"), *robots])
+        taken = shapely.union_all([closed.buffer(_SEAM, join_style="mitre"), *robots])
         others = {index: peer.home for index, peer in enumerate(config.roster) if index != config.index and peer.flies}
         pads = [_wider(shapely.Point(pad[:2]), known.footprint(index) + 0.3) for index, pad in others.items() if pad]
         avoided, homes = shapely.union_all([taken, *pads]), [] if home is None else [shapely.Point(home)]
         best = avoided if spared is None else avoided.union(_wider(spared, self.clearance + self._leeway))
         for blocked, extra in dict.fromkeys([(best, (*homes,)), (avoided, (*homes,)), (avoided, ()), (taken, ())]):
-            shape = self._joined(area, partly, blocked, extra)
-            if shape is not None:
-                return shape
+            for leeway in (self._leeway, 5.0 * self._leeway):  # a winding corridor needs room to lose corners
+                if (shape := self._joined(area, partly, blocked, extra, self.clearance + leeway)) is not None:
+                    return shape
         return None
 
     def _joined(
-        self, area: shapely.Geometry, partly: bool, blocked: shapely.Geometry, extra: Sequence[shapely.Point]
+        self,
+        area: shapely.Geometry,
+        partly: bool,
+        blocked: shapely.Geometry,
+        extra: Sequence[shapely.Point],
+        width: float,
     ) -> shapely.Polygon | None:
-        here, width = segment_of(self._neighbours.here), self.clearance + self._leeway
+        here = segment_of(self._neighbours.here)
         free = area.difference(_wider(blocked, self.clearance + _GAP)) if partly else area
         if partly and area.distance(here) < width:  # leeway would shut in the robots that part with it
             free, width = free if area.area else _wider(here, _GAP).envelope, self.clearance + 4.0 * _GAP
@@ -78,9 +84,8 @@ class TerritoryShapes:
         ends = [shapely.get_coordinates(shapely.shortest_line(each, here))[0] for each in (*stops, *extra)]
         ways = [paths.way(start, end) for end in ends if paths.leads(start, end) or not partly]
         lines = shapely.union_all([here, *[shapely.LineString(way) for way in ways if np.ptp(way, axis=0).any()]])
-        padded = (
-            free.buffer(self.clearance + _GAP, join_style="mitre", mitre_limit=1.3) if partly else _wider(free, width)
-        )
+        margin = max(width - self._leeway, self.clearance) + _GAP
+        padded = free.buffer(margin, join_style="mitre", mitre_limit=1.3) if partly else _wider(free, width)
         shape = self._own_part(padded.union(_wider(lines, width)).difference(blocked))
         if shape is None:
             return None

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 import numpy as np
 import shapely
@@ -54,6 +54,15 @@ def start_of(entry: Robot) -> shapely.Geometry:
     if not is_located(entry):
         return shapely.Point()
     return shapely.Polygon(entry.spawn.polygon_m) if entry.spawn else shapely.Point((entry.position_m or [0, 0])[:2])
+
+
+def beyond_links(scenario: Scenario, place: Sequence[float]) -> float:
+    """Return by how much a point, m, is farther from the base than a chain of all robots reaches, m; else 0."""
+    names = [name for entry in scenario.robots for name in names_of(entry)]
+    starts = [start_of(entry) for entry in scenario.robots if scenario.mission.base in names_of(entry)]
+    if not starts or starts[0].is_empty or not scenario.control.redundancy:
+        return 0.0
+    return max(float(starts[0].distance(shapely.Point(place[:2]))) - (len(names) - 1) * scenario.radio.range_m, 0.0)
 
 
 def is_reachable(point: shapely.Point, near: float, divided: bool, parts: list[shapely.Polygon]) -> bool:

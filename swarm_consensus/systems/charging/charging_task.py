@@ -403,7 +403,7 @@ class ChargingPlanner:
             return ChargingTask(f"waiting for {queue}{f': no power at {dead}' if dead else ''}", None, closed)
         dock, number = self.rights.berth(queue, grant)
         name, spot = self.docks[dock].name, self._spot(dock, number, neighbours)
-        if holders := self.occupancy.enclosing(dock):
+        if dock not in on and (holders := self.occupancy.enclosing(dock)):
             return ChargingTask(f"waiting for {name}: in the territory of {holders[0]}", None, closed)
         if opened is None and apart[dock] < self.keep[dock] + EDGE:
             unplaced = [self._config.roster[robot].name for robot in self.occupancy.unplaced(dock, neighbours)]

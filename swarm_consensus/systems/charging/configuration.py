@@ -8,6 +8,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.paths import beyond_links
 from swarm_consensus.scenario.models import models_of
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.charging import docks
@@ -78,6 +79,7 @@ def docks_of(scenario: Scenario) -> tuple[docks.DockModel, ...]:
             reach=dock.reach_m,
             power=dock.power_w,
             spots=spots(dock, reach),
+            corridor=beyond_links(scenario, dock.position_m),
         )
         for dock in scenario.docks
     )

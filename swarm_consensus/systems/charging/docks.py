@@ -26,6 +26,7 @@ class DockModel:
     reach: float  # m, radius: a robot whose centre is within it is on the dock
     power: float  # W per robot
     spots: Array  # (places, 2) m, slot positions
+    corridor: float = 0.0  # m that lie beyond the reach of any chain of links from the base
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from math import ceil, inf
 
+from swarm_consensus.motion.excursion import round_trip
 from swarm_consensus.robot.config import BatteryModel
 from swarm_consensus.systems.charging.docks import DockModel
 
@@ -62,4 +63,7 @@ def queue_s(battery: BatteryModel, docks: tuple[DockModel, ...], robots: int, sp
     """Return the wait, s, of a robot behind all others when `free` robots, and at least one, charge at once."""
     power = min(*(dock.power for dock in docks), battery.charge) - battery.idle
     turn = battery.capacity / max(power, 1e-9) + 4.0 * max(dock.reach for dock in docks) / speed
+    if corridor := max(dock.corridor for dock in docks):  # a territory has room for one robot, and it must come back
+        trip = 3.0 * HELD_S + round_trip(DETOUR * corridor, speed)
+        return ceil((robots - 1) / max(min(free, len(docks)), 1)) * (turn + trip) + 3.0 * HELD_S
     return ceil((robots - 1) / max(free, 1)) * turn

@@ -11,6 +11,7 @@ import math
 from itertools import pairwise
 
 import numpy as np
+import shapely
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -30,6 +31,7 @@ EMPTY_S = 20.0  # that a bid costs more with an empty battery than with a full o
 GAIN_S = 2.0  # that a robot must save to take a task from one that is under way
 NEAREST = 2  # idle robots that bid for a new task at once; the others wait for a round, which spares the log
 SHARE_S = 10.0  # least work that is worth taking over from another robot's part of a survey
+BESIDE = 1.2  # m beyond its clearance, that a robot needs between its work and a territory
 RETRY_S = 30.0  # for which a robot leaves a part to others after it was blocked there
 
 
@@ -167,10 +169,15 @@ class Bidder:
         *_, start, end, distance = max(offers)
         return Bid(entry.number, start, end, self.cost(distance, context.charge))
 
+    def is_enclosed(self, place: Array) -> bool:
+        """Return whether a point, m, is in another robot's territory, or too near it for one of its own."""
+        closed, within = self._robot.planner.excursion.closed, self._robot.clearance + BESIDE
+        return bool(shapely.dwithin(closed, shapely.Point(place[:2]), within))
+
     def _past_territories(self, lanes: Lanes, start: int, end: int) -> int:
         """Return the first progress outside the territories, such as that of an overdue holder; `start` if none is."""
         steps = range(start, end, (end - start) // 64 + 1) if self._is_apart else ()
-        return next((each for each in steps if not self._robot.planner.closed_at(*lanes.point(each))), start)
+        return next((each for each in steps if not self.is_enclosed(lanes.point(each))), start)
 
     def _start_of_share(self, lanes: Lanes, part: Part, sharing: list[str], context: TickContext) -> int:
         """Divide a free part so that the robots finish together, if each first travels to its share."""

@@ -95,9 +95,10 @@ class Rounds:
         if is_survey := execution.task.area is not None:  # if some of its robots leave, the others have no quorum
             ends = self._bidder.lanes(self._board.open[execution.number]).ends
             is_beyond = bool(np.linalg.norm(ends - anchor, axis=2).max() > reach)
-        else:  # it leaves from halfway out, and returns before a near stop, so that a shared depot stays open
+        else:  # it leaves near the end of the range, and returns before a near stop, so that a depot stays open
             far = [math.dist(place[:2], anchor) > reach for place, _ in ahead]
-            is_beyond = far[0] and math.dist(context.reference[:2], anchor) > 0.5 * reach
+            gained = math.dist(ahead[0][0][:2], anchor) - math.dist(ahead[0][0][:2], context.reference[:2])
+            is_beyond = far[0] and gained > 0.75 * reach
             self._count = max([*far, False].index(False), 1)
         self.waits = False
         if not (is_beyond or self._excursion.is_held_back):
@@ -105,11 +106,11 @@ class Rounds:
         away = [each for each in robot.territories.table.entries.values() if each.leaves]
         awaited = [each for each in away if each.due > tick]
         is_minority = 2 * (len(away) + 1) >= len(robot.config.roster)
-        x, y = ahead[0][0][:2].tolist()
-        if tick < self._next or robot.planner.closed_at(x, y):
-            self.waits = bool(awaited)
-            names = [robot.config.names[each.robot] for each in away if each.shape.intersects(shapely.Point(x, y))]
-            self.obstacle = f"in the territory of {names[0]}" if names else self._excursion.refusal
+        if away and self._bidder.is_enclosed(ahead[0][0]):
+            holder = min(away, key=lambda each: each.shape.distance(shapely.Point(ahead[0][0][:2])))
+            self.waits, self.obstacle = holder in awaited, f"in the territory of {robot.config.names[holder.robot]}"
+        elif tick < self._next:
+            self.waits, self.obstacle = bool(awaited), self._excursion.refusal
         elif base is None and is_minority and any(tick > each.tick + CLAIM_S * self._rate for each in awaited):
             self.waits = True  # they would come back to nobody
         elif self._ways(context.reference, ahead[:1], is_survey):

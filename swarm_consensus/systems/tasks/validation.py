@@ -12,6 +12,7 @@ import msgspec
 import shapely
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.motion.excursion import round_trip
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.safety.filter import wall_clearance
@@ -19,7 +20,7 @@ from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems, label_problems, point_problems
-from swarm_consensus.scenario.checks.paths import ObstacleIndex, SiteConfig, start_regions
+from swarm_consensus.scenario.checks.paths import ObstacleIndex, SiteConfig, beyond_links, start_regions
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import cruise_altitude
@@ -138,10 +139,24 @@ class TaskValidator:
         if not eligible:
             kind = "robot" if task.area is None or not task.area.altitude_cm else "drone"
             return [f"{path} can be done by no robot: it needs a {kind} that is not the base, a relay or external"]
+        if why := self._range_objection(task, path, max(each.model.speed for each in eligible)):
+            return [why]
         if task.area is not None:
             return list(islice(self._area_problems(task, task.area, f"{path}.{task.kind}"), 1))
         objections = [self._objection(mobility, task, path) for mobility in eligible]
         return objections[:1] if all(objections) else []
+
+    def _range_objection(self, task: StoredTask, path: str, speed: float) -> str:
+        """Return why no round is long enough for a task, even from the end of a chain of all robots, or ''."""
+        longest = self._scenario.control.apart_s
+        places = [(stop.place().tolist(), stop.stay_ms / 1000.0) for stop in task.stops]
+        places += [] if task.area is None else [(corner, 0.0) for corner in task.area.corners[0].tolist()]
+        for (x, y, *_), stay in places if longest else ():
+            way = beyond_links(self._scenario, (x, y)) - (0.0 if task.area is None else task.area.swath_cm / 100.0)
+            if way > 0.0 and (needed := round_trip(way, speed) + stay) > longest:
+                where = f"{path} reaches [{x:g}, {y:g}], {way:.1f} m beyond the links of the base"
+                return f"{where}; move it nearer, or raise control.apart_s from {longest:g} to more than {needed:.0f}"
+        return ""
 
     def may_do(self, name: str, task: StoredTask) -> bool:
         """Return whether a task is meant for a robot. This is quick, and ignores the map."""

@@ -59,7 +59,7 @@ class TaskWorker:
         part = self._follow_log()
         execution, rounds = self.execution, self.rounds
         is_together = self._robot.planner.excursion.phase is ExcursionPhase.TOGETHER
-        if rounds.waits and not is_together:  # the excursion stops or steers the robot
+        if rounds.waits and not is_together and not 0 < rounds.due < context.tick:  # the excursion steers or stops it
             self.asked_at = context.tick
         is_free = orders.task.behaviour == BEHAVIOUR and orders.cruises and orders.stop is None and not self.is_leaving
         is_free = is_free and context.tick - self.asked_at <= HELD_S * self._rate

@@ -46,6 +46,21 @@ def world(tasks: list[dict], robots: int = 3, **more: Any) -> dict[str, Any]:
     } | more
 
 
+def outpost(tasks: list[dict], apart: float = 60.0, **more: Any) -> dict[str, Any]:
+    """Return a base with two rovers, whose chain of links reaches less than 6 m of a site that is 10 m long."""
+    places = {"base": [0, 0], "bot_1": [1.3, 0.8], "bot_2": [1.3, -0.8]}
+    site = {
+        "bounds_m": [[-2, -4], [10, 4]],
+        "radio": {"range_m": 3.0, "loss": 0.1},
+        "obstacles": [],
+        "robots": [{"name": name, "vehicle": "cart", "position_m": place} for name, place in places.items()],
+        "vehicles": {"cart": {"kind": "rover", "like": "rover", "speed_m_s": 0.9, "tracking_m": 0.3}},
+        "mission": {"behaviour": "tasks", "base": "base"},
+        "control": {"rate_hz": RATE, "apart_s": apart},
+    }
+    return world(tasks) | site | more
+
+
 def delivery(name: str, start: list[float], end: list[float], **more: Any) -> dict[str, Any]:
     return {"name": name, "stops": [{"at_m": start, "action": "load"}, {"at_m": end, "action": "unload"}]} | more
 

@@ -1,5 +1,6 @@
 """The task board: leases, fencing, loads, parts of surveys, and compaction."""
 
+import msgspec
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -40,6 +41,28 @@ def test_malformed_command_changes_nothing(data):
     before = board.snapshot()
     board.apply(2, b"\xc1" + data)
     assert board.snapshot() == before
+
+
+@pytest.mark.parametrize(("task", "state"), [(DELIVERY, "stranded"), (SURVEY, "waiting")])
+def test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops(task, state):
+    board = board_with(task)
+    token = bid(board, "a", end=task.extent)
+    apply(board, Update("a", 2, (0, 0), token, due=900))
+    assert not bid(board, "b", start=task.extent // 2, end=task.extent, cost=1)
+    apply(board, Expire(token, 2))
+    assert board.named[task.name].state == state
+    assert bool(bid(board, "b", end=task.extent)) == (state == "waiting")
+
+
+def test_update_and_snapshot_without_a_due_tick_are_read():
+    board = board_with(DELIVERY)
+    token = bid(board, "a")
+    board.apply(2, msgspec.msgpack.encode([2, "a", 5, (0, 0), token, 1, "loaded", 0, [], ""]))
+    state = msgspec.msgpack.decode(board.snapshot())
+    del state[3][0][2][0][10:]  # the first part of the first open task
+    board.restore(msgspec.msgpack.encode(state))
+    part = board.held["a"][1]
+    assert (part.start, part.is_loaded, part.due) == (1, True, 0)
 
 
 def test_only_a_clearly_better_bid_takes_a_task_and_only_before_its_holder_has_begun():

@@ -1,0 +1,64 @@
+"""Four drones survey a field that is four radio ranges long, out of range of each other.
+
+``python bench/campaigns/long_survey.py [CASE ...] [--seed N]`` flies variants of the world ``long_survey`` on simulated
+autopilots, until all have landed. Exit status 1 if a verdict fails.
+"""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from pathlib import Path
+from typing import Any
+
+import _support  # noqa: F401
+import yaml
+from experiments.task_runs import unrecorded
+
+WORLD = Path(__file__).parents[2] / "worlds" / "long_survey.yaml"
+CASES = ("along", "rounds", "across", "battery")
+DOWN = ("landed", "preflight")  # the second after a landing with a low battery
+TAKE_OFF_S, LONGEST_S = 20.0, 900.0
+
+
+def variant(case: str) -> dict[str, Any]:
+    world: dict[str, Any] = yaml.safe_load(WORLD.read_text()) | {"duration_s": LONGEST_S}
+    survey = world["tasks"][0]["survey"]
+    if case == "rounds":  # four lanes each, of which two fit into a round
+        survey["swath_m"] = 4
+    elif case == "across":
+        survey["angle_rad"], world["control"]["apart_s"] = 1.5708, 300
+    elif case == "battery":
+        world["sortie"]["faults"] = [{"robot": "drone_2", "kind": "low_battery", "at_s": 50, "charge": 0.3}]
+    return world
+
+
+def main() -> None:
+    """Fly the cases, and print a table."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("cases", nargs="*", default=CASES, help=f"any of {', '.join(CASES)} (all)")
+    parser.add_argument("--seed", type=int, default=0, help="of the radio's losses and the sensors' noise (0)")
+    chosen, failures = parser.parse_args(), 0
+    if unknown := set(chosen.cases) - set(CASES):
+        parser.error(f"there is no case {min(unknown)!r}; choose from {', '.join(CASES)}")
+    print("| Case | Done after | All landed | Covered | Flown twice | Longest out of contact | Verdict |")
+    for case in chosen.cases:
+        sim = unrecorded(variant(case), chosen.seed)
+        while not sim.done:
+            state = sim.step()
+            if state.time > TAKE_OFF_S and all(each.state.value in DOWN for each in state.status if each):
+                break
+        verdict = sim.verdict()
+        found, failed = verdict.metrics, [f"{each.name} {each.value}" for each in verdict.expectations if not each.held]
+        failures += bool(failed)
+        print(
+            f"| {case} | {found['makespan_s']:.0f} s | {sim.state.time:.0f} s | {found['covered_share']:.1%} "
+            f"| {found['repeated_share']:.1%} | {found['out_of_contact_max_s']:.0f} s "
+            f"| {', '.join(failed) or 'held'} |",
+            flush=True,
+        )
+    sys.exit(bool(failures))
+
+
+if __name__ == "__main__":
+    main()
