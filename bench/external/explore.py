@@ -88,7 +88,7 @@ def starts_of(free: shapely.Polygon, seed: int) -> Array:
     rng, inner = np.random.default_rng(seed), free.buffer(-1.5)
     places = rng.uniform(inner.bounds[:2], inner.bounds[2:], (1000, 2))
     start = places[shapely.contains_xy(inner, *places.T)][0].round(2)
-    return start + np.array([(0.7, 0.0), (0.0, 0.7), (-0.7, 0.0), (0.0, -0.7)])
+    return np.add(start, [(0.7, 0.0), (0.0, 0.7), (-0.7, 0.0), (0.0, -0.7)])
 
 
 def world(free: shapely.Polygon, starts: Array, walls: str) -> dict[str, Any]:

@@ -107,7 +107,7 @@ class Parting:
         if self._note is None and not awaited:
             return None
         away = repulsion(situation.offset, situation.distance, situation.separation, ELBOW, 3.0 * situation.speed)
-        note = self._note and msgspec.msgpack.encode(self._note)
+        note = None if self._note is None else msgspec.msgpack.encode(self._note)
         return PreferredVelocity(saturate(away, situation.speed), arrived=False, note=note, keeps_course=True)
 
     def _hear(self, situation: Situation) -> None:
@@ -175,7 +175,7 @@ class Parting:
     def _leave(self, note: RoundNote) -> Work[None]:
         """Derive this robot's share, and ask for it once the plan has been passed on."""
         heard, here = self._now.tick, complex(*self._now.position[:2].tolist())
-        routes = [0.1 * np.array(each[: len(each) // 2 * 2], float).view(complex) for each in note.routes.values()]
+        routes = [(0.1 * np.array(each[: len(each) // 2 * 2])).view(np.complex128) for each in note.routes.values()]
         is_sound = note.due > heard and np.abs(np.concatenate(routes) - here).max() < 4.0 * FARTHEST
         if is_sound and self._briefing.index in note.routes:
             shares = yield from self._shares()
