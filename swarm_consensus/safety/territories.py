@@ -182,7 +182,9 @@ class Territories:
     def _hold(self, own: Territory) -> None:
         links = pack_ids([*self._peers.links.maintained, *[each.robot for each in self.keeps]])
         place, tail = self._ends()
-        self._put(replace(own, tenure=Tenure.HELD, place=place, tail=tail, links=links if own.due else b""))
+        self._put(
+            replace(own, tenure=Tenure.HELD, tick=self._tick, place=place, tail=tail, links=links if own.due else b"")
+        )
 
     def _is_known(self, tick: int) -> bool:
         """Return whether every robot that moves under the motion lease knows this robot's entry."""
