@@ -248,6 +248,18 @@ def test_a_holder_with_a_new_disk_learns_of_its_territory_and_releases_it():
     assert run.until(lambda: not run.status[1].territories, 10)
 
 
+@pytest.mark.slow
+def test_a_holder_releases_its_territory_away_from_a_robot_that_has_failed_at_its_return_place():
+    run = Run(
+        world({"a": [8, 0]}, faults=[{"robot": "c", "crash_s": 25}], control={"max_age_s": 1.0, "lost_after_s": 3})
+    )
+    assert run.until(lambda: run.status[0].excursion is ExcursionPhase.APART, 20)
+    orders = run.loop.agents[2].parts.orders
+    orders.change(dataclasses.replace(orders.task, goal=np.add(run.status[0].reference, [-1.6, 0.2, 0])), None)
+    assert run.until(lambda: run.status[0].excursion is ExcursionPhase.RETURNING, APART_S)
+    assert run.until(lambda: run.status[0].excursion is ExcursionPhase.TOGETHER, 30)
+
+
 def first_time_apart():
     run = Run(world({"a": [8, 0]}), make_agent=SlowDisks(0.1))
     assert run.until(lambda: run.status[0].excursion is ExcursionPhase.APART, 20)

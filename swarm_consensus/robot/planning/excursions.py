@@ -67,6 +67,8 @@ class ExcursionControl:
         self._since = self._retry = 0  # ticks: of the last change of phase, and from which it may claim again
         self._watched: tuple[int, float, int] | None = None  # tick, distance to the goal, m, and ticks held by links
         self._best = (math.inf, 0)  # m, the shortest way back so far, and the tick at which it was found
+        self._held_since = 0  # tick
+        self._aside: tuple[float, float] | None = None  # m, instead of a return place that is near a lost robot
         self._partners: list[int] = []  # to which it had links when it left
         self._borders: list[object] = []  # that the planner knows
 
@@ -101,7 +103,7 @@ class ExcursionControl:
     def _enter(self, phase: ExcursionPhase, tick: int) -> None:
         if phase is not self._excursion.phase:
             self._excursion.phase, self._since, self._watched, self._best = phase, tick, None, (math.inf, tick)
-            self._excursion.is_held_back, self._excursion.time_left = False, math.inf
+            self._excursion.is_held_back, self._excursion.time_left, self._aside = False, math.inf, None
 
     def _mind_borders(self, now: TickContext) -> None:
         """Tell the planner of changed territories, and apply the word of ``swarm fleet away``."""
@@ -257,7 +259,9 @@ class ExcursionControl:
         present = [robot for robot in range(len(self._config.roster)) if known.liveness.present >> robot & 1]
         stayers = [robot for robot in present if robot not in entries or entries[robot].tenure is not Tenure.HELD]
         strands = not self._leave_a_quorum(now) and any(robot != self._orders.task.base for robot in stayers)
-        is_needed = strands or any(each.tenure is Tenure.CLAIMED for each in entries.values())
+        self._held_since = self._held_since if self._held_since > own.tick else now.tick + 1  # its first such frame
+        is_unheard = any(known.lease.granted[robot] < self._held_since for robot in stayers)
+        is_needed = is_unheard or strands or any(each.tenure is Tenure.CLAIMED for each in entries.values())
         return waited < self._config.max_age + (self._config.lost_after + _CLAIM_S * self._rate) * is_needed
 
     def _leave_for_good(
@@ -288,9 +292,15 @@ class ExcursionControl:
             excursion.plan = None
             self._enter(ExcursionPhase.RETURNING, now.tick)
         if excursion.phase is ExcursionPhase.RETURNING:
-            self.goal = np.array((x, y, z))
-            if math.dist(now.here.numbers[:2], (x, y)) < _THERE or self._is_stuck(now):
-                self._territories.release()
+            self.goal = np.array((*(self._aside or (x, y)), z))
+            is_there = math.dist(now.here.numbers[:2], self.goal[:2]) < _THERE or self._is_stuck(now)
+            if (
+                is_there
+                and not self._territories.release()
+                and self._territories.is_ready
+                and now.tick % self._rate == 0
+            ):
+                self._aside = self._shapes.clear_of_lost(excursion.area, (x, y))
 
     def _regroup(self, now: TickContext, own: Territory | None) -> None:
         """Approach the robots to which it had links, since a link that was taut does not form again by itself."""

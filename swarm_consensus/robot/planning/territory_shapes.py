@@ -101,6 +101,16 @@ class TerritoryShapes:
         needed = _wider(shapely.union_all([segment_of(here), *way]), self.clearance + 2.0 * self._leeway)
         return self._own_part(needed.intersection(shape.buffer(-0.5 * _GAP, join_style="mitre")))
 
+    def clear_of_lost(self, area: shapely.Geometry, place: tuple[float, float]) -> tuple[float, float] | None:
+        """Return the point of an area nearest to a place that is well outside the regions of all lost robots, m."""
+        known, places = self._neighbours, self._neighbours.places
+        lost = [robot for robot in known.placed if known.is_stationary(robot)]
+        regions = [
+            _wider(segment_of(places.span(each).other), known.apart[each] + places.rho[each] + 0.3) for each in lost
+        ]
+        free = area.buffer(-0.1).difference(shapely.union_all([shapely.Polygon(), *regions]))
+        return None if free.is_empty else shapely.shortest_line(free, shapely.Point(place)).coords[0]
+
     def _own_part(self, shape: shapely.Geometry) -> shapely.Polygon | None:
         """Return the polygon of a shape that contains the robot, reduced from inside until the radio can carry it."""
         here = segment_of(self._neighbours.here)
