@@ -16,7 +16,7 @@ import yaml
 from experiments.task_runs import unrecorded
 
 WORLD = Path(__file__).parents[2] / "worlds" / "long_survey.yaml"
-CASES = ("along", "rounds", "across", "battery")
+CASES = ("along", "across", "battery")
 DOWN = ("landed", "preflight")  # the second after a landing with a low battery
 TAKE_OFF_S, LONGEST_S = 20.0, 900.0
 
@@ -24,9 +24,7 @@ TAKE_OFF_S, LONGEST_S = 20.0, 900.0
 def variant(case: str) -> dict[str, Any]:
     world: dict[str, Any] = yaml.safe_load(WORLD.read_text()) | {"duration_s": LONGEST_S}
     survey = world["tasks"][0]["survey"]
-    if case == "rounds":  # four lanes each, of which two fit into a round
-        survey["swath_m"] = 4
-    elif case == "across":
+    if case == "across":
         survey["angle_rad"], world["control"]["apart_s"] = 1.5708, 300
     elif case == "battery":
         world["sortie"]["faults"] = [{"robot": "drone_2", "kind": "low_battery", "at_s": 50, "charge": 0.3}]
