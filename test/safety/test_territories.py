@@ -254,8 +254,9 @@ def test_a_holder_releases_its_territory_away_from_a_robot_that_has_failed_at_it
         world({"a": [8, 0]}, faults=[{"robot": "c", "crash_s": 25}], control={"max_age_s": 1.0, "lost_after_s": 3})
     )
     assert run.until(lambda: run.status[0].excursion is ExcursionPhase.APART, 20)
-    orders = run.loop.agents[2].parts.orders
-    orders.change(dataclasses.replace(orders.task, goal=np.add(run.status[0].reference, [-1.6, 0.2, 0])), None)
+    for agent, offset in zip(run.loop.agents[1:], ([-1.6, -2.2, 0], [-1.6, 0.2, 0]), strict=True):
+        orders = agent.parts.orders
+        orders.change(dataclasses.replace(orders.task, goal=np.add(run.status[0].reference, offset)), None)
     assert run.until(lambda: run.status[0].excursion is ExcursionPhase.RETURNING, APART_S)
     assert run.until(lambda: run.status[0].excursion is ExcursionPhase.TOGETHER, 30)
 
