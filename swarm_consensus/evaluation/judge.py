@@ -11,7 +11,7 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.robot.messages import Status
-from swarm_consensus.safety.territory import Tenure
+from swarm_consensus.safety.territory import ClaimStage
 from swarm_consensus.simulation.record import TickRecord
 
 Tell: TypeAlias = Callable[[float, str], None]
@@ -45,7 +45,9 @@ def at_most(name: str, most: int | None, count: int, detail: str = "") -> list[E
 
 def holds_territory(status: Status | None, robot: int) -> bool:
     """Return whether a robot's own status says that it holds a territory."""
-    return status is not None and any(each.robot == robot and each.tenure is Tenure.HELD for each in status.territories)
+    return status is not None and any(
+        each.robot == robot and each.stage is ClaimStage.HELD for each in status.territories
+    )
 
 
 class Sheet(msgspec.Struct, frozen=True):

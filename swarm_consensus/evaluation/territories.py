@@ -25,7 +25,7 @@ from swarm_consensus.evaluation.stretch import Ends
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.network.frame import unpack_ids
 from swarm_consensus.robot.messages import LifeState, Status
-from swarm_consensus.safety.territory import Tenure, Territory
+from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
@@ -113,10 +113,10 @@ class TerritoryJudge(Judge):
         listed = {(entry.robot, entry.number) for entry in status.territories}
         for entry in old:
             is_witness = entry.robot == robot or (entry.robot in self._held and record.status[entry.robot] is None)
-            if is_witness and entry.tenure is Tenure.HELD and (entry.robot, entry.number) not in listed:
+            if is_witness and entry.stage is ClaimStage.HELD and (entry.robot, entry.number) not in listed:
                 self._end(record, entry)
         for entry in status.territories:
-            if entry.tenure is Tenure.HELD and entry.robot < len(self._names):
+            if entry.stage is ClaimStage.HELD and entry.robot < len(self._names):
                 self._hold(record, entry)
 
     def _end(self, record: TickRecord, entry: Territory) -> None:

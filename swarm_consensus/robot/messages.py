@@ -14,7 +14,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.scan import Scan
-from swarm_consensus.safety.territory import Tenure, Territory
+from swarm_consensus.safety.territory import ClaimStage, Territory
 
 MOVING = "moving"  # the one value of `Status.mode` that is a released code rather than a text
 Motors: TypeAlias = Literal["armed", "disarming", "disarmed"]
@@ -191,8 +191,8 @@ class Status:
     excursion: ExcursionPhase = ExcursionPhase.TOGETHER
     territories: tuple[Territory, ...] = ()  # its own and the others' that are claimed or held, as far as it knows
     claims: tuple[
-        tuple[int, int, Tenure], ...
-    ] = ()  # robot index, number and tenure of each latest claim, ended or not
+        tuple[int, int, ClaimStage], ...
+    ] = ()  # robot index, number and stage of each latest claim, ended or not
     overdue: tuple[tuple[str, str], ...] = ()  # robots that are not back by their deadline, and the area to search
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:

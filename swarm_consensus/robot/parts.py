@@ -11,10 +11,10 @@ from swarm_consensus.robot.admission.start_up import admission_for
 from swarm_consensus.robot.admission.territory_store import load_territories, save_territories
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.guidance.excursions import ExcursionControl
 from swarm_consensus.robot.guidance.guidance import MotionGuidance
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.peers.neighbours import Neighbours
-from swarm_consensus.robot.planning.excursions import ExcursionControl
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.plugins.components import Components

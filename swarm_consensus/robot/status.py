@@ -10,7 +10,7 @@ from swarm_consensus.robot.messages import MOVING, LifeState, Status, TickInput,
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.territory import Tenure
+from swarm_consensus.safety.territory import ClaimStage
 
 
 def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
@@ -60,10 +60,10 @@ def _report_territories(status: Status, robot: Parts, tick: int) -> None:
     entries = [entry for entry in territories.table.entries.values() if entry.robot < len(robot.names)]
     status.excursion, own = robot.planner.excursion.phase, territories.own
     status.territories = tuple([entry for entry in entries if entry.rings])
-    status.claims = tuple([(entry.robot, entry.number, entry.tenure) for entry in entries])
+    status.claims = tuple([(entry.robot, entry.number, entry.stage) for entry in entries])
     if own is not None and territories.holds and not territories.is_ready and not 0 < own.due < tick:
         return  # it is away itself, and would not know who has come back
-    late = [entry for entry in entries if entry.tenure is Tenure.HELD and 0 < entry.due < tick]
+    late = [entry for entry in entries if entry.stage is ClaimStage.HELD and 0 < entry.due < tick]
     missing = [entry for entry in late if entry.robot != robot.config.index and not present >> entry.robot & 1]
     status.overdue = tuple([(robot.names[entry.robot], search_area(entry)) for entry in missing])
 

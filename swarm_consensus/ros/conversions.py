@@ -37,7 +37,7 @@ from swarm_consensus.robot.messages import (
 from swarm_consensus.ros.ticks import tick_at, tick_nanoseconds, write_stamp
 from swarm_consensus.ros.wire import read_numbers
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.territory import Tenure, Territory
+from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.scenario.systems import read_reports
 
 UNKNOWN = "unknown"  # instead of a number in a status
@@ -48,7 +48,7 @@ _SYSTEM = "system "  # key prefix of a system's values
 _SILENT = [math.nan] * 13
 _Point = Annotated[tuple[float, ...], msgspec.Meta(min_length=2, max_length=3)]
 _DETAILS = msgspec.json.Decoder(list[tuple[bool, tuple[_Point, ...], tuple[float, float] | None, str]])  # refuses NaN
-_CLAIMS = msgspec.json.Decoder(tuple[tuple[Index, Count, Tenure], ...])
+_CLAIMS = msgspec.json.Decoder(tuple[tuple[Index, Count, ClaimStage], ...])
 _TERRITORIES = msgspec.json.Decoder(tuple[Territory, ...])
 UNIT_TOLERANCE = 1e-2  # of a quaternion's squared length
 

@@ -22,7 +22,7 @@ from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.span import RobotPlace, Span
-from swarm_consensus.safety.territory import Border, Tenure, Territory, footprint, rings_of, segment_of
+from swarm_consensus.safety.territory import Border, ClaimStage, Territory, footprint, rings_of, segment_of
 from swarm_consensus.safety.territory_table import Save, TerritoryTable
 
 _SKEW: Final = 2  # ticks by which a frame may be ahead of the receiver's clock
@@ -70,16 +70,16 @@ class Territories:
     def claim(self, shape: shapely.Polygon, due: int, waits: bool = False) -> bool:
         """Claim a polygon, m, in place of any pending claim. `due` and `waits` are as in `Territory`."""
         own = self.own
-        if not self.is_ready or (own is not None and own.tenure is not Tenure.CLAIMED and self._peers.is_confined):
+        if not self.is_ready or (own is not None and own.stage is not ClaimStage.CLAIMED and self._peers.is_confined):
             return False
         number = 0 if own is None else own.number + 1
-        entry = Territory(self._own, number, Tenure.CLAIMED, self._tick, *self._ends(), rings_of(shape), due)
+        entry = Territory(self._own, number, ClaimStage.CLAIMED, self._tick, *self._ends(), rings_of(shape), due)
         return self._put(replace(entry, waits=waits))
 
     def narrow(self, shape: shapely.Polygon) -> bool:
         """Give up the territory outside a polygon, m. That needs no quorum."""
         own = self.own
-        if own is None or not self.holds or own.tenure is not Tenure.HELD:
+        if own is None or not self.holds or own.stage is not ClaimStage.HELD:
             return False
         entry = replace(own, tick=max(self._tick, own.tick + 1), rings=rings_of(shape))
         return self._contains_robot(entry.shape) and own.shape.covers(entry.shape) and self._put(entry)
@@ -87,18 +87,18 @@ class Territories:
     def release(self) -> bool:
         """Give up the territory or the claim. A holder must be able to move under the motion lease from here."""
         own = self.own
-        if own is None or own.tenure is Tenure.RELEASED:
+        if own is None or own.stage is ClaimStage.RELEASED:
             return False
-        if own.tenure is not Tenure.CLAIMED and not (self.is_ready and self._is_clear_of_lost()):
+        if own.stage is not ClaimStage.CLAIMED and not (self.is_ready and self._is_clear_of_lost()):
             return False
-        return self._put(Territory(self._own, own.number, Tenure.RELEASED, self._tick, *self._ends()))
+        return self._put(Territory(self._own, own.number, ClaimStage.RELEASED, self._tick, *self._ends()))
 
     def revoke(self, robot: int, number: int) -> bool:
         """Take an operator's word that a robot is off the site, which ends its claim with this number."""
         entry = self.table.latest.get(robot)
         if entry is None or entry.number != number:
             return False
-        return self.table.put(Territory(robot, number, Tenure.REVOKED, entry.tick, entry.place, entry.tail))
+        return self.table.put(Territory(robot, number, ClaimStage.REVOKED, entry.tick, entry.place, entry.tail))
 
     def _ends(self) -> tuple[Anchor, Anchor]:
         here = self._peers.here
@@ -129,8 +129,8 @@ class Territories:
         for robot, entry in entries.items():
             if robot != self._own and robot < peers.places.count and self._applied.get(robot) is not entry:
                 self._note_border(entry)
-                if entry.tenure in (Tenure.HELD, Tenure.REVOKED):
-                    peers.account_for(robot, FOR_EVER if entry.tenure is Tenure.HELD else tick)
+                if entry.stage in (ClaimStage.HELD, ClaimStage.REVOKED):
+                    peers.account_for(robot, FOR_EVER if entry.stage is ClaimStage.HELD else tick)
                 else:
                     is_recent = peers.liveness.boot - self._config.lost_after <= entry.tick <= tick + _SKEW
                     peers.readmit(robot, min(entry.tick, tick), (entry.place, entry.tail) if is_recent else None)
@@ -139,7 +139,7 @@ class Territories:
     def _note_border(self, entry: Territory) -> None:
         self._applied[entry.robot], is_own = entry, entry.robot == self._own
         self.borders.pop(entry.robot, None)
-        if entry.rings and (entry.tenure is Tenure.HELD or not is_own):
+        if entry.rings and (entry.stage is ClaimStage.HELD or not is_own):
             self.borders[entry.robot] = Border(entry.shape, Limit("territory", entry.robot), is_own)
 
     def _apply_own(self) -> None:
@@ -148,8 +148,8 @@ class Territories:
         if own is not None and self._applied.get(self._own) is not own:
             self._note_border(own)
             self._sent, self._granted, self._knows = FOR_EVER, FOR_EVER, {}
-            self._peers.is_confined = own.tenure is not Tenure.CLAIMED
-            self.is_pending = own.tenure in (Tenure.CLAIMED, Tenure.RELEASED)
+            self._peers.is_confined = own.stage is not ClaimStage.CLAIMED
+            self.is_pending = own.stage in (ClaimStage.CLAIMED, ClaimStage.RELEASED)
 
     def update(self, tick: int, is_ready: bool) -> None:
         """Advance the protocol, after the peers were measured."""
@@ -158,14 +158,14 @@ class Territories:
             return
         own, stored, peers = self.own, self.table.entries.get(self._own), self._peers
         if own is not None and self.is_pending and own is stored and self._is_known(tick) and is_ready:
-            if own.tenure is Tenure.RELEASED and self._is_clear_of_lost():
+            if own.stage is ClaimStage.RELEASED and self._is_clear_of_lost():
                 peers.is_confined = self.is_pending = False
             elif own is self._made and own.rings and not self.obstacles(own.shape) and self._contains_robot(own.shape):
                 self._hold(own)
         own, border = self.own, self.borders.get(self._own)
         listens = tick < peers.liveness.boot + self._config.lost_after  # for an entry that is newer than its own
         is_granted = own is not None and (own is self._made or (own is self._resumes and not listens))
-        is_stored = stored is not None and stored.tenure is Tenure.HELD
+        is_stored = stored is not None and stored.stage is ClaimStage.HELD
         is_inside = border is not None and not border.is_crossed(self._segment)
         self.holds = peers.is_apart = is_granted and is_stored and is_inside
         self._note_return_places(tick)
@@ -174,7 +174,7 @@ class Territories:
         """Keep a link to a return place until the link to its robot forms again, or that is `lost_after` late."""
         kept = {each.robot: replace(each, due=min(each.due, tick)) for each in self.keeps}
         for robot, entry in self._applied.items():
-            if entry.tenure is Tenure.HELD and self._own in unpack_ids(entry.links):
+            if entry.stage is ClaimStage.HELD and self._own in unpack_ids(entry.links):
                 kept[robot] = entry
         oldest, linked = tick - self._config.lost_after, self._peers.links.holds
         self.keeps = [each for robot, each in kept.items() if each.due > oldest and not linked[robot]]
@@ -183,7 +183,9 @@ class Territories:
         links = pack_ids([*self._peers.links.maintained, *[each.robot for each in self.keeps]])
         place, tail = self._ends()
         self._put(
-            replace(own, tenure=Tenure.HELD, tick=self._tick, place=place, tail=tail, links=links if own.due else b"")
+            replace(
+                own, stage=ClaimStage.HELD, tick=self._tick, place=place, tail=tail, links=links if own.due else b""
+            )
         )
 
     def _is_known(self, tick: int) -> bool:
@@ -197,7 +199,7 @@ class Territories:
             return False
         self._granted = min(self._granted, tick)
         silent = [robot for robot in range(len(lease.granted)) if robot not in self._knows]
-        is_unanimous = all(robot in entries and entries[robot].tenure is Tenure.HELD for robot in silent)
+        is_unanimous = all(robot in entries and entries[robot].stage is ClaimStage.HELD for robot in silent)
         return is_unanimous or tick > self._granted + self._config.lost_after + _SKEW
 
     def obstacles(self, shape: shapely.Polygon) -> list[int]:
@@ -239,7 +241,7 @@ class Territories:
                 continue
             if not border.is_crossed(segment):
                 border.keep(into, peers.here, segment, clearance, horizon, gain)
-            elif self._applied[robot].tenure is Tenure.HELD:  # it was carried or blown there
+            elif self._applied[robot].stage is ClaimStage.HELD:  # it was carried or blown there
                 into.add_stop(border.limit)
         for entry in () if self.holds else self.keeps:
             span, limit = Span(peers.here, RobotPlace(*entry.return_place)), Limit("link", entry.robot)

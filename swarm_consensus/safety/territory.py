@@ -28,7 +28,7 @@ Ring: TypeAlias = Annotated[tuple[Annotated[int, Meta(ge=-(10**9), le=10**9)], .
 Rings: TypeAlias = Annotated[tuple[Ring, ...], Meta(max_length=8)]  # the outline, then the holes; x and y in turn, cm
 
 
-class Tenure(IntEnum):
+class ClaimStage(IntEnum):
     """The stages of one claim, in order."""
 
     CLAIMED = 0  # the others stay out; the claimant still needs its motion lease
@@ -42,7 +42,7 @@ class Territory(msgspec.Struct, array_like=True, frozen=True, gc=False):
 
     robot: Index
     number: Count  # of the claim
-    tenure: Tenure
+    stage: ClaimStage
     tick: Count  # of the last change
     place: Anchor
     tail: Anchor

@@ -18,7 +18,7 @@ from msgspec import Meta, Raw
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.territory import Tenure, Territory
+from swarm_consensus.safety.territory import ClaimStage, Territory
 
 DIGEST, ENTRIES = "territories", "territory"  # topics
 _PER_NOTE: Final = 8  # entries
@@ -46,7 +46,7 @@ class TerritoryTable:
 
     def is_valid(self, entry: Territory) -> bool:
         """Return whether an entry has a polygon exactly while it needs one, and that polygon is near the site."""
-        if entry.tenure > Tenure.HELD:
+        if entry.stage > ClaimStage.HELD:
             return not entry.rings
         return not entry.shape.is_empty and (self._site is None or bool(self._site.covers(entry.shape)))
 

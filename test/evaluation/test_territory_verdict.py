@@ -18,15 +18,15 @@ from swarm_consensus.evaluation.replay import replay
 from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.network.frame import pack_ids
+from swarm_consensus.robot.guidance.excursions import ExcursionControl
+from swarm_consensus.robot.guidance.territory_shapes import TerritoryShapes
 from swarm_consensus.robot.messages import Status
-from swarm_consensus.robot.planning.excursions import ExcursionControl
-from swarm_consensus.robot.planning.territory_shapes import TerritoryShapes
 from swarm_consensus.run import run_record
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
 from swarm_consensus.safety.territories import Territories
-from swarm_consensus.safety.territory import Border, Tenure, Territory, rings_of
+from swarm_consensus.safety.territory import Border, ClaimStage, Territory, rings_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
@@ -58,7 +58,7 @@ class Chain:
         x = 2.0 * robot
         rings, at = rings_of(shapely.box(x + west, -0.8, x + 0.8, 9.0)), (round(1000 * x), 0, 0)
         links = pack_ids([each for each in (robot - 1, robot + 1) if due and 0 <= each < 4])
-        self.held[robot] = Territory(robot, 0, Tenure.HELD, self._tick, at, at, rings, round(due * RATE), links)
+        self.held[robot] = Territory(robot, 0, ClaimStage.HELD, self._tick, at, at, rings, round(due * RATE), links)
         return self.wait(0.4)
 
     def wait(self, time: float, off: str = "", *, reports: bool = True, **places: tuple[float, float]) -> Chain:

@@ -16,7 +16,7 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import Odometry, Status, TickInput
 from swarm_consensus.ros.conversions import status_from_ros, status_to_ros
 from swarm_consensus.ros.reports import LONGEST, compress, expand, status_from_report, status_to_report
-from swarm_consensus.safety.territory import Tenure, Territory, rings_of
+from swarm_consensus.safety.territory import ClaimStage, Territory, rings_of
 from swarm_consensus.station.relay.packets import PART
 
 
@@ -42,11 +42,13 @@ def test_reports_carry_all_claims_and_the_territories_in_turn() -> None:
     circles = [shapely.Point(37.1 * robot, 11.3 * robot).buffer(9.0, quad_segs=12) for robot in range(100)]
     tick = 36_000_000_000  # of a real clock
     held = tuple(
-        Territory(robot, robot % 7, Tenure.HELD, tick + robot, (1, 2, 3), (1, 2, 3), rings_of(shape), tick + 999, b"\1")
+        Territory(
+            robot, robot % 7, ClaimStage.HELD, tick + robot, (1, 2, 3), (1, 2, 3), rings_of(shape), tick + 999, b"\1"
+        )
         for robot, shape in enumerate(circles)
     )
     status = Status("moving", *np.zeros((3, 3)), (), (), (), 0, excursion=ExcursionPhase.APART, territories=held)
-    status.claims, status.overdue = tuple((each.robot, each.number, each.tenure) for each in held), (("r1", "here"),)
+    status.claims, status.overdue = tuple((each.robot, each.number, each.stage) for each in held), (("r1", "here"),)
     message = status_to_ros(status, 1, RATE, "r0")
     read = status_from_ros(message)
     assert (read.excursion, read.territories, read.overdue) == (status.excursion, held, status.overdue)

@@ -29,7 +29,7 @@ from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
-from swarm_consensus.safety.territory import CORNERS, Tenure, Territory, rings_of
+from swarm_consensus.safety.territory import CORNERS, ClaimStage, Territory, rings_of
 from swarm_consensus.safety.territory_table import TerritoryTable
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import distances, place
@@ -57,8 +57,8 @@ def config_of(values):
 CONFIG = config_of(world({}))
 
 
-def entry(shape, robot=1, number=0, tenure=Tenure.HELD):
-    return Territory(robot, number, tenure, 5, (0, 0, 0), (0, 0, 0), rings_of(shape))
+def entry(shape, robot=1, number=0, stage=ClaimStage.HELD):
+    return Territory(robot, number, stage, 5, (0, 0, 0), (0, 0, 0), rings_of(shape))
 
 
 def table(*stored, save=lambda _: lambda: True):
@@ -82,7 +82,7 @@ def pass_on(sender, receiver, tick=0):
         entry(shapely.box(0, 0, 1e4, 1)),
         entry(shapely.box(0, 0, 0.001, 0.001)),
         entry(shapely.Polygon()),
-        entry(shapely.box(0, 0, 1, 1), tenure=Tenure.RELEASED),
+        entry(shapely.box(0, 0, 1, 1), stage=ClaimStage.RELEASED),
         replace(entry(shapely.Polygon()), rings=((0, 0, 100, 0, 100),)),
     ],
 )
@@ -124,11 +124,11 @@ def test_a_frame_counts_only_once_the_senders_table_is_durable():
 def test_a_frame_with_an_earlier_table_counts_and_is_answered():
     first = entry(shapely.box(0, 0, 2, 2))
     ahead, behind = table(first), table(first)
-    ahead.put(replace(first, tenure=Tenure.RELEASED, rings=()))
+    ahead.put(replace(first, stage=ClaimStage.RELEASED, rings=()))
     ahead.store(0)
     assert pass_on(behind, ahead)
     assert pass_on(ahead, behind)
-    assert behind.entries[1].tenure is Tenure.RELEASED
+    assert behind.entries[1].stage is ClaimStage.RELEASED
 
 
 def test_a_hundred_large_territories_spread_in_small_notes():
@@ -243,7 +243,7 @@ def test_a_holder_with_a_new_disk_learns_of_its_territory_and_releases_it():
     faults = [{"robot": "a", "crash_s": (crash := first_time_apart()), "restart_s": crash + 1}]
     run = Run(world({"a": [8, 0]}, faults=faults), disks=disks, make_agent=SlowDisks(0.1))
     assert run.until(lambda: run.status[0] is None, 20)
-    assert run.status[1].territories[0].tenure is Tenure.HELD
+    assert run.status[1].territories[0].stage is ClaimStage.HELD
     disks.files.pop(0)
     assert run.until(lambda: not run.status[1].territories, 10)
 

@@ -15,9 +15,9 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter
 from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
+from swarm_consensus.robot.guidance.excursions import RETURNING, ExcursionControl
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.robot.peers.neighbours import Neighbours
-from swarm_consensus.robot.planning.excursions import RETURNING, ExcursionControl
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor, blocker

@@ -196,7 +196,7 @@ class Body:
     def begin(self, pose: VehiclePose, drift: Vector | None = None) -> None:
         """Put the tail at the body, and the setpoint at its stopping point. `drift` is as in `Shield.reset`."""
         config, vehicle, position = self._config, self._config.vehicle, pose.odometry.position
-        if vehicle.trails or config.anywhere:
+        if vehicle.trails or config.anywhere or config.restarted:  # else the rover would reverse to its setpoint
             position = followed_point(vehicle, position, pose.heading)
         body = spatial(first_reference(position, config))
         if vehicle.trails:

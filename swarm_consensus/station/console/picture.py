@@ -14,7 +14,7 @@ from swarm_consensus.graph import components
 from swarm_consensus.network.frame import FARTHEST, Frame, pack_ids, unpack_ids
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.territory import Tenure, Territory
+from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.station.console.territories import TerritoryHolder, newest_claims
@@ -118,13 +118,15 @@ class SwarmPicture:
     def holders(self, now: float) -> dict[int, TerritoryHolder]:
         """Return the robots that hold or claim a territory, according to the last status of any robot."""
         found = {}
-        for robot, (number, tenure) in newest_claims(self.status.values(), len(self.names)).items():
+        for robot, (number, stage) in newest_claims(self.status.values(), len(self.names)).items():
             entry, due_in = self._territories.get(robot), None
             entry = entry if entry is not None and entry.number == number else None
             if entry is not None and entry.due and self.frames:
                 due_in = (entry.due - self._tick) / self._rate - (now - self._tick_at)
-            if tenure <= Tenure.HELD:
-                found[robot] = TerritoryHolder(number, tenure is Tenure.HELD, self.is_heard(robot, now), entry, due_in)
+            if stage <= ClaimStage.HELD:
+                found[robot] = TerritoryHolder(
+                    number, stage is ClaimStage.HELD, self.is_heard(robot, now), entry, due_in
+                )
         return found
 
     def _last_frame(self, robot: int) -> float:
@@ -187,7 +189,7 @@ class SwarmPicture:
         # the last robot to shut down has nobody to report it
         leaving = {self.names[robot]: "left" for robot, status in self.status.items() if status.reason is Reason.LEFT}
         claims = newest_claims(self.status.values(), len(self.names)).items()
-        leaving |= {self.names[robot]: "away" for robot, (_, tenure) in claims if tenure is Tenure.REVOKED}
+        leaving |= {self.names[robot]: "away" for robot, (_, stage) in claims if stage is ClaimStage.REVOKED}
         stages = (self._stages.get(name) or leaving.get(name, "") for name in self.names)
         return [
             stage if stage != "joining" and not self.is_heard(robot, now) else "" for robot, stage in enumerate(stages)

@@ -6,13 +6,13 @@ from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from swarm_consensus.robot.messages import Status, search_area
-from swarm_consensus.safety.territory import Tenure, Territory
+from swarm_consensus.safety.territory import ClaimStage, Territory
 
 
-def newest_claims(statuses: Iterable[Status], count: int) -> dict[int, tuple[int, Tenure]]:
-    """Return the number and tenure of the latest claim of each of `count` robots that any status lists."""
+def newest_claims(statuses: Iterable[Status], count: int) -> dict[int, tuple[int, ClaimStage]]:
+    """Return the number and stage of the latest claim of each of `count` robots that any status lists."""
     claims = sorted({claim for status in statuses for claim in status.claims})
-    return {robot: (number, tenure) for robot, number, tenure in claims if robot < count}
+    return {robot: (number, stage) for robot, number, stage in claims if robot < count}
 
 
 class TerritoryHolder(NamedTuple):

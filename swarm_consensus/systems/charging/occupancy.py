@@ -17,7 +17,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours, View
 from swarm_consensus.safety.ledger import Ledger, Stage
-from swarm_consensus.safety.territory import Tenure, Territory
+from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.systems.charging.docks import DockModel, Rights
 
 
@@ -74,7 +74,7 @@ class Occupancy:
     def _may_reach(self, robot: int, dock: int) -> bool | None:
         """Return whether a robot's territory reaches a dock; None if it holds none."""
         entry, model = self.territories.get(robot), self._docks[dock]
-        if entry is None or entry.tenure is not Tenure.HELD:
+        if entry is None or entry.stage is not ClaimStage.HELD:
             return None
         return bool(entry.shape.distance(shapely.Point(model.position)) <= model.reach)
 

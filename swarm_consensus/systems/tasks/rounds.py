@@ -15,7 +15,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.excursion import PACE, SPARE_S, ExcursionPhase, ExcursionPlan
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.territory import Tenure
+from swarm_consensus.safety.territory import ClaimStage
 from swarm_consensus.systems.tasks.allocation import Bidder
 from swarm_consensus.systems.tasks.board import Part, TaskBoard
 from swarm_consensus.systems.tasks.execution import Execution
@@ -79,7 +79,7 @@ class Rounds:
         if execution is None or part is None or home is None:
             self.waits = is_blocked and part is not None and part.due > 0  # until the log has heard of it
         elif self.due:
-            is_urged = any(each.tenure is Tenure.CLAIMED for each in entries)
+            is_urged = any(each.stage is ClaimStage.CLAIMED for each in entries)
             if part.due == self.due and (is_urged or tick >= self._planned + GATHER_S * self._rate):
                 self._request(context.reference, execution, part)
         elif tick % self._rate == 0 or execution.token != self._begun[0]:

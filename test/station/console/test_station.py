@@ -22,7 +22,7 @@ from swarm_consensus.robot.identity import Trust
 from swarm_consensus.robot.messages import Fix, LifeState, Obeyed, OrdersStatus, Status, VehicleState
 from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.territory import Tenure, Territory
+from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import find_world, load
@@ -348,12 +348,12 @@ def test_a_report_without_a_position_puts_no_robot_on_the_map(x: float, via: int
 
 def test_one_robots_status_tells_who_is_out_of_range_and_only_a_missed_deadline_is_an_alarm() -> None:
     air, rings = Airwaves(), ((0, 0, 900, 0, 900, 200, 0, 200),)
-    held = Territory(1, 4, Tenure.HELD, 0, (1000, 500, 0), (1000, 500, 0), rings, 20 * RATE, pack_ids([0, 2]))
+    held = Territory(1, 4, ClaimStage.HELD, 0, (1000, 500, 0), (1000, 500, 0), rings, 20 * RATE, pack_ids([0, 2]))
     del air.seals[1], air.status[1]  # it has left before the station started, and the others were linked through it
-    air.linked, air.status[0] = set(), replace(MOVING, claims=((1, 4, Tenure.HELD),))
+    air.linked, air.status[0] = set(), replace(MOVING, claims=((1, 4, ClaimStage.HELD),))
     assert air.run(1.0)["territories"][0]["area"] == "an area that is not received yet"
     air.status[0] = replace(air.status[0], territories=(held,))
-    air.status[2] = replace(MOVING, claims=((1, 3, Tenure.RELEASED),))  # outdated
+    air.status[2] = replace(MOVING, claims=((1, 3, ClaimStage.RELEASED),))  # outdated
     lists = air.run(9.0)
     [entry] = lists["territories"]
     assert (entry["text"], entry["place"], entry["rings"][0][2]) == ("out of range; due in 10 s", [1, 0.5], [9, 2])
@@ -366,6 +366,6 @@ def test_one_robots_status_tells_who_is_out_of_range_and_only_a_missed_deadline_
         "error",
         f"out of range; overdue by 1 s: search its territory of {area}",
     )
-    air.status[2] = replace(MOVING, claims=((1, 4, Tenure.RELEASED),))  # silence is a fault again
+    air.status[2] = replace(MOVING, claims=((1, 4, ClaimStage.RELEASED),))  # silence is a fault again
     lists = air.run(0.5)
     assert (lists["territories"], lists["robots"][1]["activity"]) == ([], "never heard")

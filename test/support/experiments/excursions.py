@@ -30,7 +30,7 @@ from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.territories import Territories
-from swarm_consensus.safety.territory import Tenure, footprint
+from swarm_consensus.safety.territory import ClaimStage, footprint
 
 FLEETS = (("rover",), ("jackal",), ("turtlebot", "rover"), ("multirotor",), ("rover", "multirotor"))
 _RATE, _DURATION_S, _APART_S = 10, 24.0, 25.0
@@ -62,7 +62,7 @@ def make_requests(agent: Agent, rng: np.random.Generator, now: Any) -> None:
     """Stand in for `ExcursionControl`: claim, narrow and release at random, without regard for the others."""
     territories, clearance = agent.parts.shield.territories, footprint(agent.config.roster[agent.config.index])
     own, (x, y, _) = territories.own, now.here.numbers
-    if rng.random() < 0.1 and (own is None or own.tenure is not Tenure.HELD):
+    if rng.random() < 0.1 and (own is None or own.stage is not ClaimStage.HELD):
         way = np.array(agent.decision.desired[:2]) + rng.normal(0.0, 0.02, 2)
         far = np.array([x, y]) + clearance * rng.uniform(2.0, 16.0) * way / np.linalg.norm(way)
         shape = shapely.LineString([(x, y), far]).buffer(clearance * rng.uniform(0.9, 3.0), 1)
@@ -132,7 +132,7 @@ def _agents(seed: int) -> Callable[..., Agent]:
 def _problem(loop: TickLoop, bodies: np.ndarray, result: ExcursionResult) -> str:
     """Judge one tick. A territory counts from when its holder has stored the grant, also while that robot is off."""
     stored = [agent.parts.shield.territories.table.entries.get(robot) for robot, agent in enumerate(loop.agents)]
-    held = [entry for entry in stored if entry is not None and entry.tenure is Tenure.HELD]
+    held = [entry for entry in stored if entry is not None and entry.stage is ClaimStage.HELD]
     for first, second in combinations(held, 2):
         if first.shape.intersects(second.shape):
             return f"r_{first.robot} and r_{second.robot} hold the same space"
@@ -161,16 +161,14 @@ def random_run(seed: int, mutant: str = "") -> ExcursionResult:
             loop.step()
             bodies = engine.world.truth().position
             seen |= {
-                (own.robot, own.number, own.tenure)
-                for each in loop.agents
-                if (own := each.parts.shield.territories.own)
+                (own.robot, own.number, own.stage) for each in loop.agents if (own := each.parts.shield.territories.own)
             }
             if problem := "contact" if engine.world.contacts else _problem(loop, bodies, result):
                 result.problems.append(f"{problem} at {tick / _RATE:.1f} s")
                 break
-    held = {(robot, number) for robot, number, tenure in seen if tenure is Tenure.HELD}
+    held = {(robot, number) for robot, number, stage in seen if stage is ClaimStage.HELD}
     result.counts["territories"] = len(held)
-    result.counts["released"] = sum((*each, Tenure.RELEASED) in seen for each in held)
+    result.counts["released"] = sum((*each, ClaimStage.RELEASED) in seen for each in held)
     return result
 
 

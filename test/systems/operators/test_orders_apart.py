@@ -17,7 +17,7 @@ from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.territory import Tenure
+from swarm_consensus.safety.territory import ClaimStage
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.operators.halts import TOPIC
 from swarm_consensus.systems.operators.order_syntax import TerritoryRelease, order
@@ -88,7 +88,7 @@ def test_a_halt_without_a_quorum_survives_a_restart_and_stops_its_robot_at_the_f
     assert (swarm.status(A).reason, swarm.status(A).velocity.any()) == (Reason.HALTED, False)
     assert np.array_equal(swarm.until(36).status(A).reference, place)
     assert (swarm.status(A).excursion, swarm.status(C).overdue) == (ExcursionPhase.RETURNING, ())
-    assert (A, 0, Tenure.RELEASED) in swarm.until(40).status(C).claims
+    assert (A, 0, ClaimStage.RELEASED) in swarm.until(40).status(C).claims
 
 
 @pytest.mark.slow
@@ -137,7 +137,7 @@ def test_an_overdue_robot_is_reported_until_a_commander_releases_the_claim_that_
     [(name, area)] = swarm.until(35).status(C).overdue
     assert (name, f"to {territory.shape.bounds[2]:.1f} m" in area, swarm.status(C).lost) == ("a", True, ())
     swarm.until(36.5)
-    assert (swarm.status(B).overdue, swarm.status(B).claims) == ((), ((A, 0, Tenure.REVOKED),))
+    assert (swarm.status(B).overdue, swarm.status(B).claims) == ((), ((A, 0, ClaimStage.REVOKED),))
     assert list(swarm.rulings.values()) == [
         ("release a 0", "a is being received: switch it off and take it off the site first"),
         ("release b 0", "b has no territory"),
@@ -145,11 +145,11 @@ def test_an_overdue_robot_is_reported_until_a_commander_releases_the_claim_that_
         ("release a 0", "bob is operator, 'release' takes commander"),
         ("release a 0", ""),
     ]
-    assert swarm.until(51).status(C).claims == ((A, 1, Tenure.HELD),)
+    assert swarm.until(51).status(C).claims == ((A, 1, ClaimStage.HELD),)
     # a replay of the log, and one after all tables were lost, so that the number is in use again
     operators = swarm.loop.agents[C].part(OperatorsComponent)
     operators.desk.machine.released += [(TerritoryRelease("a", 0), 35 * RATE), (TerritoryRelease("a", 1), 35 * RATE)]
-    assert swarm.until(51.5).status(C).claims == ((A, 1, Tenure.HELD),)
+    assert swarm.until(51.5).status(C).claims == ((A, 1, ClaimStage.HELD),)
 
 
 def test_release_takes_a_robot_and_the_number_of_its_claim() -> None:

@@ -19,9 +19,9 @@ from swarm_consensus.network.frame import unpack_ids
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.admission.interface import Admission
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.guidance.territory_shapes import TerritoryShapes
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.navigation import PathPlanner
-from swarm_consensus.robot.planning.territory_shapes import TerritoryShapes
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tick_context import TickContext
@@ -29,7 +29,7 @@ from swarm_consensus.safety.ledger import Stage
 from swarm_consensus.safety.peer_table import bits_of
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.territories import Territories
-from swarm_consensus.safety.territory import Tenure, Territory
+from swarm_consensus.safety.territory import ClaimStage, Territory
 
 _HELD_S: Final = 3.0  # for which links hold a robot back before it asks for a territory
 _CLAIM_S: Final = 4.0  # beyond `lost_after_s`, after which it withdraws a claim; also the pause before the next one
@@ -83,11 +83,11 @@ class ExcursionControl:
         self._mind_borders(now)
         if self._orders.task.behaviour != self._behaviour:
             self._behaviour, excursion.plan = self._orders.task.behaviour, None
-        if own is None or (own.tenure is Tenure.RELEASED and not territories.is_pending):
+        if own is None or (own.stage is ClaimStage.RELEASED and not territories.is_pending):
             self._regroup(now, own)
-        elif own.tenure is Tenure.CLAIMED:
+        elif own.stage is ClaimStage.CLAIMED:
             self._await_grant(now, own)
-        elif own.tenure is Tenure.HELD and stored is not None and stored.tenure is Tenure.CLAIMED:
+        elif own.stage is ClaimStage.HELD and stored is not None and stored.stage is ClaimStage.CLAIMED:
             self.hold = _CLAIMING  # until its disk has the grant
         elif territories.holds:
             self._work_apart(now, own)
@@ -227,7 +227,7 @@ class ExcursionControl:
             self._refuse(now, "the others have not granted the territory")
         elif now.tick - own.tick >= self._rate * (1.0 + own.robot % 4 / 4.0):
             others = [(robot, territories.table.entries.get(robot)) for robot in territories.obstacles(own.shape)]
-            if any(each is None or each.tenure is not Tenure.CLAIMED or robot < own.robot for robot, each in others):
+            if any(each is None or each.stage is not ClaimStage.CLAIMED or robot < own.robot for robot, each in others):
                 self._claim(now, plan)
 
     # With a territory
@@ -257,11 +257,11 @@ class ExcursionControl:
         """Return whether the robots near it still need it: to learn that it leaves, or as voters for their claims."""
         known, entries, waited = now.neighbours, self._territories.table.entries, now.tick - own.tick
         present = [robot for robot in range(len(self._config.roster)) if known.liveness.present >> robot & 1]
-        stayers = [robot for robot in present if robot not in entries or entries[robot].tenure is not Tenure.HELD]
+        stayers = [robot for robot in present if robot not in entries or entries[robot].stage is not ClaimStage.HELD]
         strands = not self._leave_a_quorum(now) and any(robot != self._orders.task.base for robot in stayers)
         self._held_since = self._held_since if self._held_since > own.tick else now.tick + 1  # its first such frame
         is_unheard = any(known.lease.granted[robot] < self._held_since for robot in stayers)
-        is_needed = is_unheard or strands or any(each.tenure is Tenure.CLAIMED for each in entries.values())
+        is_needed = is_unheard or strands or any(each.stage is ClaimStage.CLAIMED for each in entries.values())
         return waited < self._config.max_age + (self._config.lost_after + _CLAIM_S * self._rate) * is_needed
 
     def _leave_for_good(
