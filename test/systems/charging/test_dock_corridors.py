@@ -3,6 +3,7 @@
 import pytest
 from experiments.task_runs import outpost, unrecorded
 
+from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.systems.charging.status import Permit
 
 pytestmark = pytest.mark.slow
@@ -25,16 +26,20 @@ def far_dock(**more):
 def test_two_robots_take_turns_at_a_dock_beyond_their_links_although_the_permit_passes_on():
     sim, has_passed_on, left, returned = unrecorded(far_dock(duration_s=200)), False, set(), set()
     while not sim.done and len(returned) < 2:
-        base, *rovers = sim.step().status
-        held = {each.robot for each in base.territories if each.rings}
-        left |= held
-        returned = left - held
+        rovers = sim.step().status[1:]
+        away = {robot for robot, each in enumerate(rovers, 1) if each.excursion is not ExcursionPhase.TOGETHER}
+        left |= away
+        returned = left - away
         for one, other in (rovers, rovers[::-1]):
             if one.errand == "charging at far" and other.reports_of(Permit):
                 has_passed_on = True
                 assert other.errand.startswith("waiting for far: in the territory of bot_")
     verdict = sim.verdict()
-    assert (has_passed_on, verdict.held, verdict.metrics["dock_refused"]) == (True, True, 0)
+    assert (
+        has_passed_on,
+        [each for each in verdict.expectations if not each.held],
+        verdict.metrics["dock_refused"],
+    ) == (True, [], 0)
     # from below 20 % to 95 % of 2,000 J at 99 W
     assert min(verdict.metrics["charged_s"][name] for name in ("bot_1", "bot_2")) > 15
     assert returned == {1, 2}
