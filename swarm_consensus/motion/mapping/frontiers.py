@@ -100,7 +100,8 @@ def flood(lengths: Array, front: NDArray[np.intp], parents: NDArray[np.intp] | N
     flat[front], places = 0.0, np.empty(flat.shape, np.intp)
     while len(front):
         now = front[:_FRONT]
-        reached, offered = (moves[:, None] + now).ravel(), (steps[:, None] + flat[now]).ravel()
+        reached: NDArray[np.intp] = (moves[:, None] + now).ravel().astype(np.intp, copy=False)
+        offered = (steps[:, None] + flat[now]).ravel()
         better = np.flatnonzero(offered < flat[reached])
         reached = reached[better]
         np.minimum.at(flat, reached, offered[better])
