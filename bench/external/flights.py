@@ -221,6 +221,25 @@ def restart(start: Start, part: str) -> Field:
     return field
 
 
+def corridors(start: Start, kind: faults.Kind) -> Field:
+    """Three drones work beyond radio range of their pads. One battery runs low, and after that landing another."""
+    pads, goals = [(-50, y, 10) for y in (-16, 0, 16)], [(30, y) for y in (-16, 0, 16)]
+    world = faults.world(kind, pads, goals) | {"radio": {"range_m": 50}}
+    field = airborne(start(kind, world, [kind.with_battery] * 3))
+    arrive(field, 120)
+    field.programs[1].drain(30.0)
+    field.judge.expect(field.run(150, lambda: not field.programs[1].armed), "drone_2 did not land")
+    field.judge.note(
+        "from_others_m", away := min(math.dist(field.programs[1].position, field.programs[i].position) for i in (0, 2))
+    )
+    field.judge.expect(away > 50, "drone_2 did not leave radio range")
+    field.programs[0].drain(30.0)
+    field.judge.expect(field.run(150, field.judge.landed), "not all landed")
+    field.judge.note("from_pad_m", off := field.judge.farthest(field.pads))
+    field.judge.expect(off < 2.5, "not all landed at home")
+    return field
+
+
 CASES: dict[str, Callable[[Start], Field]] = {
     "power_on": power_on,
     "misplaced": misplaced,
@@ -246,6 +265,8 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "px4_driver_restart": partial(restart, part="driver"),
     "px4_gnss_lost": partial(gnss_lost, px4=True),
     "px4_battery": partial(battery_above, px4=True, lower_moves=True),
+    "corridors": partial(corridors, kind=ArduCopter),
+    "px4_corridors": partial(corridors, kind=Px4),
     "survey": partial(survey, kind=ArduCopter),
     "px4_survey": partial(survey, kind=Px4),
     "px4_survey_rtk": partial(survey, kind=Px4, rtk=True),
