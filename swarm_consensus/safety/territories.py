@@ -30,7 +30,7 @@ _ROUNDING: Final = 0.005  # m, covers that of states; less than the clearance th
 
 
 class Territories:
-    """One robot's side of the protocol. Anybody may call the four requests; none can break a guarantee.
+    """One robot's side of the protocol. No request can break a guarantee, except `revoke` on a false word (A13).
 
     Attributes
     ----------
@@ -180,13 +180,9 @@ class Territories:
         self.keeps = [each for robot, each in kept.items() if each.due > oldest and not linked[robot]]
 
     def _hold(self, own: Territory) -> None:
-        links = pack_ids([*self._peers.links.maintained, *[each.robot for each in self.keeps]])
+        links = pack_ids([*self._peers.links.maintained, *[each.robot for each in self.keeps]]) if own.due else b""
         place, tail = self._ends()
-        self._put(
-            replace(
-                own, stage=ClaimStage.HELD, tick=self._tick, place=place, tail=tail, links=links if own.due else b""
-            )
-        )
+        self._put(replace(own, stage=ClaimStage.HELD, tick=self._tick, place=place, tail=tail, links=links))
 
     def _is_known(self, tick: int) -> bool:
         """Return whether every robot that moves under the motion lease knows this robot's entry."""
