@@ -201,7 +201,8 @@ class Territories:
     def obstacles(self, shape: shapely.Polygon) -> list[int]:
         """Return the robots that may be in a polygon, m, or claim a part of it. Admission covers unknown ones."""
         peers, places = self._peers, self._peers.places
-        found = [each.robot for each in self.table.latest.values() if each.shape.intersects(shape)]
+        claims = (*self.table.entries.values(), *self.table.latest.values())  # a release counts only once it is stored
+        found = [each.robot for each in claims if each.shape.intersects(shape)]
         for robot in peers.placed:
             rho = places.rho[robot]
             if places.ticks[robot] > self._knows.get(robot, FOR_EVER):  # it has not come nearer since
