@@ -17,7 +17,10 @@ from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.ledger import Ledger
+from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.territories import Territories
+
+_UNSET: Any = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,4 +39,9 @@ class RobotContext:
     components: Components  # those created so far; shipped systems come first
     progress: ProgressMonitor
     fleet: Ledger  # read only; with ``starts: file`` every robot is a member
-    territories: Territories  # to leave radio range, ask ``planner.excursion``
+    territories: Territories = _UNSET  # to leave radio range, ask ``planner.excursion``
+
+    def __post_init__(self) -> None:
+        if self.territories is _UNSET:  # a caller of version 0.3; it gets a table that stays empty
+            empty = Territories(self.config, PeerTable(self.config, 0), (), lambda _: None)
+            object.__setattr__(self, "territories", empty)
