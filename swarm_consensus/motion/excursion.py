@@ -37,7 +37,7 @@ class ExcursionPlan:
 
 
 class Excursion:
-    """One robot's wish to leave, and what has become of it. The robot claims, returns in time and releases by itself.
+    """One robot's request to leave, and its state. The robot claims, returns in time and releases by itself.
 
     Attributes
     ----------
