@@ -88,15 +88,15 @@ nav:
   - Explanation:
       - concepts.md
       - design.md
-      - guarantees.md
-      - tasks.md
-      - traffic.md
-      - airtime.md
-      - averaging.md
-      - graphs.md
-      - optimization.md
+      - specification/guarantees.md
+      - specification/tasks.md
+      - specification/traffic.md
+      - specification/airtime.md
+      - specification/averaging.md
+      - specification/graphs.md
+      - specification/optimization.md
       - benchmarks.md
-      - flight-tests.md
+      - specification/flight-tests.md
   - Reference:
       - installation.md
       - worlds.md
@@ -108,6 +108,6 @@ nav:
       - report.md
       - glossary.md
   - Protocols:
-      - frames.md
-      - agreement.md
-      - trust.md
+      - specification/frames.md
+      - specification/agreement.md
+      - specification/trust.md

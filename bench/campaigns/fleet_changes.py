@@ -1,6 +1,6 @@
 """Random runs in which robots start anywhere, shut down, crash, are carried, added and retired, under partitions.
 
-A person changes the fleet just before and during each partition, and keeps to assumption A11 of docs/guarantees.md.
+A person changes the fleet just before and during each partition, and keeps to assumption A11 of the specification.
 Each robot's program knows where all others truly are, heard or not, and drives at them. Ground truth decides whether
 robots touch, and whether two sides of a partition move. Mutants of the membership rules must fail.
 """

@@ -8,7 +8,7 @@ ArduPilot or PX4, gets random orders, and ends with `disarm`. Three things are j
 - ``contact``: two drones touch, or one hits the ground.
 - ``airborne``: a drone has not landed and stopped its motors `DEADLINE_S` after the `disarm`.
 
-A contact is counted apart, as ``excused``, if it lies outside the assumptions of docs/guarantees.md: a pilot or a
+A contact is counted apart, as ``excused``, if it lies outside the assumptions of the guarantees: a pilot or a
 failsafe has control of one drone, and what it touches cannot give way. Exit status 1 if anything else fails.
 """
 

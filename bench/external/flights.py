@@ -2,7 +2,7 @@
 
     python bench/external/flights.py [--keep DIR] [CASE ...]
 
-docs/flight-tests.md has the requirements and the results. Exit status 1 if a flight misses an expectation.
+docs/specification/flight-tests.md has the requirements and results. Exit status 1 if a flight misses an expectation.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Access control policy for `ros2 security`: the topics that each node may publish and subscribe to. It is a
-     second line of defence in front of signed frames (docs/trust.md).
+     second line of defence in front of signed frames (docs/specification/trust.md).
      Each robot needs two enclaves: copy the first two and replace `scout` with the robot's name. Topic names are
      those used on hardware, where `tx` and `rx` are both remapped to /swarm/air. Only a robot's driver may publish
      its odometry and scans, and only the robot node its commands. -->

@@ -43,7 +43,7 @@ class NamedGraph:
 
 
 def read_graph(source: str | Path, seed: int = 0) -> NamedGraph:
-    """Read an edge list (docs/graphs.md), a ``.yaml`` or ``.yml`` world file, or a world given by name.
+    """Read an edge list (docs/specification/graphs.md), a ``.yaml`` or ``.yml`` world file, or a world given by name.
 
     The graph of a world consists of the links maintained from the first tick; `seed` selects the start positions of its
     groups, as in ``swarm run``. Raises `InputError` with every problem found.

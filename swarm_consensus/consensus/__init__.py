@@ -1,4 +1,4 @@
-"""Average consensus, also with biases, changing inputs, packet loss or Byzantine robots. See docs/averaging.md."""
+"""Average consensus, also with biases, changing inputs, packet loss or Byzantine robots."""
 
 from swarm_consensus.consensus.checks import ConsensusError
 

@@ -7,8 +7,8 @@ only the mean remains after m rounds. A complete graph needs one round and a sta
 
 In floating point the order of the eigenvalues matters: a bad order amplifies modes by many orders of magnitude before
 eliminating them. Leja ordering keeps the partial products small over the whole spectrum. Some growth remains if there
-are many distinct eigenvalues; docs/averaging.md gives the measured precision. One lost message or one unknown link
-makes the result inexact.
+are many distinct eigenvalues; docs/specification/averaging.md gives the measured precision. One lost message or one
+unknown link makes the result inexact.
 
 References
 ----------

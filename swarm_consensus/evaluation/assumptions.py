@@ -1,4 +1,4 @@
-"""Checks the assumptions of docs/guarantees.md against the ground truth, and keeps the first breach of each.
+"""Checks the assumptions of docs/specification/guarantees.md against the ground truth, and keeps each first breach.
 
 A3 always holds, because all simulated robots share one clock. A8 is not measured.
 """

@@ -1,4 +1,4 @@
-"""The frame: everything that a robot broadcasts in one tick, in one radio packet. docs/frames.md has the wire format.
+"""The frame: all that a robot broadcasts in one tick, in one radio packet. See docs/specification/frames.md.
 
 A five-byte header (magic, version, length) precedes the payload: a MessagePack array in format 1, and the same fields
 in fewer bytes in format 2, which robots send. For any input, decoding either returns a `Frame` or raises `FrameError`

@@ -1,4 +1,4 @@
-"""Format 2 of a frame's payload: a lossless, compact form of the fields of format 1. docs/frames.md has the layout.
+"""Format 2 of a frame's payload: a lossless, compact form of the fields of format 1. See docs/specification/frames.md.
 
 Numbers are variable-length integers, relative to the beacon. A length that is a whole number of millimetres takes one
 to four bytes and any other takes nine, so the sender decides what to round. This module only changes the form:

@@ -1,4 +1,4 @@
-"""Frame authentication: a header and a signature or MAC around each frame. docs/trust.md has the wire format.
+"""Frame authentication: a header and a signature or MAC around each frame. See docs/specification/trust.md.
 
 `identity` signs each frame with the sender's own key, so no robot can impersonate another. `group` uses keyed BLAKE2b
 with a shared key. It is about twenty times cheaper and meant for large simulations, but any member, including a

@@ -1,4 +1,4 @@
-"""Distributed convex optimisation: robots minimise the sum of their private costs. See docs/optimization.md."""
+"""Distributed convex optimisation: robots minimise the sum of their private costs."""
 
 from swarm_consensus.optimization.charging import Charging
 from swarm_consensus.optimization.checks import OptimizationError

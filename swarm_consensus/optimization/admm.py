@@ -24,7 +24,7 @@ This holds for any initial state and needs no invariant across robots, so:
 **Delay** makes this an asynchronous iteration of a nonexpansive operator. It converges for delays of up to T rounds if
 alpha is small enough, of order 1/T in the worst case. In the tests, 1/2 tolerates delays of up to 5 rounds.
 
-It is not Byzantine-resilient: false offers act like an arbitrary extra term. See docs/optimization.md.
+It is not Byzantine-resilient: false offers act like an arbitrary extra term. See docs/specification/optimization.md.
 
 References
 ----------

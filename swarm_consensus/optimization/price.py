@@ -15,7 +15,7 @@ Costs, limits and demands are never transmitted.
 units and rejects the problem. On robots, a slack unit for unserved demand (linear cost at the maximum price) keeps
 every problem feasible and reports the shortfall.
 
-A Byzantine robot can move the price (docs/optimization.md), but no unit ever leaves its own limits.
+A Byzantine robot can move the price (docs/specification/optimization.md), but no unit ever leaves its own limits.
 """
 
 from __future__ import annotations

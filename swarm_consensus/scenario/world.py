@@ -211,7 +211,7 @@ class Gust(Strict, frozen=True):
 
 
 class Control(Strict, frozen=True):
-    """Control parameters. docs/guarantees.md gives the reasons for the defaults."""
+    """Control parameters. docs/specification/guarantees.md gives the reasons for the defaults."""
 
     starts: Literal["file", "anywhere"] = "file"  # anywhere: robots start where they are, and the fleet may change
     rate_hz: Annotated[int, Meta(ge=5, le=100)] = 20  # ticks per second; a divisor of 240
@@ -238,7 +238,7 @@ class Battery(Strict, frozen=True):
 
 
 class Security(Strict, frozen=True):
-    """Authentication of frames; see docs/trust.md."""
+    """Authentication of frames; see docs/specification/trust.md."""
 
     seal: Literal["identity", "group", "none"] = "identity"  # a signature per robot, a shared group key, or none
 

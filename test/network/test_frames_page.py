@@ -1,4 +1,4 @@
-"""docs/frames.md lists real frames byte for byte, and names every cause of dropping."""
+"""docs/specification/frames.md lists real frames byte for byte, and names every cause of dropping."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from swarm_consensus.systems.estimates.quantities import ValueEntry, write
 from swarm_consensus.systems.shared_log import queries as asking
 from swarm_consensus.systems.shared_log.queries import Entries, Known, LogQuestion, pack_page, pack_question
 
-PAGE = (Path(__file__).parents[2] / "docs" / "frames.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[2] / "docs/specification/frames.md").read_text(encoding="utf-8")
 NEWS = Sightings((Sighting(robot=4, tick=1190, x=-2.0, y=0.5, z=0.0625),))
 FRAME = Frame(
     sender=3,
@@ -90,7 +90,9 @@ def numbered(parts: list[tuple[bytes, str]]) -> str:
 def test_the_page_lists_a_real_frame_byte_for_byte() -> None:
     assert b"".join(part for part, _ in annotated(FRAME)) == encode(FRAME)
     assert messages_of(decode(encode(FRAME))) == (NEWS,)
-    assert numbered(annotated(FRAME)) in PAGE, f"docs/frames.md should show:\n{numbered(annotated(FRAME))}"
+    assert numbered(annotated(FRAME)) in PAGE, (
+        f"docs/specification/frames.md should show:\n{numbered(annotated(FRAME))}"
+    )
 
 
 def test_the_page_lists_the_same_frame_in_format_2() -> None:
@@ -108,7 +110,7 @@ def test_the_page_lists_the_same_frame_in_format_2() -> None:
     ]
     fields = [(bytes.fromhex(text), meaning) for text, meaning in parts]
     assert b"".join(part for part, _ in fields) == encode(FRAME, COMPACT)
-    assert numbered(fields) in PAGE, f"docs/frames.md should show:\n{numbered(fields)}"
+    assert numbered(fields) in PAGE, f"docs/specification/frames.md should show:\n{numbered(fields)}"
 
 
 def test_the_page_lists_a_real_message_of_values_byte_for_byte() -> None:
@@ -127,7 +129,7 @@ def test_the_page_lists_a_real_message_of_values_byte_for_byte() -> None:
     ]
     assert b"".join(part for part, _ in parts) == bytes(packed(Values((write(told),))))
     listing = numbered(parts)
-    assert listing in PAGE, f"docs/frames.md should show:\n{listing}"
+    assert listing in PAGE, f"docs/specification/frames.md should show:\n{listing}"
 
 
 def test_the_page_lists_a_real_question_and_a_real_page_of_a_log_byte_for_byte() -> None:
@@ -143,7 +145,7 @@ def test_the_page_lists_a_real_question_and_a_real_page_of_a_log_byte_for_byte()
         (pack(question.place), f"from entry {question.place} on"),
     ]
     assert b"".join(part for part, _ in parts) == pack_question(question)
-    assert numbered(parts) in PAGE, f"docs/frames.md should show:\n{numbered(parts)}"
+    assert numbered(parts) in PAGE, f"docs/specification/frames.md should show:\n{numbered(parts)}"
 
     known = Known(term=3, leader=0, applied=40, commit=40, last=41)
     told = asking.LogPage(question.number, 1, known, Entries(previous=3, entries=(Entry(3, COMMAND, b"tea"),)))
@@ -166,7 +168,7 @@ def test_the_page_lists_a_real_question_and_a_real_page_of_a_log_byte_for_byte()
         (pack(b"tea"), "its 3 bytes"),
     ]
     assert b"".join(part for part, _ in parts) == pack_page(told, None, b"")
-    assert numbered(parts) in PAGE, f"docs/frames.md should show:\n{numbered(parts)}"
+    assert numbered(parts) in PAGE, f"docs/specification/frames.md should show:\n{numbered(parts)}"
 
 
 def test_the_page_names_every_cause_and_counter() -> None:

@@ -182,7 +182,7 @@ def test_without_a_mutant_the_same_is_safe() -> None:
 
 
 def test_a_byzantine_lender_can_overload_the_source() -> None:
-    # documented in docs/optimization.md: promises are not checked against the lender's share
+    # documented in docs/specification/optimization.md: promises are not checked against the lender's share
     purse = Purse(0, 3.0, SPAN)
     lie = Loans((0,), np.array([50.0], dtype="<f4").tobytes(), ((1.0, 10),))
     purse.hear(1, 0, lie)

@@ -1,4 +1,4 @@
-"""The code blocks of docs/optimization.md run in order and print what the page shows."""
+"""The code blocks of docs/specification/optimization.md run in order and print what the page shows."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-PAGE = (Path(__file__).parents[2] / "docs" / "optimization.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[2] / "docs/specification/optimization.md").read_text(encoding="utf-8")
 BLOCKS = re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)
 PRINTED = [
     "[2.5] [3.]\n",
@@ -26,7 +26,7 @@ def test_examples_print_the_documented_output(capsys: pytest.CaptureFixture[str]
     assert len(BLOCKS) == len(PRINTED)
     names: dict[str, object] = {}
     for block, wanted in zip(BLOCKS, PRINTED, strict=True):
-        exec(compile(block, "docs/optimization.md", "exec"), names)
+        exec(compile(block, "docs/specification/optimization.md", "exec"), names)
         output = capsys.readouterr().out
         if wanted is not None:
             assert output == wanted

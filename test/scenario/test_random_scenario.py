@@ -1,4 +1,4 @@
-"""Random scenarios cover the parameter ranges that docs/guarantees.md states."""
+"""Random scenarios cover the parameter ranges that docs/specification/guarantees.md states."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Runs with rigid-body physics satisfy assumption A1 of docs/guarantees.md and the expectations of their worlds.
+"""Runs with rigid-body physics satisfy assumption A1 and the expectations of their worlds.
 
 A1: each vehicle stays within its tracking error bound (`reach`) of its setpoint.
 """

@@ -1,6 +1,6 @@
 """An autopilot in its own simulator (SITL), observed on a MAVLink link that the driver does not use.
 
-docs/flight-tests.md describes the variables that name the programs, and the hook that lockstep needs.
+docs/specification/flight-tests.md describes the variables that name the programs, and the hook that lockstep needs.
 """
 
 from __future__ import annotations
@@ -324,5 +324,5 @@ def crossing(count: int, **vehicle: Any) -> dict[str, Any]:
 def named(variable: str) -> str:
     """Return the path in an environment variable, or exit if it is not set."""
     if not os.environ.get(variable):
-        sys.exit(f"{variable} is not set: see docs/flight-tests.md")
+        sys.exit(f"{variable} is not set: see docs/specification/flight-tests.md")
     return str(Path(os.environ[variable]).resolve())

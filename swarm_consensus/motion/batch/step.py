@@ -1,7 +1,7 @@
 """One step of a whole swarm with perfect information: neighbour search, flocking and the safety filter.
 
 The controller is that of the `flocking` behaviour and the constraints are those of `separation` and `links`. The only
-uncertainty is the other robot's motion within the period, rho = V T. Guarantees S1 and S2 of docs/guarantees.md
+uncertainty is the other robot's motion within the period, rho = V T. Guarantees S1 and S2 of the specification
 therefore hold for the setpoints: pairs that start at least S apart stay so, and links that start within R are kept.
 """
 

@@ -54,7 +54,7 @@ class Tile:
 
 
 def pack(cells: Cells, ages: Ticks) -> bytes:
-    """Compress a tile, given the ticks since each cell was observed. docs/frames.md has the format."""
+    """Compress a tile, given the ticks since each cell was observed. docs/specification/frames.md has the format."""
     rows = cells.copy()
     rows[1:] ^= cells[:-1]
     youngest = np.where(cells == UNKNOWN, _AGES[-1], ages).reshape(_BLOCKS, BLOCK, _BLOCKS, BLOCK).min(axis=(1, 3))

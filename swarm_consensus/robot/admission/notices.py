@@ -1,4 +1,4 @@
-"""Notices: packets from the holder of the fleet key that change the fleet. docs/frames.md has the format."""
+"""Notices: packets from the holder of the fleet key that change the fleet. See docs/specification/frames.md."""
 
 from __future__ import annotations
 

@@ -6,7 +6,7 @@ Names are relative to the namespace ``/<robot>``.
 in ``odom``             nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in body frame
 in ``/tf``              tf2_msgs/TFMessage                 and ``/tf_static``; only if an input is in another frame
 in ``scan``             sensor_msgs/LaserScan              or PointCloud2; ``scan_2``, ... for further scanners
-in ``rx``               std_msgs/UInt8MultiArray           one frame, or a bundle of frames (docs/frames.md)
+in ``rx``               std_msgs/UInt8MultiArray           one frame or a bundle of them (docs/specification/frames.md)
 in ``readings``         std_msgs/Float64MultiArray         sensor readings in their own units, if there are sensors
 in ``battery``          sensor_msgs/BatteryState           ``percentage`` from 0 to 1, if there is a battery
 in ``vehicle``          diagnostic_msgs/DiagnosticStatus   OK if the vehicle follows commands, otherwise the reason
@@ -14,7 +14,7 @@ in ``cmd_vel_in``       geometry_msgs/Twist, TwistStamped  the user's velocity, 
 in ``plan``             nav_msgs/Path                      likewise: the user's path, m; see `external_inputs`
 in ``goal_pose``        geometry_msgs/PoseStamped          likewise: a goal, also as the action ``navigate_to_pose``
 in ``asked``            std_msgs/UInt8MultiArray           an operator's query of the replicated log, if there is one
-out ``told``            std_msgs/UInt8MultiArray           one page of the log per query (docs/frames.md)
+out ``told``            std_msgs/UInt8MultiArray           one page of the log per query (docs/specification/frames.md)
 in, out ``task/*``      std_msgs/String                    and other text topics of the world's systems (docs/ros.md)
 out ``cmd_vel``         geometry_msgs/TwistStamped, Twist  m/s forward, left, up; rad/s
 out ``tx``              std_msgs/UInt8MultiArray           one frame per tick

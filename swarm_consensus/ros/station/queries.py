@@ -2,7 +2,7 @@
 
 ==============================  =========================  ===================================================
 out ``/<robot>/asked``          std_msgs/UInt8MultiArray   a query, repeated until it is answered
-in ``/<robot>/told``            std_msgs/UInt8MultiArray   pages of the log or journal (docs/frames.md)
+in ``/<robot>/told``            std_msgs/UInt8MultiArray   pages of the log or journal (docs/specification/frames.md)
 ==============================  =========================  ===================================================
 """
 

@@ -1,7 +1,7 @@
 """Semantic validation of a scenario. Each problem is a sentence with the numbers that show it.
 
 A sentence begins with the path of its field, as in ``robots[2].speed_m_s is 9, ...``. A scenario that passes starts
-inside the invariant set of docs/guarantees.md, so the guarantees hold from the first tick.
+inside the invariant set of docs/specification/guarantees.md, so the guarantees hold from the first tick.
 """
 
 from collections.abc import Callable, Iterator

@@ -1,4 +1,4 @@
-"""The packets between ground stations and robots, and the signatures of reports. docs/frames.md has the wire format.
+"""The packets between ground stations and robots, and the signatures of reports. See docs/specification/frames.md.
 
 A station broadcasts a call, which robots repeat. Reports travel back in parts, each signed by its author. Calls and
 acknowledgements are not signed, since a read-only station has no private key.

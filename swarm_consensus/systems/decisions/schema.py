@@ -8,7 +8,7 @@ from swarm_consensus.scenario import Point, Positive, Strict
 
 
 class DecisionSpec(Strict, frozen=True):
-    """A decision on which honest robots agree despite compromised ones; see docs/trust.md."""
+    """A decision on which honest robots agree despite compromised ones; see docs/specification/trust.md."""
 
     name: str
     about: Literal["meeting_point", "mission"]  # a meeting point, or commit or abort

@@ -1,4 +1,4 @@
-"""Wire format for querying a running robot's log, snapshot and journal page by page; see docs/frames.md.
+"""Wire format for querying a running robot's log, snapshot and journal page by page; see docs/specification/frames.md.
 
 A request names a position, and the reply is a page with as much data from there as fits into one message. The server is
 stateless, so requests and replies may be lost, duplicated or reordered.

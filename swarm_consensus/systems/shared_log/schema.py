@@ -40,7 +40,7 @@ class Permits(Strict, frozen=True):
 
 
 class Agreement(Strict, frozen=True):
-    """The replicated log (Raft) and its state machines; see docs/agreement.md."""
+    """The replicated log (Raft) and its state machines; see docs/specification/agreement.md."""
 
     voters: list[str] | None = None  # 1 to 7 robots, by name or group; None: the first five, three or one
     election_s: Positive = 1.5  # election timeout

@@ -1,4 +1,4 @@
-"""The messages of the shared map. docs/frames.md describes them.
+"""The messages of the shared map. docs/specification/frames.md describes them.
 
 A tile's *version* is the tick of its publication, counted from its author's start.
 """

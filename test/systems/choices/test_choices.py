@@ -208,7 +208,7 @@ def test_power_goes_where_it_is_worth_most_and_no_further() -> None:
 
 
 def test_a_liar_draws_all_to_its_own_speed_within_the_limits_of_each() -> None:
-    # the limit that docs/optimization.md names: offers are not trimmed
+    # the limit that docs/specification/optimization.md names: offers are not trimmed
     swarm = Swarm(policy)
 
     def insisting(sender: int, message: Choices) -> Choices:
