@@ -108,6 +108,7 @@ nav:
       - report.md
       - glossary.md
   - Protocols:
+      - specification/ros-interface.md
       - specification/frames.md
       - specification/agreement.md
       - specification/trust.md
