@@ -45,6 +45,7 @@ MOVED = {
     "robot.folder_disk": "agreement.folder_disk",
     "member": "agreement.member",
     "maps": "scenario.maps",
+    **{f"scenario.reading.{name}": f"scenario.syntax.{name}" for name in ("degrees", "form", "text")},
     "api": "run.api",
     "rl": "run.rl",
     "console": "station.console",

@@ -323,6 +323,7 @@ def _check(args: argparse.Namespace) -> int:
 
 def _import(args: argparse.Namespace) -> int:
     from swarm_consensus.scenario.maps.worlds import imported, origin_at  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.loading import parse  # noqa: PLC0415
 
     out = None if args.out is None else Path(args.out)
     if out is not None and out.exists():
@@ -331,6 +332,7 @@ def _import(args: argparse.Namespace) -> int:
     inside = None if args.inside is None else (args.inside[0], args.inside[1])
     masks = [Path(mask) for mask in args.keep_out]
     text, notes = imported(Path(args.map), args.tolerance, origin, inside, masks, out, args.swath)
+    parse(text, args.map)
     sys.stderr.writelines(f"swarm: note: {note}\n" for note in notes)
     if out is None:
         sys.stdout.write(text)

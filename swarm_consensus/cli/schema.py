@@ -9,8 +9,8 @@ from typing import Any
 import msgspec
 
 from swarm_consensus.scenario import DECLARED, Scenario
-from swarm_consensus.scenario.reading.degrees import DegreesPoint, has_places
-from swarm_consensus.scenario.reading.form import form_of
+from swarm_consensus.scenario.syntax.degrees import DegreesPoint, has_places
+from swarm_consensus.scenario.syntax.form import form_of
 
 _FIELD = re.compile(r"^ {4}(\w+): [^#\n]*  # (.+)$", re.MULTILINE)
 _IN_DEGREES = {"$ref": f"#/$defs/{DegreesPoint.__name__}"}
@@ -35,6 +35,8 @@ def schema() -> dict[str, Any]:
     # Users' systems may add top-level keys, which only `swarm check` can validate.
     top = found["$defs"][Scenario.__name__]
     del top["additionalProperties"]
+    top["required"].remove("bounds_m")
+    top["anyOf"] = [{"required": ["bounds_m"]}, {"required": ["map"]}]
     top |= {"if": {"required": ["systems"]}, "else": {"propertyNames": {"enum": list(top["properties"])}}}
     return {"$schema": _WORLD, "title": "World file of swarm_consensus", **found}
 

@@ -64,7 +64,7 @@ def _world(name: str) -> Scenario:
 def _contents(args: argparse.Namespace) -> dict[str, Any]:
     """Return the tasks as the user has written them, by their path in a message."""
     from swarm_consensus.scenario.limits import read_text
-    from swarm_consensus.scenario.reading.text import read
+    from swarm_consensus.scenario.syntax.text import read
 
     given = {key: value for key in ("name", "stops", "priority", "robots") if (value := vars(args)[key]) is not None}
     if bool(given) == (args.file is not None):

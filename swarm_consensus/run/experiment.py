@@ -33,7 +33,7 @@ from swarm_consensus.scenario.placement import PlacedRobot, place, require_start
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.refit import with_duration, with_robots, with_vehicle
-from swarm_consensus.scenario.reading.text import write
+from swarm_consensus.scenario.syntax.text import write
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.world import World

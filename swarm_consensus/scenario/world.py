@@ -32,6 +32,25 @@ class Obstacle(Strict, frozen=True):
     uncompared = "known from_s until_s"
 
 
+class MapFile(Strict, frozen=True):
+    """A map that gives the world its geofence, obstacles, origin and floor plan."""
+
+    file: str  # any file that `swarm import` reads, relative to the world file
+    inside_m: tuple[Number, Number] | None = None  # a point in the free area to use; None: the largest area
+    known: bool = True  # false: the map's walls are in the simulated world, but robots must discover them
+    tolerance_m: Annotated[float, Meta(ge=0.001, le=100.0)] = 0.1  # by which simplification may thicken a wall
+    keep_out: list[str] = []  # YAML files of Nav2 keep-out masks
+
+
+class IncludedMap(Strict, frozen=True):
+    """The map whose geometry a world contains. The program writes this section into its copies of a world file."""
+
+    file: str  # as the original world file names it
+    digest: str  # of the geometry; robots compare it
+    obstacles: tuple[Commits, Commits]  # index of the map's first obstacle, and of the first one after its last
+    notes: list[str] = []  # what was left out of the map, or assumed
+
+
 def is_temporary(obstacle: Obstacle) -> bool:
     """Return whether an obstacle is put down or taken away during the run."""
     return obstacle.from_s > 0.0 or obstacle.until_s is not None
@@ -402,6 +421,8 @@ class Scenario(Strict, frozen=True):
     description: str = ""
     altitude_m: tuple[Number, Number] = (0.3, 3.0)  # band for the centres of multirotors
     origin: Origin | None = None  # geodetic position of the world frame
+    map: MapFile | str | None = None  # a map file, in place of bounds_m and in addition to obstacles
+    included_map: IncludedMap | None = None  # replaces `map` in fleet folders, run folders and flight records
     floor_plan: str = ""  # YAML file of a Nav2 map, which the console shows as its background; robots never read it
     obstacles: list[Obstacle] = []
     parking_m: list[list[Point]] = []  # polygons in which switched-off robots stand, with `control.starts: anywhere`
@@ -438,7 +459,7 @@ class Scenario(Strict, frozen=True):
     # Robots with different `security` cannot read each other's frames, and the node's parameter `seal` overrides it.
     uncompared = (
         "file_version name description duration_s expect pedestrians faults gusts sortie lies commands attackers "
-        "mission tasks external systems shared_map bundle battery security notices floor_plan"
+        "mission tasks external systems shared_map bundle battery security notices floor_plan included_map"
     )
 
     def __post_init__(self) -> None:

@@ -8,8 +8,8 @@ import pytest
 import yaml
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.reading.degrees import InMetres
 from swarm_consensus.scenario.reading.loading import dump, parse
+from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin
 
 ORIGIN = {"latitude_deg": 52.0, "longitude_deg": 4.0, "altitude_m": 3.0}

@@ -14,9 +14,9 @@ from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.models import model_of, speed_of_rest
 from swarm_consensus.scenario.placement import separation
 from swarm_consensus.scenario.reading.find import find_world, load
-from swarm_consensus.scenario.reading.form import form_of
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.refit import ENDS, KEPT, TIMES, grown, with_vehicle
+from swarm_consensus.scenario.syntax.form import form_of
 
 WORLDS = [path.stem for path in sorted(find_world("swap").parent.glob("*.yaml"))]
 LARGE = {"multirotor": "copter_450", "rover": "outdoor_rover"}

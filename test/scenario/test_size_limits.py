@@ -7,9 +7,9 @@ import yaml
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import limits
-from swarm_consensus.scenario.reading import text
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.scenario.syntax import text
 
 WORLD = """\
 file_version: 1

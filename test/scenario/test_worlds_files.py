@@ -16,9 +16,9 @@ from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.scenario import DECLARED, Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import as_placed, place, separation
-from swarm_consensus.scenario.reading.form import form_of
 from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.reading.refit import with_robots
+from swarm_consensus.scenario.syntax.form import form_of
 
 ROOT = Path(__file__).parents[2]
 WORLDS = sorted((ROOT / "worlds").glob("*.yaml"))

@@ -33,7 +33,7 @@ from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.reading.text import write
+from swarm_consensus.scenario.syntax.text import write
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.world import Contact, Truth
 from swarm_consensus.systems.operators.orders import packet_of

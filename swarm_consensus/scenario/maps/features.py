@@ -10,8 +10,8 @@ from typing import Any, Literal, NamedTuple
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.maps.limits import CORNERS, SHAPES, at_most
-from swarm_consensus.scenario.reading.degrees import FARTHEST
-from swarm_consensus.scenario.reading.form import spell
+from swarm_consensus.scenario.syntax.degrees import FARTHEST
+from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.vehicles import Origin
 
 Degrees = tuple[float, float]  # latitude and longitude

@@ -13,7 +13,7 @@ from msgspec import Meta, inspect
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.maps.features import Features, Role
 from swarm_consensus.scenario.maps.limits import CORNERS, SHAPES, at_most
-from swarm_consensus.scenario.reading.form import problems, spell
+from swarm_consensus.scenario.syntax.form import problems, spell
 from swarm_consensus.scenario.vehicles import Origin
 
 _NUMBER = r"[-+]?\d+(?:[.,]\d+)?"

@@ -17,8 +17,8 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.maps.features import Features
 from swarm_consensus.scenario.maps.fences import POINT_LIST, read_plan, read_points, read_waypoints
 from swarm_consensus.scenario.maps.limits import CONTAINERS, CORNERS, DEPTH, SHAPES, at_most, read_bounded
-from swarm_consensus.scenario.reading.form import spell
-from swarm_consensus.scenario.reading.text import read
+from swarm_consensus.scenario.syntax.form import spell
+from swarm_consensus.scenario.syntax.text import read
 
 _HOLDERS = {"FeatureCollection": "features", "GeometryCollection": "geometries"}
 _SHAPES = ("Point", "LineString", "Polygon")

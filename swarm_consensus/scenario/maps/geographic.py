@@ -25,7 +25,7 @@ from swarm_consensus.scenario.maps.outlines import (
     polygons_of,
     shrunk,
 )
-from swarm_consensus.scenario.reading.degrees import FARTHEST
+from swarm_consensus.scenario.syntax.degrees import FARTHEST
 from swarm_consensus.scenario.vehicles import Origin
 
 AROUND = 10.0  # m, between the shapes and the geofence, if the map has none

@@ -21,7 +21,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.basics import Number, Share
 from swarm_consensus.scenario.maps.limits import CORNERS, PIXELS, SHAPES, at_most
-from swarm_consensus.scenario.reading.form import problems, spell
+from swarm_consensus.scenario.syntax.form import problems, spell
 
 Mask = NDArray[np.bool_]
 _Rule = Callable[[Array, Array | float], tuple[Mask, dict[str, Mask]]]  # `_free` or `_forbidden`

@@ -14,7 +14,7 @@ import shapely
 from msgspec import inspect
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario import Expect, Obstacle, Radio, Robot, Scenario, Spawn
+from swarm_consensus.scenario import Expect, MapFile, Obstacle, Radio, Robot, Scenario, Spawn
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.limits import CORNERS, OBSTACLES
 from swarm_consensus.scenario.maps import surveys
@@ -37,9 +37,8 @@ from swarm_consensus.scenario.maps.outlines import (
     widest,
     without_holes,
 )
-from swarm_consensus.scenario.reading.form import problems
-from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.scenario.reading.text import write
+from swarm_consensus.scenario.syntax.form import problems
+from swarm_consensus.scenario.syntax.text import write
 from swarm_consensus.scenario.vehicles import Origin
 
 ROOMY = 1.2  # m, free radius that a group of rovers needs; with less, one rover is placed
@@ -86,10 +85,11 @@ def imported(
     if inside is not None and not all(abs(number) <= LARGEST for number in inside):
         raise InputError([f"--inside {inside[0]:g} {inside[1]:g}: must be two numbers within ±{LARGEST:,.0f}"])
     site = _site(path, tolerance, origin, inside, keep_out, swath)
-    obstacles = [obstacle for barrier in site.barriers for obstacle in _obstacles(barrier)]
-    corners = len(site.fence.exterior.coords) + sum(len(obstacle.polygon_m) for obstacle in obstacles)
-    at_most(len(obstacles), OBSTACLES, "obstacles", path)
-    at_most(corners, CORNERS, "corners after simplification", path, "raise --tolerance, or cut the map to your site")
+    if site.is_image and (origin is not None or swath):
+        raise InputError(
+            [f"{path}: {'--swath' if swath else '--origin'} is for maps in degrees, and this is a floor plan in metres"]
+        )
+    bounds, obstacles = _geometry(site, path)
     free = polygons_of(site.fence.difference(shapely.union_all([barrier.shape for barrier in site.barriers])))
     if not free:
         raise InputError([f"{path}: obstacles and zones cover the whole geofence"])
@@ -104,7 +104,7 @@ def imported(
     scenario = Scenario(
         file_version=1,
         name=re.sub(r"\W+", "_", path.stem).strip("_") or "site",
-        bounds_m=_corners(polygons_of(shapely.set_precision(site.fence, GRID))[0]),
+        bounds_m=bounds,
         obstacles=obstacles,
         radio=Radio(range_m=20.0),
         robots=[_robots(start, site.inside, path)],
@@ -117,9 +117,27 @@ def imported(
     if site.fields:
         near = site.inside or site.fields[0].shape.exterior.coords[0]
         content |= {"robots": [_drones(start, near, path)], **surveys.survey_sections(site.fields, site.fence, notes)}
-    text = write(content)
-    parse(text, str(path))
-    return text, tuple(notes)
+    return write(content), tuple(notes)
+
+
+def map_sections(spec: MapFile, paths: Sequence[Path], origin: Origin | None) -> tuple[dict[str, Any], list[str]]:
+    """Return the keys that a map gives to a world file, and notes. `paths` are the map and then its masks."""
+    site = _site(paths[0], spec.tolerance_m, origin, spec.inside_m, paths[1:], None)
+    bounds, obstacles = _geometry(site, paths[0])
+    obstacles = [msgspec.structs.replace(each, known=spec.known or each.keep_out) for each in obstacles]
+    sections = {"bounds_m": bounds, "obstacles": obstacles, "origin": site.origin}
+    sections["floor_plan"] = str(paths[0].absolute()) * site.is_image
+    unused = ["its surveys are left out; `swarm import` makes tasks of them"] * bool(site.fields)
+    return msgspec.to_builtins(sections), [*site.notes, *unused]
+
+
+def _geometry(site: Outline, path: Path) -> tuple[list[list[float]], list[Obstacle]]:
+    """Return the geofence and the obstacles of a site as a world file has them."""
+    obstacles = [obstacle for barrier in site.barriers for obstacle in _obstacles(barrier)]
+    corners = len(site.fence.exterior.coords) + sum(len(obstacle.polygon_m) for obstacle in obstacles)
+    at_most(len(obstacles), OBSTACLES, "obstacles", path)
+    at_most(corners, CORNERS, "corners after simplification", path, "raise --tolerance, or cut the map to your site")
+    return _corners(polygons_of(shapely.set_precision(site.fence, GRID))[0]), obstacles
 
 
 def origin_at(latitude: float, longitude: float) -> Origin:
@@ -144,10 +162,6 @@ def _site(
         if masks:
             raise InputError([f"{path}: --keep-out is for Nav2 maps, and this is a map in degrees"])
         return geographic(content, tolerance, origin, inside, swath)
-    if origin is not None or swath:
-        raise InputError(
-            [f"{path}: {'--swath' if swath else '--origin'} is for maps in degrees, and this is a floor plan in metres"]
-        )
     return floor_plan(read_cells(content, path), [_mask(mask) for mask in masks], path, tolerance, inside)
 
 
@@ -224,8 +238,8 @@ def floor_plan(free: Cells, masks: Sequence[Cells], path: Path, tolerance: float
         note = "the largest free area reaches the image's border all around, so it includes any building's outside"
         if any(area.area >= _ROOM and shapely.contains_xy(area, 0.0, 0.0) for area in free.areas):
             inside = (0.0, 0.0)
-            note += "; the rovers start near [0, 0], where mapping starts"
-        notes.append(f"{note}; to start elsewhere, pass --inside X Y")
+            note += "; the area at [0, 0], where mapping starts, is used"
+        notes.append(f"{note}; to use another area, pass --inside X Y")
     area, others = chosen(free.areas, inside)
     if inside is not None and not shapely.intersects_xy(area, *inside):
         x, y = shapely.shortest_line(area, shapely.Point(inside)).coords[0]

@@ -1,1 +1,1 @@
-"""Parsing and validation of world files."""
+"""Finding, loading and adapting world files."""

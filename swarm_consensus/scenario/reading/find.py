@@ -57,10 +57,10 @@ def load(path: str | Path, judged: bool = True) -> Scenario:
     path = Path(path)
     if not _is_file(path):
         raise InputError([_unreadable(path)])
-    scenario = parse(read_text(path), str(path), judged)
+    folder = Path(os.path.realpath(path)).parent if path.is_file() else Path()  # a pipe is in no folder
+    scenario = parse(read_text(path), str(path), judged, folder)
     if not scenario.floor_plan:
         return scenario
-    folder = os.path.dirname(os.path.realpath(path))
     return structs.replace(scenario, floor_plan=os.path.normpath(os.path.join(folder, scenario.floor_plan)))
 
 

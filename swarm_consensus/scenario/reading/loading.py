@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import msgspec
@@ -14,9 +15,10 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.limits import PROBLEMS, shortened
 from swarm_consensus.scenario.partly import path_of, without
-from swarm_consensus.scenario.reading.degrees import InMetres
-from swarm_consensus.scenario.reading.form import form_problems, problems, spell, valid_part
-from swarm_consensus.scenario.reading.text import line_of, read, write
+from swarm_consensus.scenario.reading.inclusion import with_map
+from swarm_consensus.scenario.syntax.degrees import InMetres
+from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
+from swarm_consensus.scenario.syntax.text import line_of, read, write
 from swarm_consensus.scenario.systems import system_type
 
 VERSION = 1
@@ -54,7 +56,7 @@ def _declared_keys(entry: Any) -> dict[str, Any]:
         return {}
 
 
-def parse(text: str, source: str, judged: bool = True) -> Scenario:
+def parse(text: str, source: str, judged: bool = True, folder: Path = Path()) -> Scenario:
     """Parse and validate a world file.
 
     Parameters
@@ -65,6 +67,8 @@ def parse(text: str, source: str, judged: bool = True) -> Scenario:
         File name for the messages.
     judged
         False ignores the section ``expect``, as on board a robot.
+    folder
+        Where the paths in ``map`` start.
 
     Raises
     ------
@@ -73,32 +77,44 @@ def parse(text: str, source: str, judged: bool = True) -> Scenario:
         problems (geometry, names, relations) that do not depend on an invalid field. Their number and length are
         bounded by `limits`.
     """
+    scenario, problems = examine(text, source, judged, folder)
+    if problems:
+        raise InputError(problems)
+    return scenario
+
+
+def examine(text: str, source: str, judged: bool = True, folder: Path = Path()) -> tuple[Scenario, list[str]]:
+    """Return the valid part of a world file (see `partly`), and its problems. The arguments are those of `parse`."""
     content, node = read(text, source)
     if not judged and isinstance(content, dict):
         content.pop("expect", None)
     if _other_version(content):
-        problems = [_version_problem(content)]
-    else:
-        content, problems = take_system_keys(content)
-        metres = InMetres(content)
-        problems += metres.problems + form_problems(metres.content)
-        if len(problems) > PROBLEMS:
-            raise _refusal(problems, source, node)
-        scenario = valid_part(metres.content) if problems else msgspec.convert(metres.content, Scenario)
-        for path in metres.unread:
-            scenario = without(scenario, path_of(path))
-        problems += map(metres.worded, check(scenario))
-        if not problems:
-            return scenario
-    raise _refusal(problems, source, node)
+        raise InputError(_located([_version_problem(content)], source, node))
+    content, problems = take_system_keys(content)
+    unread = []
+    if isinstance(content, dict) and (given := content.pop("map", None)) is not None:
+        try:
+            content = with_map(content, given, folder)
+        except InputError as error:
+            problems += error.problems
+            unread = [key for key in ("bounds_m", "origin") if key not in content]
+            content = {"bounds_m": []} | content
+    metres = InMetres(content, "origin" in unread)
+    problems += metres.problems + form_problems(metres.content)
+    if len(problems) > PROBLEMS:
+        raise InputError(_located(problems, source, node))
+    scenario = valid_part(metres.content) if problems else msgspec.convert(metres.content, Scenario)
+    for path in (*unread, *metres.unread):
+        scenario = without(scenario, path_of(path))
+    return scenario, _located([*problems, *map(metres.worded, check(scenario))], source, node)
 
 
-def _refusal(problems: list[str], source: str, node: yaml.Node | None) -> InputError:
+def _located(problems: list[str], source: str, node: yaml.Node | None) -> list[str]:
     listed = [(line_of(problem, node), shortened(problem)) for problem in problems[:PROBLEMS]]
     listed.sort(key=lambda pair: pair[0] or 0)
     if len(problems) > PROBLEMS:
         listed.append((None, f"there are more problems than the limit of {PROBLEMS} listed; repair these first"))
-    return InputError(f"{source}: {problem}{f' (line {line})' if line else ''}" for line, problem in listed)
+    return [f"{source}: {problem}{f' (line {line})' if line else ''}" for line, problem in listed]
 
 
 def dump(scenario: Scenario) -> str:

@@ -13,8 +13,8 @@ from swarm_consensus.robot.presets import presets
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.scenario.reading.text import read
 from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.station.fleet.folders import Made, with_robot, write_fleet
 from swarm_consensus.station.fleet.record import GROUND, KEYS, RECORD, WORLD, Record, read_record, write_record
 

@@ -24,8 +24,8 @@ from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import dump, parse
-from swarm_consensus.scenario.reading.text import read, write
 from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.syntax.text import read, write
 from swarm_consensus.station.fleet.additions import added_names, additions_of
 from swarm_consensus.station.fleet.record import (
     GROUND,
@@ -140,7 +140,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     path = find_world(world)
     scenario = load(path)
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])
-    whole = all(entry.group is None for entry in scenario.robots)
+    whole = all(entry.group is None for entry in scenario.robots) and scenario.included_map is None
     text = read_text(path) if whole else dump(as_placed(scenario, robots))
     _writable(out)
     before, notes = read_record(out), list(takeoff_warnings(scenario, deployed=True))

@@ -256,7 +256,8 @@ def settings_digest(scenario: Scenario) -> str:
     """Return a digest of all that robots read from a world file. Comments and added robots do not change it."""
     founders = [entry for entry in scenario.robots if not entry.added]
     # the fingerprint covers the founders' vehicles, and the parameter `seal` overrides `security`
-    return digest(dump(structs.replace(scenario, robots=founders, vehicles={}, security=None, floor_plan="")).encode())
+    compared = structs.replace(scenario, robots=founders, vehicles={}, security=None, floor_plan="", included_map=None)
+    return digest(dump(compared).encode())
 
 
 def digest(data: bytes) -> str:

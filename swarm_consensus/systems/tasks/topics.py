@@ -14,7 +14,7 @@ from swarm_consensus.robot.plugins.component import Subscriber
 from swarm_consensus.scenario import Point, Strict
 from swarm_consensus.scenario.checks.fields import point_problems
 from swarm_consensus.scenario.limits import shortened
-from swarm_consensus.scenario.reading.form import problems
+from swarm_consensus.scenario.syntax.form import problems
 from swarm_consensus.systems.tasks.actions import TaskAction
 from swarm_consensus.systems.tasks.task import NAME
 

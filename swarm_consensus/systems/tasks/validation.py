@@ -24,10 +24,10 @@ from swarm_consensus.scenario.checks.paths import ObstacleIndex, SiteConfig, bey
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import cruise_altitude
-from swarm_consensus.scenario.reading.degrees import InMetres
-from swarm_consensus.scenario.reading.form import problems as form_problems
-from swarm_consensus.scenario.reading.form import spell
 from swarm_consensus.scenario.roster import is_external, is_listed, is_worker, names_of, robot_names
+from swarm_consensus.scenario.syntax.degrees import InMetres
+from swarm_consensus.scenario.syntax.form import problems as form_problems
+from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.world import top_of
 from swarm_consensus.systems.shared_log.schema import Agreement
 from swarm_consensus.systems.tasks.lanes import MOST_LANES, Lanes, best_angle, lane_count

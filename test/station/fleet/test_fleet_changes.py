@@ -19,8 +19,8 @@ from swarm_consensus.robot.messages import Odometry, Status, TickInput
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters, Seal, load_agent
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.reading.text import read
 from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.station.fleet import folders
 from swarm_consensus.station.fleet.changes import add, note_retired
 from swarm_consensus.station.fleet.check import check

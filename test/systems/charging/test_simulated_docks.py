@@ -17,7 +17,7 @@ from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.identities import devices_of
-from swarm_consensus.scenario.reading.form import form_problems
+from swarm_consensus.scenario.syntax.form import form_problems
 from swarm_consensus.systems.charging import device as docks
 from swarm_consensus.systems.charging.charging_task import TOPIC, Token, packed_token
 from swarm_consensus.systems.charging.configuration import claims_of, permits_of

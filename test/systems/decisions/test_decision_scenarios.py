@@ -14,7 +14,7 @@ from swarm_consensus.network.manifest import check as check_manifest
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.identities import simulated_key
-from swarm_consensus.scenario.reading.form import form_problems
+from swarm_consensus.scenario.syntax.form import form_problems
 from swarm_consensus.systems.decisions.captured import Traitor
 from swarm_consensus.systems.decisions.configuration import decisions_of, timing_of
 from swarm_consensus.systems.decisions.replicas import VotingReplica

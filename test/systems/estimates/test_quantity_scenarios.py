@@ -15,7 +15,7 @@ from swarm_consensus.network.frame import Frame, Sighting, Sightings, Values, de
 from swarm_consensus.scenario import PeakSpec, Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import place, start_links
-from swarm_consensus.scenario.reading.form import form_problems
+from swarm_consensus.scenario.syntax.form import form_problems
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.systems.estimates.configuration import inputs, quantities_of, strength
 from swarm_consensus.systems.estimates.device import Liars, QuantitySensors

@@ -10,7 +10,7 @@ import pytest
 from swarm_consensus.evaluation.weaker import weaker
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
-from swarm_consensus.scenario.reading.form import form_problems
+from swarm_consensus.scenario.syntax.form import form_problems
 from swarm_consensus.systems.shared_log.configuration import log_config_of
 
 

@@ -14,7 +14,7 @@ from msgspec import Meta, inspect
 
 from swarm_consensus.geodesy import GeoPlace, apart, from_origin
 from swarm_consensus.scenario.basics import Number, Strict
-from swarm_consensus.scenario.reading.form import form_of, problems
+from swarm_consensus.scenario.syntax.form import form_of, problems
 from swarm_consensus.scenario.vehicles import Origin
 
 FARTHEST = 50.0  # km from the origin, where the tangent plane is off by half a metre
@@ -35,14 +35,14 @@ class DegreesPoint(Strict, frozen=True):
 class InMetres:
     """Converts all positions in a world file's unvalidated content to metres."""
 
-    def __init__(self, content: Any) -> None:
+    def __init__(self, content: Any, origin_unknown: bool = False) -> None:
         given = content.get("origin") if isinstance(content, dict) else None
         sound = given is not None and next(problems(given, inspect.type_info(Origin), ""), None) is None
         origin = msgspec.convert(given, Origin) if sound else None
         self._origin = (
             None if origin is None else GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m)
         )
-        self._is_told = given is not None and not sound  # other checks report an invalid origin
+        self._is_told = origin_unknown or (given is not None and not sound)  # other checks report an invalid origin
         self._astray: list[str] = []
         self.problems: list[str] = []
         self.read: set[str] = set()  # paths of the points that were in degrees

@@ -1,0 +1,66 @@
+"""Replaces the key ``map`` of a world file by the geometry of that map.
+
+A parsed world therefore needs no other file: its copies in fleet folders, run folders and flight records are complete,
+and robots do not repeat a computation whose result depends on their version of GEOS.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from hashlib import blake2b
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from msgspec import inspect
+
+from swarm_consensus.errors import InputError, nearest
+from swarm_consensus.scenario import MapFile, Origin
+from swarm_consensus.scenario.syntax.form import problems, spell
+
+_OPTION = re.compile(r"(pass )?--(inside|tolerance|keep-out|origin)(?: ([-+.\de]+|X) ([-+.\de]+|Y)\b| LAT LON)?")
+_KEYS = {"inside": "map.inside_m", "tolerance": "map.tolerance_m", "keep-out": "map.keep_out", "origin": "origin"}
+
+
+def with_map(content: dict[str, Any], given: Any, folder: Path) -> dict[str, Any]:
+    """Return unvalidated content with the map `given`, whose paths start at `folder`; else raise `InputError`."""
+    given = given if isinstance(given, dict) else {"file": given}
+    found = [*problems(given, inspect.type_info(MapFile), "map")]
+    if content.get("included_map") is not None:
+        found.append("map is given, but this copy of a world already includes one; change the original world file")
+    if found:
+        raise InputError(found)
+    spec = msgspec.convert(given, MapFile)
+    files = {"map.file": spec.file} | {f"map.keep_out[{index}]": name for index, name in enumerate(spec.keep_out)}
+    paths = {key: folder / os.path.expanduser(name) for key, name in files.items()}
+    if found := [_missing(key, files[key], path) for key, path in paths.items() if not os.path.isfile(path)]:
+        raise InputError(found)
+    sound = next(problems(content.get("origin"), inspect.type_info(Origin), ""), None) is None
+    try:
+        from swarm_consensus.scenario.maps.worlds import map_sections  # noqa: PLC0415 - needs pillow
+
+        sections, notes = map_sections(spec, [*paths.values()], Origin(**content["origin"]) if sound else None)
+    except InputError as error:
+        raise InputError(f"map: {_in_keys(problem)}" for problem in error.problems) from None
+    except OSError as error:
+        raise InputError([f"map: {error.filename}: {str(error.strerror).lower()}"]) from None
+    except ModuleNotFoundError:
+        raise InputError(["map needs pillow, which is not installed; deploy with `swarm fleet make`"]) from None
+    own, walls = content.get("obstacles", []), sections.pop("obstacles")
+    digest = blake2b(msgspec.json.encode([sections["bounds_m"], walls]), digest_size=8).hexdigest()
+    if isinstance(own, list):  # they come first, so that messages count them as the file does
+        included = {"file": spec.file, "digest": digest, "obstacles": [len(own), len(own) + len(walls)]}
+        content = content | {"obstacles": own + walls, "included_map": included | {"notes": [*map(_in_keys, notes)]}}
+    return sections | content
+
+
+def _missing(key: str, name: str, path: Path) -> str:
+    beside = sorted(os.listdir(path.parent)) if os.path.isdir(path.parent) and os.access(path.parent, os.R_OK) else []
+    repair = "put the map there, or give its path relative to the world file"
+    return f"{key} is {spell(name)}, but there is no file {os.path.abspath(path)}; {repair}{nearest(path.name, beside)}"
+
+
+def _in_keys(sentence: str) -> str:
+    """Replace the options of ``swarm import`` in a sentence by the keys of a world file."""
+    return _OPTION.sub(lambda it: "set " * bool(it[1]) + _KEYS[it[2]] + f": [{it[3]}, {it[4]}]" * bool(it[3]), sentence)
