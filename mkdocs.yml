@@ -5,6 +5,7 @@ site_dir: build/site
 use_directory_urls: false
 exclude_docs: |
   hooks.py
+  key_reference.py
   __pycache__
 hooks: [docs/hooks.py]
 
@@ -109,6 +110,8 @@ nav:
       - glossary.md
   - Protocols:
       - specification/ros-interface.md
+      - specification/keys.md
+      - specification/verdict.md
       - specification/frames.md
       - specification/agreement.md
       - specification/trust.md

@@ -2,27 +2,27 @@
 
 import functools
 import re
+import runpy
 from pathlib import Path
-from typing import Any
 
-import msgspec
 import numpy as np
 import pytest
 import yaml
-from msgspec import inspect
 
+from swarm_consensus.cli.schema import schema
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.vehicle import VEHICLES
-from swarm_consensus.scenario import DECLARED, Scenario
+from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import as_placed, place, separation
 from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.reading.refit import with_robots
-from swarm_consensus.scenario.syntax.form import form_of
 
 ROOT = Path(__file__).parents[2]
 WORLDS = sorted((ROOT / "worlds").glob("*.yaml"))
 PAGE = (ROOT / "docs" / "worlds.md").read_text(encoding="utf-8")
+REFERENCE = (ROOT / "docs" / "specification" / "keys.md").read_text(encoding="utf-8")
+GENERATOR = runpy.run_path(str(ROOT / "docs" / "key_reference.py"))
 
 
 def read(path: Path) -> Scenario:
@@ -73,89 +73,8 @@ def test_the_demo_is_what_was_promised() -> None:
 # --- docs/worlds.md ---------------------------------------------------------------------------------------------------
 
 
-def sections() -> dict[str, list[list[str]]]:
-    """Rows of the field table under each heading of the third level."""
-    found: dict[str, list[list[str]]] = {}
-    for part in re.split(r"^### ", PAGE, flags=re.MULTILINE)[1:]:
-        heading = part.splitlines()[0].strip()
-        fields = part.split("\n## ")[0].splitlines()
-        found[heading] = [
-            [cell.strip() for cell in line.strip("|").split("|")] for line in fields if line.startswith("| `")
-        ]
-    return found
-
-
-def structs(kind: inspect.Type, path: str) -> dict[str, inspect.StructType]:
-    """Every struct of the scenario by its path, without indexes."""
-    match kind:
-        case inspect.StructType():
-            found = {path or "scenario": kind}
-            for field in kind.fields:
-                found |= structs(field.type, f"{path}.{field.name}" if path else field.name)
-            return found
-        case inspect.ListType(item_type=item):
-            return structs(item, path)
-        case inspect.DictType(value_type=member) if path == "vehicles":
-            return structs(member, path)
-        case inspect.UnionType(types=types):
-            return {key: value for member in types for key, value in structs(member, path).items()}
-    return {}
-
-
-STRUCTS = structs(inspect.type_info(form_of(dict.fromkeys(DECLARED, True))), "")
-
-
-def test_the_page_has_a_section_for_each_part_and_no_other() -> None:
-    assert sorted(sections()) == sorted(STRUCTS)
-
-
-def default_of(field: inspect.Field) -> str:
-    """The default as the page should spell it."""
-    if field.required:
-        return "required"
-    value: Any = field.default if field.default is not msgspec.NODEFAULT else field.default_factory()
-    match value:
-        case None:
-            return "none"
-        case msgspec.Struct():
-            return "`{}`"
-        case tuple():
-            return f"`{list(value)}`"
-        case str() if value:
-            return f"`{value}`"
-    return f"`{value!r}`"
-
-
-@pytest.mark.parametrize("path", STRUCTS)
-def test_the_page_lists_every_field_with_its_default_and_bound(path: str) -> None:
-    rows = {row[0].strip("`"): row[1:] for row in sections()[path]}
-    fields = {field.encode_name: field for field in STRUCTS[path].fields}
-    assert sorted(rows) == sorted(fields)
-    for name, field in fields.items():
-        default, bound, meaning = rows[name]
-        assert default == default_of(field), name
-        assert meaning, name
-        for words in bounds_of(field.type):
-            assert words in bound, (name, words)
-
-
-def bounds_of(kind: inspect.Type) -> list[str]:
-    """The words for the bounds of a field that must stand in its row."""
-    words: list[str] = []
-    match kind:
-        case inspect.UnionType(types=types):
-            words = [each for member in types for each in bounds_of(member)]
-        case inspect.LiteralType(values=values):
-            words = [str(value) for value in values]
-        case inspect.IntType(ge=low, le=high):
-            words = [f"{low} to {high:,}"]
-        case inspect.FloatType(ge=0, le=1):
-            words = ["0 to 1"]
-        case inspect.FloatType(gt=0):
-            words = ["above 0"]
-        case inspect.FloatType(ge=0):
-            words = ["at least 0"]
-    return words
+def test_the_key_reference_is_up_to_date() -> None:
+    assert GENERATOR["updated"](REFERENCE) == REFERENCE, "run `python docs/key_reference.py`"
 
 
 def test_the_page_names_the_worlds_that_ship() -> None:
@@ -167,7 +86,7 @@ def test_the_example_on_the_page_is_a_world() -> None:
     example = PAGE.split("```yaml\n")[1].split("```")[0]
     scenario = parse(example, "mine.yaml")
     place(scenario, np.random.default_rng(0))
-    assert set(yaml.safe_load(example)) >= {field.encode_name for field in STRUCTS["scenario"].fields if field.required}
+    assert set(yaml.safe_load(example)) >= set(schema()["$defs"]["Scenario"]["required"])
 
 
 def test_the_messages_on_the_page_are_the_real_ones() -> None:
@@ -180,7 +99,7 @@ def test_the_messages_on_the_page_are_the_real_ones() -> None:
 
 
 def test_the_vehicles_on_the_page_are_the_real_ones() -> None:
-    table = PAGE.split("## Built-in vehicles")[1]
+    table = REFERENCE.split("## Built-in vehicles")[1]
     for words, value in (
         ("radius", lambda model: model.radius),
         ("reach", lambda model: model.reach),

@@ -111,7 +111,7 @@ def _sensor_problems(path: str, entry: Robot, model: VehicleModel) -> Iterator[s
             f"{path}.sensors gives a position error of {error:.3g} m ({LIKELY:g} * drift_std_m + jump_m / 2 + "
             f"speed * delay_s), must be at most {SPARE * model.tracking:.3g} m, {SPARE:.0%} of the tracking_m "
             f"of a {entry.vehicle}; reduce these, or define a vehicle with a tracking_m of at least "
-            f"{error / SPARE:.3g} (docs/worlds.md#vehicles)"
+            f"{error / SPARE:.3g} (docs/specification/keys.md#vehicles)"
         )
 
 

@@ -267,7 +267,7 @@ def test_the_map_ends_at_the_present_positions_from_the_first_tick_on() -> None:
 
 
 def test_every_series_is_documented() -> None:
-    page = (Path(__file__).parents[3] / "docs" / "report.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[3] / "docs" / "specification" / "verdict.md").read_text(encoding="utf-8")
     documented = set(re.findall(r"`(\w+)`", page.partition("## Series")[2].partition("\n## ")[0]))
     names = set(sc.Simulation(small_world()).series())
     assert {name for name in names - documented if not name.startswith("active_")} == set()

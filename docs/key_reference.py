@@ -1,0 +1,122 @@
+"""Generate docs/specification/keys.md from the schema of world files: ``python docs/key_reference.py``.
+
+The heading, the first paragraph and the table of each section are generated. The notes that follow a table, and
+everything outside the chapter "Keys", are written by hand in the page itself and are kept.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+from typing import Any
+
+from swarm_consensus.cli.schema import schema
+from swarm_consensus.scenario.basics import LARGEST
+
+PAGE = Path(__file__).parent / "specification" / "keys.md"
+CHAPTER = re.compile(r"(?<=\n## Keys\n\n).*?(?=^## |\Z)", re.M | re.S)
+SECTION = re.compile(r"^### (\S+)\n.*?^--- \|.*?(?:\n\n|\n?\Z)(.*?)(?=^### |\Z)", re.M | re.S)
+TOP = "scenario"
+POINT = {"$ref": "#/$defs/DegreesPoint"}
+Node = dict[str, Any]
+
+
+def struct_in(node: Any) -> str | None:
+    """Return the name of the section type that a key holds, alone or in a list or mapping."""
+    if isinstance(node, dict):
+        if "$ref" in node and node != POINT:
+            return str(node["$ref"]).rpartition("/")[2]
+        node = list(node.values())
+    return next(filter(None, map(struct_in, node)), None) if isinstance(node, list) else None
+
+
+def paths(types: Node) -> dict[str, str]:
+    """Return the key path of each section type, depth first. A type that several keys share gets the first path."""
+    found = {"Scenario": TOP}
+
+    def visit(name: str, prefix: str) -> None:
+        for key, node in types[name]["properties"].items():
+            if (inner := struct_in(node)) and inner not in found:
+                found[inner] = prefix + key
+                visit(inner, f"{prefix}{key}.")
+
+    visit("Scenario", "")
+    return found
+
+
+def number(node: Node) -> str:
+    """Describe a number by its bounds, except the one that holds for all numbers of a file."""
+    kind = "integer " if node["type"] == "integer" else ""
+    low, high = node.get("minimum", -LARGEST), node.get("maximum", LARGEST)
+    if "exclusiveMinimum" in node:
+        return f"{kind}> {node['exclusiveMinimum']:g}" + (f", ≤ {high:,.10g}" if high < LARGEST else "")
+    if high != LARGEST:
+        return f"{kind}{low:,.10g} to {high:,.10g}"
+    return f"{kind}≥ {low:,.10g}" if low > -LARGEST else kind.strip() or "number"
+
+
+def values(node: Node, where: dict[str, str]) -> str:
+    """Describe the type and bounds of a key."""
+    match node:
+        case {"anyOf": members} if POINT in members:
+            text = "point"
+        case {"anyOf": members}:
+            text = " or ".join(values(each, where) for each in members if each != {"type": "null"})
+        case {"$ref": _}:
+            path = where[str(struct_in(node))]
+            text = f"[section](#{path.replace('.', '')})"
+        case {"enum": choices}:
+            text = ", ".join(f"`{choice}`" for choice in choices)
+        case {"prefixItems": items}:
+            text = f"{len(items)} × ({values(items[0], where)})".replace("(number)", "number")
+        case {"type": "array", "items": item}:
+            text = f"\\[{values(item, where)}\\]"
+        case {"type": "object", "additionalProperties": dict(member)}:
+            text = f"{{{values(member, where)}}}"
+        case {"type": "number" | "integer"}:
+            text = number(node)
+        case _:
+            text = {"string": "text", "boolean": "boolean", "object": "mapping"}[node["type"]]
+    return text
+
+
+def default(node: Node) -> str:
+    """Return a key's default as it is written in YAML, or nothing if it is empty."""
+    value = node.get("default")
+    if value in (None, "", [], (), {}):
+        return ""
+    return f"`{value if isinstance(value, str) else json.dumps(value)}`"
+
+
+def prose(text: str) -> str:
+    """Return a comment or docstring as one line of Markdown, with keys as code and pages as links."""
+    parts = " ".join(text.replace("``", "`").split()).replace("|", "&#124;").split("`")
+    parts[::2] = [re.sub(r"\b[a-z][\w.]*_[\w.]*\w", r"`\g<0>`", part) for part in parts[::2]]
+    return re.sub(r"docs/specification/(\w+\.md)", r"[\1](\1)", "`".join(parts))
+
+
+def section(kind: Node, path: str, where: dict[str, str]) -> str:
+    """Return the generated part of a section."""
+    lines = [f"### {path}", "", prose(kind["description"]), "", "Key | Values | Default | Meaning", "--- |---|---|---"]
+    for key, node in kind["properties"].items():
+        given = "required" if key in kind["required"] else default(node)
+        cells = (f"`{key}`", values(node, where), given, prose(node.get("description", "")))
+        lines.append(" | ".join(cells).replace("|  |", "| |").rstrip())
+    return "\n".join(lines)
+
+
+def updated(page: str) -> str:
+    """Return the page with new tables. Raise ValueError if that would drop the notes of a section."""
+    types = schema()["$defs"]
+    where = paths(types)
+    (chapter,) = CHAPTER.finditer(page)
+    notes = {path: text.strip() for path, text in SECTION.findall(chapter[0]) if text.strip()}
+    if orphans := sorted(notes.keys() - where.values()):
+        raise ValueError(f"the schema has no section {', '.join(orphans)}; move or delete its notes in {PAGE.name}")
+    parts = [text for name, path in where.items() for text in (section(types[name], path, where), notes.get(path))]
+    return page[: chapter.start()] + "\n\n".join(filter(None, parts)) + "\n\n" + page[chapter.end() :]
+
+
+if __name__ == "__main__":
+    PAGE.write_text(updated(PAGE.read_text(encoding="utf-8")), encoding="utf-8")
