@@ -40,6 +40,8 @@ from swarm_consensus.run.options import Physics
 if TYPE_CHECKING:
     from rich.console import Console
 
+    from swarm_consensus.scenario import Scenario
+
 _LONG_RUN_S = 120.0  # s of wall time, from which a faster build is worth its compilation
 _OBJECTS = 50_000  # allocations between garbage collections; nearly all objects created during imports stay alive
 
@@ -87,6 +89,8 @@ def build_parser() -> argparse.ArgumentParser:
     check = subcommands.add_parser("check", help="validate world files and list every problem")
     check.add_argument("files", nargs="+", metavar="FILE", help="world file, or the name of a world")
     _add_vehicle(check)
+    drawn = "draw the site to this PNG file (default, for one world with obstacles: runs/<file>-site.png)"
+    check.add_argument("--draw", type=Path, metavar="FILE", help=drawn)
     check.set_defaults(command=_check)
     _add_import(subcommands.add_parser("import", help="create a world file from a map"))
     schema = subcommands.add_parser("schema", help="print the JSON schema of world files, for editors")
@@ -288,15 +292,26 @@ def _worlds(_: argparse.Namespace) -> int:
 
 def _check(args: argparse.Namespace) -> int:
     from swarm_consensus.evaluation.weaker import weaker  # noqa: PLC0415
-    from swarm_consensus.scenario.checks.progress import progress_warnings  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.progress import progress_warnings, target_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.checks.sortie import takeoff_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.checks.vehicles import consequences  # noqa: PLC0415
-    from swarm_consensus.scenario.reading.find import find_world, load  # noqa: PLC0415
+    from swarm_consensus.scenario.limits import read_text  # noqa: PLC0415
+    from swarm_consensus.scenario.partly import sure  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.find import find_world, folder_of  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.loading import examine  # noqa: PLC0415
 
+    if args.draw and (len(args.files) > 1 or args.draw.suffix.lower() != ".png"):
+        raise InputError([f"--draw {args.draw}: needs one world, and a file name that ends in .png"])
     problems: list[str] = []
     for name in args.files:
+        scenario = None
         try:
-            scenario = load(find_world(name))
+            path = find_world(name)
+            scenario, found = examine(read_text(path), str(path), folder=folder_of(path))
+            for note in sure(lambda world: world.included_map.notes if world.included_map else (), scenario):
+                sys.stdout.write(f"{name}: note: map: {note}\n")
+            if found:
+                raise InputError([*found, *(f"warning: {name}: {each}" for each in sure(target_warnings, scenario))])
             scaling = ""
             if args.vehicle is not None:
                 from swarm_consensus.scenario.reading.refit import with_vehicle  # noqa: PLC0415
@@ -316,9 +331,28 @@ def _check(args: argparse.Namespace) -> int:
                 sys.stderr.write(f"swarm: warning: {name}: {crowded}\n" if crowded else "")
         except InputError as error:
             problems += error.problems
+        if (
+            scenario is not None
+            and len(args.files) == 1
+            and (args.draw or any(sure(lambda world: world.obstacles, scenario)))
+        ):
+            sys.stdout.write(f"{name}: {_drawn(scenario, args.draw, path.stem)}\n")
     if problems:
         raise InputError(problems)
     return SUCCESS
+
+
+def _drawn(scenario: Scenario, path: Path | None, name: str) -> str:
+    """Draw a site, and return where the picture is or why there is none."""
+    if importlib.util.find_spec("matplotlib") is None:
+        return "note: the site is not drawn, because matplotlib is not installed"
+    from swarm_consensus.evaluation.site_plan import draw_site  # noqa: PLC0415
+
+    try:
+        draw_site(scenario, path := path or Path("runs", f"{name}-site.png"))
+    except OSError as error:
+        return f"note: the site is not drawn: {error.filename}: {str(error.strerror).lower()}; name a file with --draw"
+    return f"the site is drawn in {path}"
 
 
 def _import(args: argparse.Namespace) -> int:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from itertools import chain
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -14,6 +15,7 @@ from swarm_consensus.network.walls import cut_by_walls
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import model_of
+from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import blocking, distances
 
 if TYPE_CHECKING:
@@ -33,7 +35,7 @@ _UNMAPPED: dict[str, Any] = {"fc": f"{RED}30", "ec": RED, "linewidth": 0.6}
 
 def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     """Draw the map with the paths, the goals and the final radio links."""
-    axes.fill(*fence_corners(scenario.bounds_m).T, facecolor="none", edgecolor=GREY, linestyle="--")
+    geofence(axes, scenario)
     obstacles(axes, scenario)
     if scenario.pedestrians:
         routes = [point for each in scenario.pedestrians for point in (*each.path_m, (np.nan, np.nan))]
@@ -47,14 +49,9 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     ends = series["path"][-1][np.array(final_links(scenario, series), dtype=int).reshape(-1, 2)]
     x, y = (np.column_stack([ends[..., axis], np.full(len(ends), np.nan)]).ravel() for axis in (0, 1))
     axes.plot(x, y, color=GREY, linewidth=0.5, alpha=0.5, label="radio link")  # one line with gaps
-    _tasks(axes, scenario)
+    tasks(axes, scenario)
     _paths(axes, scenario, series)
-    mission = scenario.mission
-    goals = [*mission.goals_m.values(), *([mission.goal_m] if mission.goal_m else [])]
-    goals += [waypoint for route in mission.routes_m.values() for waypoint in route]
-    goals += [[x, y] for _, _, x, y in series.get("sent", ()) if np.isfinite(x)]
-    if goals:
-        axes.plot(*np.array([goal[:2] for goal in goals]).T, "*", color=RED, markersize=9, label="goal")
+    goals(axes, scenario, [[x, y] for _, _, x, y in series.get("sent", ()) if np.isfinite(x)])
     axes.margins(0.03)
     axes.locator_params(nbins=10)
     axes.set(xlabel="x, m", ylabel="y, m", aspect="equal")
@@ -62,6 +59,18 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
         ends = site_paths(series)[-1, :, :2]
         on_site = ~np.isnan(ends[:, 0])
         label_points(axes, series["names"][on_site].tolist(), ends[on_site])
+
+
+def geofence(axes: Axes, scenario: Scenario) -> None:
+    axes.fill(*fence_corners(scenario.bounds_m).T, facecolor="none", edgecolor=GREY, linestyle="--")
+
+
+def goals(axes: Axes, scenario: Scenario, ordered: Sequence[Sequence[float]] = ()) -> None:
+    """Draw the mission's goals, waypoints and patrol points, and the `ordered` goals."""
+    mission = scenario.mission
+    given = [mission.goal_m or [], *mission.goals_m.values(), *chain(*mission.routes_m.values()), *mission.points_m]
+    if points := [point[:2] for point in (*given, *ordered) if len(point) >= 2]:
+        axes.plot(*np.array(points).T, "*", color=RED, markersize=9, label="goal")
 
 
 def obstacles(axes: Axes, scenario: Scenario) -> None:
@@ -74,9 +83,10 @@ def obstacles(axes: Axes, scenario: Scenario) -> None:
         axes.fill([], [], **_UNMAPPED, label="unmapped obstacle")
 
 
-def _tasks(axes: Axes, scenario: Scenario) -> None:
+def tasks(axes: Axes, scenario: Scenario) -> None:
     """Draw the stops and the areas of the world file's tasks."""
-    if stops := sorted({(stop.at_m[0], stop.at_m[1]) for task in scenario.tasks for stop in task.stops}):
+    given = [at for task in scenario.tasks for at in sure(lambda task: (stop.at_m for stop in task.stops), task)]
+    if stops := sorted({(at[0], at[1]) for at in given if len(at) >= 2}):
         axes.plot(*np.array(stops).T, "D", color=PALETTE[4], markersize=3.5, zorder=2.5, label="stop")
     areas = [area for task in scenario.tasks if (area := task.survey or task.search)]
     for index, ring in enumerate(ring for area in areas for ring in (area.polygon_m, *area.holes_m)):

@@ -10,6 +10,7 @@ from itertools import islice
 
 from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.checks import apart, control, fleet, missions, robots, site, sortie, starts, vehicles
+from swarm_consensus.scenario.checks.paths import in_map_terms
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.partly import path_of, sure, without
 from swarm_consensus.scenario.systems import plugin_problems, system_problems
@@ -54,6 +55,8 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
     {end_problems: True, partial(system_problems, method=lambda system: system.check_paths): True},
 )
 
+_FORM = 2  # stages that check forms and names; the others check positions
+
 
 def check(scenario: Scenario) -> list[str]:
     """Return the problems of a scenario whose fields have valid types and bounds: at most one more than `PROBLEMS`.
@@ -61,16 +64,22 @@ def check(scenario: Scenario) -> list[str]:
     For a partly read scenario, these are the problems that exist whatever the broken fields should be. Each stage
     likewise ignores the fields that an earlier one refused: positions mean nothing in an invalid fence.
     """
+    return staged(scenario)[0]
+
+
+def staged(scenario: Scenario) -> tuple[list[str], Scenario]:
+    """Return the problems as `check` does, and the part of the scenario that is well-formed, though maybe misplaced."""
     problems: list[str] = []
-    sound = scenario
-    for stage in _STAGES:
+    sound = formed = scenario
+    for number, stage in enumerate(_STAGES):
         broken: list[str] = []
         for find, invalidates in stage.items():
             found = [*islice(sure(find, sound), PROBLEMS + 1 - len(problems))]
-            problems += found
+            problems += [in_map_terms(scenario, problem) for problem in found]
             if len(problems) > PROBLEMS:
-                return problems
+                return problems, without(formed, ["obstacles"])
             broken += found if invalidates else ()
         for problem in broken:
             sound = without(sound, path_of(problem))
-    return problems
+        formed = sound if number < _FORM else formed
+    return problems, formed

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 
 import numpy as np
@@ -19,8 +20,10 @@ from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import PlacedRobot, prisms, solids, start_gap
 from swarm_consensus.scenario.roster import is_located, names_of
+from swarm_consensus.scenario.world import top_of
 
 POCKET = 1e-3  # share of a spawn area; a smaller enclosed part is a corner between obstacles, not a room
+_OBSTACLE = re.compile(r"obstacles\[(\d+)\](\.(?=known))?")
 
 
 class SiteConfig(SafetyConfig):
@@ -82,8 +85,33 @@ def start_regions(scenario: Scenario) -> list[tuple[bool, list[shapely.Polygon]]
             continue
         overlapping = [part for part in free[model] if part.intersection(start).area > POCKET * start.area]
         near = [part for part in free[model] if part.distance(start) <= slack[model]]
+        if not near and start.geom_type == "Point" and _is_misplaced(scenario, start, start_gap(model)):
+            near = sorted(free[model], key=lambda part: -part.area)[:1]  # where its start will probably be moved to
         found.append((len(overlapping) > 1, overlapping or near))
     return found
+
+
+def _is_misplaced(scenario: Scenario, start: shapely.Point, gap: float) -> bool:
+    inside = shapely.Polygon(fence_corners(scenario.bounds_m)).buffer(-gap).intersects(start)
+    return not inside or bool(ObstacleIndex(scenario).near(start.x, start.y, gap))
+
+
+def blocked(scenario: Scenario, place: Sequence[float], altitude: float) -> Iterator[str]:
+    """Yield why no vehicle of any size can be at a point [x, y] and an altitude, m."""
+    if not shapely.contains_xy(shapely.Polygon(fence_corners(scenario.bounds_m)), *place[:2]):
+        yield "outside the geofence; move it inside bounds_m"
+    for index, obstacle in ObstacleIndex(scenario).near(place[0], place[1], 0.0):
+        if obstacle.known and altitude <= top_of(obstacle):
+            yield in_map_terms(scenario, f"inside obstacles[{index}]; move it into free space")
+
+
+def in_map_terms(scenario: Scenario, sentence: str) -> str:
+    """Name the map in place of its obstacles, whose numbers are not in the user's file."""
+    for source in sure(lambda: filter(None, [scenario.included_map])):
+        for found in _OBSTACLE.finditer(sentence):
+            if int(found[1]) in range(*source.obstacles):
+                sentence = sentence.replace(found[0], "map." if found[2] else f"an obstacle of the map {source.file}")
+    return sentence
 
 
 class ObstacleIndex:

@@ -26,6 +26,7 @@ from swarm_consensus.scenario.checks.paths import (
     ObstacleIndex,
     free_regions,
     half_width,
+    in_map_terms,
     is_reachable,
     start_of,
     start_regions,
@@ -179,7 +180,7 @@ def target_warnings(scenario: Scenario) -> Iterator[str]:
                     "free point instead; move the point away"
                 )
             warned.add((path, entry.vehicle))
-            yield f"{path} is {target}, {problem}"
+            yield in_map_terms(scenario, f"{path} is {target}, {problem}")
 
 
 def _off(free: shapely.STRtree, point: shapely.Point) -> float:

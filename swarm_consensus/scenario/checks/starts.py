@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import islice
 
 import numpy as np
 import shapely
@@ -13,7 +14,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.graph import components, cut_nodes
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Robot, Scenario
-from swarm_consensus.scenario.checks.paths import ObstacleIndex
+from swarm_consensus.scenario.checks.paths import ObstacleIndex, blocked
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import (
@@ -51,6 +52,8 @@ def start_problems(scenario: Scenario) -> Iterator[str]:
             whole = False  # the key with the position may be misspelt
             continue
         misplaced += sure(_altitude_problems, scenario, path, entry)
+        if not any(sure(lambda entry: [model_of(scenario, entry.vehicle)], entry)):
+            misplaced += sure(_buried_problems, scenario, path, entry)
         for robot in sure(_placed, scenario, entry):
             singles.append(robot)
             misplaced += sure(_fence_problems, scenario, path, robot)
@@ -79,6 +82,12 @@ def _has_position(entry: Robot) -> Iterator[bool]:
 
 def _placed(scenario: Scenario, entry: Robot) -> list[PlacedRobot]:
     return [stand(scenario, entry)] if entry.group is None else []
+
+
+def _buried_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str]:
+    """Report a start that is wrong for every vehicle."""
+    if len(at := entry.position_m or []) >= 2:
+        yield from (f"{path}.position_m is {at}, {why}" for why in islice(blocked(scenario, at, [*at, 0.0][2]), 1))
 
 
 def _crowding_problems(scenario: Scenario, entry: Robot, singles: Sequence[PlacedRobot]) -> Iterator[str]:

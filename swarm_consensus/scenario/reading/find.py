@@ -57,11 +57,16 @@ def load(path: str | Path, judged: bool = True) -> Scenario:
     path = Path(path)
     if not _is_file(path):
         raise InputError([_unreadable(path)])
-    folder = Path(os.path.realpath(path)).parent if path.is_file() else Path()  # a pipe is in no folder
+    folder = folder_of(path)
     scenario = parse(read_text(path), str(path), judged, folder)
     if not scenario.floor_plan:
         return scenario
     return structs.replace(scenario, floor_plan=os.path.normpath(os.path.join(folder, scenario.floor_plan)))
+
+
+def folder_of(path: Path) -> Path:
+    """Return the folder at which the paths in a world file start; for a pipe, the working directory."""
+    return path.resolve().parent if path.is_file() else Path.cwd()
 
 
 def _is_file(path: Path) -> bool:

@@ -12,7 +12,7 @@ from msgspec import inspect
 from swarm_consensus.errors import InputError
 from swarm_consensus.plugins import PluginError
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks import check
+from swarm_consensus.scenario.checks import staged
 from swarm_consensus.scenario.limits import PROBLEMS, shortened
 from swarm_consensus.scenario.partly import path_of, without
 from swarm_consensus.scenario.reading.inclusion import with_map
@@ -106,7 +106,8 @@ def examine(text: str, source: str, judged: bool = True, folder: Path = Path()) 
     scenario = valid_part(metres.content) if problems else msgspec.convert(metres.content, Scenario)
     for path in (*unread, *metres.unread):
         scenario = without(scenario, path_of(path))
-    return scenario, _located([*problems, *map(metres.worded, check(scenario))], source, node)
+    found, formed = staged(scenario)
+    return formed, _located([*problems, *map(metres.worded, found)], source, node)
 
 
 def _located(problems: list[str], source: str, node: yaml.Node | None) -> list[str]:

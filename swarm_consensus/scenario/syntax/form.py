@@ -10,6 +10,7 @@ import operator
 import re
 import reprlib
 from collections.abc import Iterator
+from difflib import get_close_matches
 from functools import lru_cache
 from itertools import islice
 from typing import Any, cast
@@ -26,6 +27,7 @@ from swarm_consensus.scenario.partly import Partly
 _type_info = lru_cache(maxsize=None)(inspect.type_info)
 _AMOUNT = re.compile(r"\s*([-+]?(?:\d+[.,]?\d*|[.,]\d+))\s*([^\d\s.,:_][^\d]*\d?)?\s*")
 _LONGEST = 100  # characters of a number with its unit; `_AMOUNT` takes quadratic time
+_ALIKE = 0.8  # similarity from which an unknown key is a misspelling, and no other word
 _GRID = "; is it a UTM coordinate? Measure in metres from a point on the site, and give that point as origin"
 _UNITS = {"_m_s2": "m/s²", "_rad_s": "rad/s", "_m_s": "m/s", "_rad": "rad", "_deg": "degrees", "_m": "m", "_s": "s"}
 
@@ -190,8 +192,28 @@ def _key(key: Any) -> str:
     return key if isinstance(key, str) and key.isprintable() else spell(key)
 
 
+def respelt(value: Any, kind: inspect.Type) -> Any:
+    """Return a value whose misspelt keys have the spelling that their problems suggest, so that it can be checked."""
+    kind = member_for(value, kind) if isinstance(kind, inspect.UnionType) else kind
+    if isinstance(kind, inspect.StructType) and isinstance(value, dict):
+        fields = {field.name: field.type for field in kind.fields}
+        meant = {
+            key: key if key in fields else next(iter(get_close_matches(str(key), fields, 1, _ALIKE)), key)
+            for key in value
+        }
+        renamed = {key if meant[key] in value else meant[key]: each for key, each in value.items()}
+        return {key: respelt(each, fields[key]) if key in fields else each for key, each in renamed.items()}
+    if isinstance(kind, inspect.DictType) and isinstance(value, dict):
+        return {key: respelt(each, kind.value_type) for key, each in value.items()}
+    if isinstance(kind, inspect.ListType | inspect.VarTupleType) and isinstance(value, list):
+        return [respelt(each, kind.item_type) for each in value]
+    return value
+
+
 def valid_part(content: Any) -> Scenario:
     """Return the valid part of a file's content, with a `Partly` for each invalid section."""
+    for _ in range(2):  # the form has the keys of a system's section only once its name is right
+        content = respelt(content, _type_info(form_of(content)))
     return cast("Scenario", next(_converted(content, form_of(content)), Partly({})))
 
 

@@ -3,10 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import cache
+from itertools import islice
+from math import inf
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.partly import sure
+from swarm_consensus.scenario.checks.paths import blocked
+from swarm_consensus.scenario.models import models_of
+from swarm_consensus.scenario.partly import Unread, path_of, sure
 from swarm_consensus.systems.tasks.board import FILED
 from swarm_consensus.systems.tasks.schema import TaskSpec
 from swarm_consensus.systems.tasks.validation import TaskValidator
@@ -50,10 +55,26 @@ def _task_problems(scenario: Scenario, index: int, owners: dict[str, int]) -> It
 
 def path_problems(scenario: Scenario) -> Iterator[str]:
     """Report the tasks that no robot can do."""
-    validator = TaskValidator(scenario)
+    validator = cache(lambda: TaskValidator(scenario))
     for index, spec in enumerate(scenario.tasks):
+        found: list[str] = []
         try:
             if isinstance(spec, TaskSpec):  # else an earlier check has refused a part of it
-                validator.parse(spec, f"tasks[{index}]")
+                validator().parse(spec, f"tasks[{index}]")
+                continue
         except InputError as error:
-            yield from error.problems
+            found += error.problems
+        except Unread:
+            pass
+        told = [path_of(problem) for problem in found]
+        yield from found
+        yield from (each for each in sure(_blocked_stops, scenario, index) if path_of(each) not in told)
+
+
+def _blocked_stops(scenario: Scenario, index: int) -> Iterator[str]:
+    """Report the stops that no vehicle could reach. Unlike the validator, this reads only the site."""
+    flies = next(sure(lambda: [any(model.dims == 3 for model in models_of(scenario))]), True)
+    for number, stop in enumerate(scenario.tasks[index].stops):
+        if len(stop.at_m) >= 2:
+            where = f"tasks[{index}].stops[{number}].at_m is [{stop.at_m[0]:g}, {stop.at_m[1]:g}]"
+            yield from (f"{where}, {why}" for why in islice(blocked(scenario, stop.at_m, inf if flies else 0.0), 1))

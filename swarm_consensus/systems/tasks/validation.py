@@ -20,7 +20,7 @@ from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems, label_problems, point_problems
-from swarm_consensus.scenario.checks.paths import ObstacleIndex, SiteConfig, beyond_links, start_regions
+from swarm_consensus.scenario.checks.paths import SiteConfig, beyond_links, blocked, start_regions
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import cruise_altitude
@@ -28,7 +28,6 @@ from swarm_consensus.scenario.roster import is_external, is_listed, is_worker, n
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import problems as form_problems
 from swarm_consensus.scenario.syntax.form import spell
-from swarm_consensus.scenario.world import top_of
 from swarm_consensus.systems.shared_log.schema import Agreement
 from swarm_consensus.systems.tasks.lanes import MOST_LANES, Lanes, best_angle, lane_count
 from swarm_consensus.systems.tasks.schema import SurveySpec, TaskSpec
@@ -219,11 +218,8 @@ class TaskValidator:
     def _explanation(self, mobility: _Mobility, stop: TaskStop) -> str:
         scenario, (x, y, z) = self._scenario, stop.place(mobility.altitude).tolist()
         z = z if mobility.model.dims == 3 else 0.0
-        if not shapely.contains_xy(shapely.Polygon(fence_corners(scenario.bounds_m)), x, y):
-            return "outside the geofence; move it inside bounds_m"
-        for index, obstacle in ObstacleIndex(scenario).near(x, y, 0.0):
-            if obstacle.known and z <= top_of(obstacle):
-                return f"inside obstacles[{index}]; move it into free space"
+        if why := next(blocked(scenario, (x, y), z), ""):
+            return why
         nearest = shapely.shortest_line(self._space(mobility, z), shapely.Point(x, y))
         if nearest is not None and nearest.length > SLACK:
             u, v = nearest.coords[0]
