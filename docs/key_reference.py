@@ -16,8 +16,9 @@ from swarm_consensus.scenario.basics import LARGEST
 
 PAGE = Path(__file__).parent / "specification" / "keys.md"
 CHAPTER = re.compile(r"(?<=\n## Keys\n\n).*?(?=^## |\Z)", re.M | re.S)
-SECTION = re.compile(r"^### (\S+)\n.*?^--- \|.*?(?:\n\n|\n?\Z)(.*?)(?=^### |\Z)", re.M | re.S)
+SECTION = re.compile(r"^### (\S+)\n.*?^---\|.*?(?:\n\n|\n?\Z)(.*?)(?=^### |\Z)", re.M | re.S)
 TOP = "scenario"
+FEW = 3  # keys that a section repeats rather than refers to
 POINT = {"$ref": "#/$defs/DegreesPoint"}
 Node = dict[str, Any]
 
@@ -49,11 +50,19 @@ def number(node: Node) -> str:
     """Describe a number by its bounds, except the one that holds for all numbers of a file."""
     kind = "integer " if node["type"] == "integer" else ""
     low, high = node.get("minimum", -LARGEST), node.get("maximum", LARGEST)
-    if "exclusiveMinimum" in node:
-        return f"{kind}> {node['exclusiveMinimum']:g}" + (f", ≤ {high:,.10g}" if high < LARGEST else "")
+    if (above := node.get("exclusiveMinimum")) is not None:
+        return kind + (f"above {above:g}" if above else "positive") + (f", to {high:,.10g}" if high != LARGEST else "")
     if high != LARGEST:
         return f"{kind}{low:,.10g} to {high:,.10g}"
-    return f"{kind}≥ {low:,.10g}" if low > -LARGEST else kind.strip() or "number"
+    return {0: f"non-negative {kind}", -LARGEST: kind or "number"}.get(low, f"{kind}from {low:,.10g}").strip()
+
+
+def collection(kind: str, member: str) -> str:
+    """Describe a list or mapping, given the description of its members."""
+    if member.startswith("[section]"):
+        return member.replace("section", kind, 1)
+    plural = re.sub(r"^(point|string|number|list)\b", r"\1s", member)
+    return f"{kind} of {plural}" if plural != member else f"{kind}, each {member}"
 
 
 def values(node: Node, where: dict[str, str]) -> str:
@@ -69,15 +78,15 @@ def values(node: Node, where: dict[str, str]) -> str:
         case {"enum": choices}:
             text = ", ".join(f"`{choice}`" for choice in choices)
         case {"prefixItems": items}:
-            text = f"{len(items)} × ({values(items[0], where)})".replace("(number)", "number")
+            text = f"{len(items)} numbers, {values(items[0], where)}".removesuffix(", number")
         case {"type": "array", "items": item}:
-            text = f"\\[{values(item, where)}\\]"
+            text = collection("list", values(item, where))
         case {"type": "object", "additionalProperties": dict(member)}:
-            text = f"{{{values(member, where)}}}"
+            text = collection("mapping", values(member, where))
         case {"type": "number" | "integer"}:
             text = number(node)
         case _:
-            text = {"string": "text", "boolean": "boolean", "object": "mapping"}[node["type"]]
+            text = {"string": "string", "boolean": "boolean", "object": "mapping"}[node["type"]]
     return text
 
 
@@ -96,10 +105,17 @@ def prose(text: str) -> str:
     return re.sub(r"docs/specification/(\w+\.md)", r"[\1](\1)", "`".join(parts))
 
 
-def section(kind: Node, path: str, where: dict[str, str]) -> str:
-    """Return the generated part of a section."""
-    lines = [f"### {path}", "", prose(kind["description"]), "", "Key | Values | Default | Meaning", "--- |---|---|---"]
-    for key, node in kind["properties"].items():
+def section(name: str, types: Node, where: dict[str, str]) -> str:
+    """Return the generated part of a section. If it extends another section, it lists only its further keys."""
+    kind, text = types[name], prose(types[name]["description"])
+    keys = dict(kind["properties"])
+    for other, path in where.items():
+        shared = types[other]["properties"]
+        if len(keys) > len(shared) > FEW and all(keys.get(key) == node for key, node in shared.items()):
+            text += f" It also has all keys of [{path}](#{path.replace('.', '')})."
+            keys = {key: node for key, node in keys.items() if key not in shared}
+    lines = [f"### {where[name]}", "", text, "", "Key | Values | Default | Meaning", "---|---|---|---"]
+    for key, node in keys.items():
         given = "required" if key in kind["required"] else default(node)
         cells = (f"`{key}`", values(node, where), given, prose(node.get("description", "")))
         lines.append(" | ".join(cells).replace("|  |", "| |").rstrip())
@@ -114,7 +130,7 @@ def updated(page: str) -> str:
     notes = {path: text.strip() for path, text in SECTION.findall(chapter[0]) if text.strip()}
     if orphans := sorted(notes.keys() - where.values()):
         raise ValueError(f"the schema has no section {', '.join(orphans)}; move or delete its notes in {PAGE.name}")
-    parts = [text for name, path in where.items() for text in (section(types[name], path, where), notes.get(path))]
+    parts = [text for name, path in where.items() for text in (section(name, types, where), notes.get(path))]
     return page[: chapter.start()] + "\n\n".join(filter(None, parts)) + "\n\n" + page[chapter.end() :]
 
 

@@ -9,28 +9,30 @@ from typing import Any
 import msgspec
 
 from swarm_consensus.scenario import DECLARED, Scenario
+from swarm_consensus.scenario.basics import Strict
 from swarm_consensus.scenario.syntax.degrees import DegreesPoint, has_places
 from swarm_consensus.scenario.syntax.form import form_of
 
-_FIELD = re.compile(r"^ {4}(\w+): [^#\n]*  # (.+)$", re.MULTILINE)
+_FIELD = re.compile(r"^(?: {4}# (.+)\n)? {4}(\w+): [^#\n]*(?:# (.+))?$", re.MULTILINE)
 _IN_DEGREES = {"$ref": f"#/$defs/{DegreesPoint.__name__}"}
 _WORLD = "https://json-schema.org/draft/2020-12/schema"
 
 
 def schema() -> dict[str, Any]:
-    """Return the schema. The trailing source comment of each field becomes its description."""
+    """Return the schema. A field's trailing comment, or else the one on the line above, becomes its description."""
     whole = form_of(dict.fromkeys(DECLARED, True))
     kinds = _structs(whole) | _structs(DegreesPoint) | {Scenario.__name__: Scenario}
     found = msgspec.json.schema(whole)
     found["$defs"] |= msgspec.json.schema(DegreesPoint)["$defs"]
     for name, part in found["$defs"].items():
-        comments = dict(_FIELD.findall(inspect.getsource(kinds[name])))
+        source = "".join(inspect.getsource(kind) for kind in kinds[name].__mro__[::-1] if issubclass(kind, Strict))
+        comments = {field: beside or above for above, field, beside in _FIELD.findall(source)}
         part["additionalProperties"] = False
         part["properties"] = {
             field: _or_in_degrees(each) if has_places(field) else each for field, each in part["properties"].items()
         }
         for field, each in part["properties"].items():
-            if field in comments:
+            if comments.get(field):
                 each["description"] = comments[field]
     # Users' systems may add top-level keys, which only `swarm check` can validate.
     top = found["$defs"][Scenario.__name__]

@@ -23,9 +23,9 @@ class Scanner(Strict, frozen=True):
 
     range_m: Annotated[float, Meta(ge=0.5, le=200.0)] | None = None  # space beyond it never counts as free
     field_of_view_rad: Annotated[float, Meta(ge=0.3, le=6.29)] | None = None  # centred on its heading
-    beams: Annotated[int, Meta(ge=8, le=8192)] | None = None
-    rate_hz: Annotated[float, Meta(ge=1.0, le=100.0)] | None = None
-    min_range_m: Annotated[float, Meta(ge=0.0, le=2.0)] | None = None
+    beams: Annotated[int, Meta(ge=8, le=8192)] | None = None  # beams per scan
+    rate_hz: Annotated[float, Meta(ge=1.0, le=100.0)] | None = None  # scans per second
+    min_range_m: Annotated[float, Meta(ge=0.0, le=2.0)] | None = None  # shortest measurable range
     position_m: tuple[Number, Number] = (0.0, 0.0)  # forward and left of the body's centre
     heading_rad: Number = 0.0  # counter-clockwise from the body's
     mask_rad: tuple[tuple[Number, Number], ...] = ()  # sectors [from, to] in which beams hit the robot itself
@@ -41,7 +41,7 @@ class Scanner(Strict, frozen=True):
     dropout: Share = 0.0  # simulation: share of beams that are NaN
     loss: Share = 0.0  # simulation: share of whole scans that are lost
     delay_s: NotNegative = 0.05  # simulation: latency
-    like: ScannerName | None = None
+    like: ScannerName | None = None  # the preset of a device and its driver
 
     def __post_init__(self) -> None:
         base = SCANNERS[self.like].model if isinstance(self.like, str) else ScannerModel()
@@ -58,7 +58,7 @@ def attribute_of(key: str) -> str:
 class Vehicle(Strict, frozen=True):
     """A vehicle model. Omitted fields come from the preset `like`, or from a cautious preset of its kind."""
 
-    kind: Kind
+    kind: Kind  # motion model
     like: str | None = None  # name of a preset
     radius_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # of a sphere that contains the body
     speed_m_s: Annotated[float, Meta(gt=0.0, le=FASTEST)] | None = None  # highest speed limit, and the default
@@ -77,6 +77,6 @@ class Vehicle(Strict, frozen=True):
 class Origin(Strict, frozen=True):
     """The geodetic position of the world frame's origin."""
 
-    latitude_deg: Annotated[float, Meta(ge=-90.0, le=90.0)]
-    longitude_deg: Annotated[float, Meta(ge=-180.0, le=180.0)]
-    altitude_m: Annotated[float, Meta(ge=-1000.0, le=10000.0)] = 0.0  # of the ground there, above mean sea level
+    latitude_deg: Annotated[float, Meta(ge=-90.0, le=90.0)]  # latitude of the point [0, 0]; north is positive
+    longitude_deg: Annotated[float, Meta(ge=-180.0, le=180.0)]  # its longitude; east is positive
+    altitude_m: Annotated[float, Meta(ge=-1000.0, le=10000.0)] = 0.0  # ground elevation above mean sea level

@@ -44,7 +44,7 @@ def test_schema_rejects_what_the_loader_rejects_structurally() -> None:
 def test_command_prints_the_schema_with_field_descriptions(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["schema"]) == 0
     told = json.loads(capsys.readouterr().out)
-    assert told["$defs"]["Radio"]["properties"]["loss"]["description"] == "packet loss, independent for each receiver"
+    assert told["$defs"]["Radio"]["properties"]["loss"]["description"].startswith("probability of packet loss")
     assert told["$defs"]["Scenario"]["properties"]["obstacles"]["type"] == "array"
 
 

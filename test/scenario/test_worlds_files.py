@@ -77,6 +77,44 @@ def test_the_key_reference_is_up_to_date() -> None:
     assert GENERATOR["updated"](REFERENCE) == REFERENCE, "run `python docs/key_reference.py`"
 
 
+def test_every_key_has_a_description() -> None:
+    types = schema()["$defs"]
+    bare = [
+        f"{path}.{key}"
+        for name, path in GENERATOR["paths"](types).items()
+        for key, node in types[name]["properties"].items()
+        if not node.get("description")
+    ]
+    assert not bare, "give each of these fields a trailing comment, then run `python docs/key_reference.py`"
+
+
+def test_the_generator_restores_tables_and_keeps_notes() -> None:
+    noted = REFERENCE.replace("\n\n### radio\n", "\n\nA | B\n---|---\n1 | 2\n\nA new note.\n\n### radio\n")
+    damaged = re.sub(r"^`range_m` .*\n", "", noted, flags=re.MULTILINE)
+    damaged = re.sub(r"^### gusts\n.*?(?=^### )", "", damaged, flags=re.MULTILINE | re.DOTALL)
+    assert len({REFERENCE, noted, damaged}) == 3
+    assert GENERATOR["updated"](damaged) == GENERATOR["updated"](noted)
+    assert "1 | 2\n\nA new note." in GENERATOR["updated"](noted)
+    with pytest.raises(ValueError, match="no section wireless; move or delete its notes"):
+        GENERATOR["updated"](REFERENCE.replace("### radio\n", "### wireless\n"))
+
+
+@pytest.mark.parametrize(
+    "row",
+    [
+        "`range_m` | positive | required | largest distance",
+        "`rate_hz` | integer 5 to 100 | `20` | ticks per second",
+        "`walls` | `block`, `pass` | `pass` |",
+        "`timeout_s` | positive, to 5 | `0.5` |",
+        "`gnss_error_m` | 2 numbers, 0 to 50 | `[0.0, 0.0]` |",
+        "`goals_m` | mapping of points | |",
+        "`partitions` | [list](#radiopartitions) | |",
+    ],
+)
+def test_the_key_reference_gives_types_bounds_and_defaults(row: str) -> None:
+    assert f"\n{row}" in REFERENCE
+
+
 def test_the_page_names_the_worlds_that_ship() -> None:
     table = PAGE.split("## The worlds that come with the package")[1].split("\n## ")[0]
     assert sorted(re.findall(r"^\| `(\w+)`", table, flags=re.MULTILINE)) == [path.stem for path in WORLDS]

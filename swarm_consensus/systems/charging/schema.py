@@ -10,8 +10,8 @@ from swarm_consensus.scenario import CLOCK_DRIFT, Point, Positive, Strict
 class Claims(Strict, frozen=True):
     """Leases that each dock grants on its own over the radio, without a log."""
 
-    lease_s: Positive = 12.0  # a lease expires after this time without a renewal
-    renew_s: Positive = 1.0  # between renewals, and between requests of a waiting robot
+    lease_s: Positive = 12.0  # a lease expires after this time without a renewal, by the dock's clock
+    renew_s: Positive = 1.0  # interval between renewals, and between requests of a waiting robot
     delay_s: Positive = 0.3  # an unanswered request is repeated after this time
     clock_drift: Annotated[float, Meta(ge=0, le=0.4)] = CLOCK_DRIFT  # bound on the rate error of any clock
 
@@ -19,10 +19,10 @@ class Claims(Strict, frozen=True):
 class Dock(Strict, frozen=True):
     """A charging dock. A robot is on it if its centre is within ``reach_m``."""
 
-    name: str
-    position_m: Point  # [x, y] of its centre
-    reach_m: Positive = 1.0
-    places: Annotated[int, Meta(ge=1, le=8)] = 1  # number of slots
-    power_w: Positive = 40.0  # per slot
+    name: str  # an identifier
+    position_m: Point  # its centre [x, y], in free space
+    reach_m: Positive = 1.0  # its radius, which must be large enough for its places
+    places: Annotated[int, Meta(ge=1, le=8)] = 1  # number of robots that it can charge at once
+    power_w: Positive = 40.0  # charging power per robot, above battery.idle_w
 
     uncompared = "power_w"

@@ -11,32 +11,32 @@ class Interest(Strict, frozen=True):
 
     hurry: Number = 0.25  # cost of a second
     range: Number = 1.0  # cost of energy, per (m/s)^2
-    payload: Number = 0.0  # relative to its own mass
-    weight: Number = 1.0  # of its cost in the sum
+    payload: Number = 0.0  # payload relative to the robot's own mass
+    weight: Number = 1.0  # factor of this robot's cost in the sum
 
 
 class Choice(Strict, frozen=True):
     """A decision variable that minimises the sum of all robots' private costs."""
 
-    name: str
+    name: str  # an identifier that no quantity has
     # a common speed; a field fitted to measurements that stay on the robots; shares of a charger's power
     kind: Literal["policy", "map", "power"]
-    unit: str = ""  # for display
-    fairness: Literal["weighted", "max-min"] = "weighted"  # policy
+    unit: str = ""  # label for display
+    fairness: Literal["weighted", "max-min"] = "weighted"  # policy: minimise the sum of costs, or the largest
     limits_m_s: tuple[Number, Number] = (0.1, 1.0)  # policy: lowest and highest speed
-    interests: dict[str, Interest] = {}  # policy: by robot or group
+    interests: dict[str, Interest] = {}  # policy: cost parameters by robot or group
     field: Field | None = None  # map: the true field
     noise_std: NotNegative = 0.0  # map: standard deviation of white Gaussian noise
     bump_m: Positive | None = None  # map: width and spacing of the Gaussian basis functions
     ridge: Positive = 0.01  # map: regularisation per robot, in measurements
     every_m: Positive = 0.25  # map: distance between a robot's measurements
-    limit_w: Positive | None = None  # power: the charger's total
+    limit_w: Positive | None = None  # power: the charger's capacity
     charger_m: tuple[Number, Number] = (0.0, 0.0)  # power: the charger's position, [x, y]
-    reach_m: Positive = 5.0  # power: range of the charger
-    urgency: dict[str, NotNegative] = {}  # power: utility per W at zero charge, by robot or group; default 1
-    saturation_1_w: Number = 0.01  # power: half the decrease of marginal utility per W
-    ramp_w_s: Positive | None = None  # power: maximum rate of change
-    loan_s: Positive = 3.0  # power: how long a robot may use a loaned share without a renewal
+    reach_m: Positive = 5.0  # power: distance within which a robot can draw power, above 0.25
+    urgency: dict[str, NotNegative] = {}  # power: utility per W at zero charge, by robot or group; default: 1
+    saturation_1_w: Number = 0.01  # power: the utility of p W is urgency (1 - charge) p - saturation p²
+    ramp_w_s: Positive | None = None  # power: maximum rate of change of a robot's draw
+    loan_s: Positive = 3.0  # power: how long a robot may use another's share without a renewal; at least 12 ticks
 
     uncompared = "unit interests field noise_std urgency"
 

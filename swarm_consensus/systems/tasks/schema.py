@@ -10,20 +10,20 @@ from swarm_consensus.scenario import NotNegative, Number, Point, Positive, Stric
 class StopSpec(Strict, frozen=True):
     """A place that the robot goes to. It waits there, and then runs the action."""
 
-    at_m: Point  # [x, y], or [x, y, z] for a drone; without z a drone uses its start altitude
-    stay_s: NotNegative = 0.0
-    action: str = ""  # for the executor; the robot carries a load from ``load`` until ``unload`` or the task's end
+    at_m: Point  # a point within 0.25 m of where a robot can be; [x, y] keeps a drone's start altitude
+    stay_s: NotNegative = 0.0  # time to wait there before the action
+    action: str = ""  # up to 64 characters for your executor; `load` and `unload` mark a carried load
 
 
 class SurveySpec(Strict, frozen=True):
     """An area that robots cover in parallel lanes."""
 
-    polygon_m: list[Point]
+    polygon_m: list[Point]  # the area, of which robots must be able to reach 90 %; up to 200 corners with the holes
     swath_m: Annotated[float, Meta(ge=0.05, le=1000.0)]  # width that one pass covers
-    holes_m: list[list[Point]] = []  # polygons that need no coverage; robots may cross them
-    altitude_m: Positive | None = None  # of drones; None: each one's start altitude
-    angle_rad: Number | None = None  # of the lanes, counter-clockwise from east; None: chosen for few turns
-    trigger_m: Annotated[float, Meta(ge=0.05, le=1000.0)] | None = None  # between camera triggers; None: no triggers
+    holes_m: list[list[Point]] = []  # up to 49 polygons that need no coverage; robots may cross them
+    altitude_m: Positive | None = None  # flight altitude, which excludes rovers; default: each drone's start altitude
+    angle_rad: Number | None = None  # direction of the lanes; default: chosen for few turns
+    trigger_m: Annotated[float, Meta(ge=0.05, le=1000.0)] | None = None  # distance between camera triggers
 
 
 class SearchSpec(SurveySpec, frozen=True):
@@ -35,10 +35,10 @@ class SearchSpec(SurveySpec, frozen=True):
 class TaskSpec(Strict, frozen=True):
     """A task. It has exactly one of `stops`, `survey` and `search`."""
 
-    name: str
-    stops: list[StopSpec] = []
-    survey: SurveySpec | None = None
-    search: SearchSpec | None = None
-    priority: Annotated[int, Meta(ge=-100, le=100)] = 0  # higher goes first
-    robots: list[str] = []  # robots or groups that may do it; empty: all
-    at_s: NotNegative = 0.0  # simulation only: when it is submitted
+    name: str  # unique name of 1 to 64 printable characters
+    stops: list[StopSpec] = []  # up to 32 places that one robot visits in order
+    survey: SurveySpec | None = None  # an area to cover
+    search: SearchSpec | None = None  # an area to search
+    priority: Annotated[int, Meta(ge=-100, le=100)] = 0  # a free robot takes a task with a higher one first
+    robots: list[str] = []  # robots or groups that may do it; default: all but the base, relays and external robots
+    at_s: NotNegative = 0.0  # when a simulation submits it; real robots submit every task at their first start
