@@ -15,7 +15,7 @@ in ``plan``             nav_msgs/Path                      likewise: the user's 
 in ``goal_pose``        geometry_msgs/PoseStamped          likewise: a goal, also as the action ``navigate_to_pose``
 in ``asked``            std_msgs/UInt8MultiArray           an operator's query of the replicated log, if there is one
 out ``told``            std_msgs/UInt8MultiArray           one page of the log per query (docs/specification/frames.md)
-in, out ``task/*``      std_msgs/String                    and other text topics of the world's systems (docs/ros.md)
+in, out ``task/*``      std_msgs/String                    and other text topics of the world's systems
 out ``cmd_vel``         geometry_msgs/TwistStamped, Twist  m/s forward, left, up; rad/s
 out ``tx``              std_msgs/UInt8MultiArray           one frame per tick
 out ``status``          diagnostic_msgs/DiagnosticArray    2 Hz

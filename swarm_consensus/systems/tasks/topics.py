@@ -1,4 +1,4 @@
-"""The ROS topics of tasks on one robot. Each message is a JSON object; docs/ros.md lists the keys."""
+"""The ROS topics of tasks on one robot. Each message is a JSON object (docs/specification/ros-interface.md)."""
 
 from __future__ import annotations
 
