@@ -29,6 +29,7 @@ from swarm_consensus.run.memory import infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import as_placed
+from swarm_consensus.scenario.reading.inclusion import with_floor_plan
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.simulation.engine import Engine
@@ -176,8 +177,10 @@ class RunRecord:
 
     def save_world(self, folder: Path) -> None:
         """Write ``world.yaml``, which robots in their own process read before the run. Repeat it after a change."""
-        with replacing(folder / "world.yaml") as path:
-            path.write_text(dump(self.scenario), encoding="utf-8")
+        scenario, files = with_floor_plan(self.scenario)
+        for name, data in (files | {"world.yaml": dump(scenario).encode()}).items():
+            with replacing(folder / name) as path:
+                path.write_bytes(data)
 
     def save(self, folder: Path, verdict: Verdict) -> Run:
         """Write the robots' disks, the series, the discovered map, the recording, the verdict and the report."""

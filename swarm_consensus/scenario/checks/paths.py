@@ -99,15 +99,16 @@ def _is_misplaced(scenario: Scenario, start: shapely.Point, gap: float) -> bool:
 def blocked(scenario: Scenario, place: Sequence[float], altitude: float) -> Iterator[str]:
     """Yield why no vehicle of any size can be at a point [x, y] and an altitude, m."""
     if not shapely.contains_xy(shapely.Polygon(fence_corners(scenario.bounds_m)), *place[:2]):
-        yield "outside the geofence; move it inside bounds_m"
+        yield in_map_terms(scenario, "outside the geofence; move it inside bounds_m")
     for index, obstacle in ObstacleIndex(scenario).near(place[0], place[1], 0.0):
         if obstacle.known and altitude <= top_of(obstacle):
             yield in_map_terms(scenario, f"inside obstacles[{index}]; move it into free space")
 
 
 def in_map_terms(scenario: Scenario, sentence: str) -> str:
-    """Name the map in place of its obstacles, whose numbers are not in the user's file."""
+    """Name the map in place of its obstacles and bounds, which are not in the user's file."""
     for source in sure(lambda: filter(None, [scenario.included_map])):
+        sentence = sentence.replace("inside bounds_m", f"into the free space of the map {source.file}")
         for found in _OBSTACLE.finditer(sentence):
             if int(found[1]) in range(*source.obstacles):
                 sentence = sentence.replace(found[0], "map." if found[2] else f"an obstacle of the map {source.file}")

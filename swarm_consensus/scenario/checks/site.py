@@ -11,6 +11,7 @@ import shapely
 from swarm_consensus.network.walls import unmapped_range, wall_ranges
 from swarm_consensus.scenario import Obstacle, Pedestrian, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.fields import point_problems, until_problems
+from swarm_consensus.scenario.checks.paths import in_map_terms
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.roster import names_of
@@ -197,7 +198,7 @@ def unmapped_notes(scenario: Scenario) -> list[str]:
     from swarm_consensus.scenario.checks.scanners import scanner_notes  # noqa: PLC0415 - most worlds have none
 
     by_field = {note.partition(",")[0]: note for note in scanner_notes(scenario)}  # one for all robots of a vehicle
-    return [*notes, *by_field.values()]
+    return [*notes, *(in_map_terms(scenario, note) for note in by_field.values())]
 
 
 def top_speed(pedestrian: Pedestrian) -> float:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import re
+from contextlib import suppress
 from hashlib import blake2b
 from pathlib import Path
 from typing import Any
@@ -16,9 +17,12 @@ import msgspec
 from msgspec import inspect
 
 from swarm_consensus.errors import InputError, nearest
-from swarm_consensus.scenario import MapFile, Origin
+from swarm_consensus.scenario import MapFile, Origin, Scenario
+from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.syntax.form import problems, spell
+from swarm_consensus.scenario.syntax.text import read, write
 
+FLOOR_PLAN = "floor_plan.yaml"
 _OPTION = re.compile(r"(pass )?--(inside|tolerance|keep-out|origin)(?: ([-+.\de]+|X) ([-+.\de]+|Y)\b| LAT LON)?")
 _KEYS = {"inside": "map.inside_m", "tolerance": "map.tolerance_m", "keep-out": "map.keep_out", "origin": "origin"}
 
@@ -53,6 +57,19 @@ def with_map(content: dict[str, Any], given: Any, folder: Path) -> dict[str, Any
         included = {"file": spec.file, "digest": digest, "obstacles": [len(own), len(own) + len(walls)]}
         content = content | {"obstacles": own + walls, "included_map": included | {"notes": [*map(_in_keys, notes)]}}
     return sections | content
+
+
+def with_floor_plan(scenario: Scenario) -> tuple[Scenario, dict[str, bytes]]:
+    """Return a world that finds its map's image beside it, and the files to put there, if they can be read."""
+    if scenario.included_map is not None and scenario.floor_plan:
+        with suppress(InputError, OSError, LookupError, TypeError):  # a robot's copy of the world has no image
+            path = Path(scenario.floor_plan)
+            keys = read(read_text(path), "")[0]
+            image = path.parent / keys["image"]
+            name = f"floor_plan{image.suffix.lower()}"
+            files = {name: image.read_bytes(), FLOOR_PLAN: write(keys | {"image": name}).encode()}
+            return msgspec.structs.replace(scenario, floor_plan=FLOOR_PLAN), files
+    return scenario, {}
 
 
 def _missing(key: str, name: str, path: Path) -> str:

@@ -23,6 +23,7 @@ from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.find import find_world, load
+from swarm_consensus.scenario.reading.inclusion import with_floor_plan
 from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.scenario.syntax.text import read, write
@@ -138,15 +139,18 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
         If the world file is invalid, or a key is unusable.
     """
     path = find_world(world)
-    scenario = load(path)
+    scenario, floor_plan = with_floor_plan(load(path))
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])
-    whole = all(entry.group is None for entry in scenario.robots) and scenario.included_map is None
-    text = read_text(path) if whole else dump(as_placed(scenario, robots))
+    whole = all(entry.group is None for entry in scenario.robots)
+    is_complete = whole and scenario.included_map is None
+    text = read_text(path) if is_complete else dump(scenario if whole else as_placed(scenario, robots))
     _writable(out)
     before, notes = read_record(out), list(takeoff_warnings(scenario, deployed=True))
     if before is not None:
         text = _continued(text, world, before, notes)
     made = write_fleet(out, Record(VERSION, text, how, () if before is None else before.retired), known)
+    for name, data in floor_plan.items():
+        _write(out / GROUND / name, data)
     return replace(made, warnings=tuple(f"{world}: {note}" for note in notes))
 
 
@@ -168,7 +172,9 @@ def _continued(text: str, source: str, before: Record, notes: list[str]) -> str:
         names.append(name)
         if name not in before.retired:
             notes.append(f"lacks {name}, which was added and is kept; 'swarm fleet retire {name}' removes it")
-    parse(text, f"{source} with the fleet's added robots")
+    included = parse(text, f"{source} with the fleet's added robots").included_map
+    if included is not None and included.digest != old.get("included_map", {}).get("digest"):
+        notes.append(f"the map {included.file} has changed: stop all robots, copy their folders, and then start them")
     if names != was:
         notes.append("the roster has changed: stop all robots, copy their folders, and only then start them")
     return text

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import cache
-from itertools import islice
 from math import inf
 
 from swarm_consensus.errors import InputError
@@ -13,9 +12,11 @@ from swarm_consensus.scenario.checks.paths import blocked
 from swarm_consensus.scenario.models import models_of
 from swarm_consensus.scenario.partly import Unread, path_of, sure
 from swarm_consensus.systems.tasks.board import FILED
-from swarm_consensus.systems.tasks.schema import TaskSpec
+from swarm_consensus.systems.tasks.schema import StopSpec, TaskSpec
+from swarm_consensus.systems.tasks.task import STOPS
 from swarm_consensus.systems.tasks.validation import TaskValidator
 
+_ALONE = ".stops[0].at_m"  # how problems name the stop of a task with one stop
 _MESSAGE = 320  # bytes, the least in which a robot's update with its bids fits
 
 
@@ -54,27 +55,29 @@ def _task_problems(scenario: Scenario, index: int, owners: dict[str, int]) -> It
 
 
 def path_problems(scenario: Scenario) -> Iterator[str]:
-    """Report the tasks that no robot can do."""
+    """Report the tasks that no robot can do, and each of their stops that is at fault."""
     validator = cache(lambda: TaskValidator(scenario))
-    for index, spec in enumerate(scenario.tasks):
-        found: list[str] = []
+
+    def refusals(spec: TaskSpec, path: str) -> list[str] | None:  # None: invalid fields prevent a judgement
         try:
-            if isinstance(spec, TaskSpec):  # else an earlier check has refused a part of it
-                validator().parse(spec, f"tasks[{index}]")
-                continue
+            validator().parse(spec, path)
         except InputError as error:
-            found += error.problems
+            return list(error.problems)
         except Unread:
-            pass
-        told = [path_of(problem) for problem in found]
-        yield from found
-        yield from (each for each in sure(_blocked_stops, scenario, index) if path_of(each) not in told)
+            return None
+        return []
 
+    def stop_problems(spec: TaskSpec, path: str) -> Iterator[str]:
+        flies = next(sure(lambda: [any(model.dims == 3 for model in models_of(scenario))]), True)
+        for number, at in [(number, stop.at_m) for number, stop in enumerate(spec.stops[:STOPS]) if stop.at_m[1:]]:
+            alone, field = refusals(TaskSpec("stop", [StopSpec(at)]), ""), f"{path}.stops[{number}].at_m"
+            if alone is None:  # a drone may be above an obstacle
+                alone = [f"{_ALONE} is {at}, {why}" for why in blocked(scenario, at, inf if flies else 0.0)]
+            yield from [each.replace(_ALONE, field, 1) for each in alone[:1] if each.startswith(f"{_ALONE} is")]
 
-def _blocked_stops(scenario: Scenario, index: int) -> Iterator[str]:
-    """Report the stops that no vehicle could reach. Unlike the validator, this reads only the site."""
-    flies = next(sure(lambda: [any(model.dims == 3 for model in models_of(scenario))]), True)
-    for number, stop in enumerate(scenario.tasks[index].stops):
-        if len(stop.at_m) >= 2:
-            where = f"tasks[{index}].stops[{number}].at_m is [{stop.at_m[0]:g}, {stop.at_m[1]:g}]"
-            yield from (f"{where}, {why}" for why in islice(blocked(scenario, stop.at_m, inf if flies else 0.0), 1))
+    for index, spec in enumerate(scenario.tasks):
+        found = refusals(spec, f"tasks[{index}]") if isinstance(spec, TaskSpec) else None
+        if found != []:
+            told = [path_of(problem) for problem in found or ()]
+            yield from found or ()
+            yield from (each for each in sure(stop_problems, spec, f"tasks[{index}]") if path_of(each) not in told)
