@@ -1,11 +1,13 @@
-"""The manual: tutorials work as written, links resolve, and the site's hooks generate their pages.
+"""The manual: tutorials and job pages work as written, links resolve, and the site's hooks generate their pages.
 
-A tutorial's files are saved and its commands run in order, in memory and with kinematic physics to save time.
+A page's files are saved and its commands run in order, in memory and with kinematic physics to save time. A block
+that starts with ``# name.ext`` is a file, ``bash`` and ``python`` blocks run, and a ``text`` block shows output of the
+block before it. A command or a verdict may fail only if that text shows the failure.
 """
 
 from __future__ import annotations
 
-import contextlib
+import json
 import re
 import runpy
 import shlex
@@ -15,13 +17,19 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+import yaml
+from PIL import Image
 
+import swarm_consensus as sc
 from swarm_consensus.cli import main
 
 ROOT = Path(__file__).parents[1]
-PAGES = sorted(page for page in (ROOT / "docs" / "tutorials").glob("*.md") if page.stem != "python")  # see test/run/api
+TUTORIALS = sorted(page for page in (ROOT / "docs" / "tutorials").glob("*.md") if page.stem not in ("python", "radio"))
+JOBS = [ROOT / "docs" / "how-to" / f"{name}.md" for name in ("deliveries", "survey", "patrol", "formation", "external")]
+PAGES = [*TUTORIALS, *JOBS, ROOT / "docs" / "how-to" / "learning.md"]  # test/run/api runs the Python tutorial
 MANUAL = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+FILE = re.compile(r"# (\S+\.\w+)\n")
 FASTER = {
     "run": ("--transport", "memory", "--physics", "kinematic"),
     "sweep": ("--jobs", "1", "--seeds", "0..0"),
@@ -38,48 +46,111 @@ def anchor(heading: str) -> str:
     return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
 
 
-def shell(line: str) -> None:
-    """Run one line of a tutorial: `swarm` in this process, which is faster, and anything else in a shell."""
+def shell(line: str) -> int:
+    """Run one line of a page and return its exit status: `swarm` in this process, which is faster, else in a shell."""
     command, *arguments = shlex.split(line, comments=True)
     if command == "swarm":
-        with contextlib.suppress(SystemExit):
-            main([*arguments, *FASTER.get(arguments[0], ())])
-    else:
-        print(subprocess.run(["bash", "-c", line], capture_output=True, text=True, check=True).stdout)
+        return main([*arguments, *FASTER.get(arguments[0], ())])
+    script = f'python() {{ {shlex.quote(sys.executable)} "$@"; }}; set -o pipefail; {line}'
+    done = subprocess.run(["bash", "-c", script], capture_output=True, text=True, check=False)
+    print(done.stdout, done.stderr)
+    return done.returncode
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
-def test_a_tutorial_works_as_written(
-    page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def failed_runs() -> set[Path]:
+    """Return the verdicts below the working directory that do not hold."""
+    return {path for path in Path().rglob("verdict.json") if not json.loads(path.read_bytes())["held"]}
+
+
+def follow(page: str, capsys: pytest.CaptureFixture[str]) -> None:
+    """Do what the text of a page says in the working directory, and compare the output with what it shows."""
+    blocks, names, output = BLOCK.findall(page), {}, ""
+    for (kind, text), (next_kind, next_text) in zip(blocks, [*blocks[1:], ("", "")], strict=False):
+        if name := FILE.match(text):
+            Path(name[1]).write_text(text, encoding="utf-8")
+        elif kind in ("bash", "python"):
+            before, statuses = failed_runs(), set()
+            if kind == "bash":
+                statuses = {shell(line) for line in text.replace("\\\n", " ").splitlines()}
+            else:
+                exec(text, names)
+            output = words("".join(capsys.readouterr()))
+            shown = next_text if next_kind == "text" else ""
+            if 1 in statuses or "FAILED" in output or failed_runs() - before:
+                assert "FAILED" in shown, f"the page does not show that this fails:\n{text}{output}"
+            if statuses - {0, 1}:
+                assert statuses <= {0, 1, 2}, f"{text}{output}"
+                assert "swarm: " in shown, f"the page does not show that this is refused:\n{text}{output}"
+        elif kind == "text":
+            for line in text.splitlines():
+                pattern = ".*?".join(re.escape(words(part)) for part in line.split("…"))
+                assert re.search(pattern, output), f"the page shows\n{line}\nbut the output was\n{output}"
+
+
+@pytest.fixture
+def checkout(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Work in an empty folder that has the examples."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("COLUMNS", "250")
     monkeypatch.setenv("SWARM_KEYS", str(tmp_path / "keys"))
     monkeypatch.setattr("sys.path", [*sys.path])
-    monkeypatch.setattr(
-        "swarm_consensus.run.run_record.write_report", lambda *_: None, raising=False
-    )  # plotting takes seconds
+    monkeypatch.setattr("swarm_consensus.run.run_record.write_report", lambda *_: None)  # plotting takes seconds
     Path("examples").symlink_to(ROOT / "examples")
-    output = ""
-    for kind, text in BLOCK.findall(page.read_text(encoding="utf-8")):
-        name = re.match(r"# (\S+\.\w+)\n", text)
-        if name:
-            Path(name[1]).write_text(text, encoding="utf-8")
-        elif kind == "bash":
-            for line in text.splitlines():
-                shell(line)
-            output = words("".join(capsys.readouterr()))
-        elif kind == "python":
-            exec(compile(text, page.name, "exec"), {})
-        elif kind == "text":
-            for line in text.splitlines():
-                shown = ".*?".join(re.escape(words(part)) for part in line.split("…"))
-                assert re.search(shown, output), f"{page.name} shows\n{line}\nbut the output was\n{output}"
 
 
-def test_the_page_about_the_radio_shows_its_example() -> None:
-    page = (ROOT / "docs" / "tutorials" / "radio.md").read_text(encoding="utf-8")
+@pytest.mark.slow
+@pytest.mark.usefixtures("checkout")
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
+def test_a_tutorial_works_as_written(page: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    if page.stem == "learning":
+        pytest.importorskip("pettingzoo")
+    follow(page.read_text(encoding="utf-8"), capsys)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("checkout")
+@pytest.mark.parametrize(
+    ("kind", "code", "shown"),
+    [
+        ("bash", "swarm run swap --duration 0.2", "FAILED"),  # too short to arrive
+        ("bash", "swarm check missing.yaml", "swarm: …missing.yaml"),
+        ("python", "import swarm_consensus as sc\nprint(sc.Simulation('swap', duration=0.2).run())", "FAILED"),
+    ],
+)
+def test_a_failure_on_a_page_is_accepted_only_if_the_page_shows_it(
+    kind: str, code: str, shown: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    page = f"```{kind}\n{code}\n```\n"
+    with pytest.raises(AssertionError, match="does not show"):
+        follow(page, capsys)
+    follow(f"{page}```text\n{shown}\n```\n", capsys)
+
+
+@pytest.mark.parametrize("page", JOBS, ids=lambda page: page.stem)
+def test_a_job_page_starts_with_a_world_and_a_picture_of_its_run(page: Path) -> None:
+    start = page.read_text(encoding="utf-8").split("\n## ")[0]
+    blocks = BLOCK.findall(start)
+    assert [blocks[0][0], blocks[-1][0]] == ["yaml", "bash"]
+    assert f"](../images/{page.stem}.png)" in start
+    picture = ROOT / "docs" / "images" / f"{page.stem}.png"
+    assert picture.stat().st_size < 80_000
+    with Image.open(picture) as image:
+        assert image.info["Source"] == "".join(text for _, text in blocks), "run bench/figures/job_pictures.py"
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("checkout")
+@pytest.mark.parametrize("page", JOBS, ids=lambda page: page.stem)
+def test_the_keys_that_a_job_page_adds_fit_its_world(page: Path) -> None:
+    world, *additions = (
+        yaml.safe_load(text) for kind, text in BLOCK.findall(page.read_text("utf-8")) if kind == "yaml"
+    )
+    for addition in additions:
+        sc.Simulation(world | addition).close()  # raises InputError if the world is invalid
+
+
+def test_the_first_tutorial_shows_the_outages_of_its_example() -> None:
+    page = (ROOT / "docs" / "tutorials" / "first-run.md").read_text(encoding="utf-8")
     shown = next(text for kind, text in BLOCK.findall(page) if kind == "yaml")
     assert shown in (ROOT / "examples" / "radio.yaml").read_text(encoding="utf-8")
 

@@ -45,7 +45,7 @@ def output_of(script: Path, terminal: dict[str, str]) -> str:
 def test_the_tutorials_controller_is_stopped_in_front_of_the_wall(tmp_path: Path) -> None:
     with yard(tmp_path) as terminal:
         reached = float(output_of(tmp_path / "drive.py", terminal).split()[-2])
-    assert 0.5 < reached < 1.5 - 0.18  # it asked for 2.5 m; the wall is at 1.5 m, and the radius is 0.18 m
+    assert 0.5 < reached < 1.5 - 0.333  # it asked for 2.5 m; the wall is at 1.5 m, and the radius is 0.333 m
 
 
 def test_nav2s_basic_navigator_reaches_the_tutorials_goal(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
