@@ -1,6 +1,6 @@
 file_version: 1
 name: playground
-description: Four rovers with scanners and two drones patrol a walled yard; the default world of swarm play.
+description: Four rovers with scanners and two ArduPilot drones patrol a walled yard; the default world of swarm play.
 bounds_m: [[-10, -5.5], [10, 5.5]]
 altitude_m: [1.6, 4.0]
 radio: {range_m: 18.0, loss: 0.1, delay_s: 0.05}

@@ -25,7 +25,7 @@ FORMAT = 2  # file format version; increase it when an array is added or changed
 
 
 def series_of(monitor: Monitor, contacts: Sequence[Contact]) -> dict[str, NDArray[Any] | Column]:
-    """Return the arrays of a run so far by name. docs/report.md describes each one."""
+    """Return the arrays of a run so far by name. docs/specification/verdict.md describes each one."""
     monitor.settle()
     series, motion = monitor.series, monitor.motion
     found: dict[str, NDArray[Any] | Column] = {

@@ -57,7 +57,7 @@ _MOST_EVENTS = 200  # kept in the verdict; a swarm that scrapes along a wall mak
 def measures(monitor: Monitor) -> dict[str, Any]:
     """Return the network and motion metrics of a run; None where there was nothing to measure.
 
-    They summarise its time series in ``verdict.json``; docs/report.md defines each.
+    They summarise its time series in ``verdict.json``; docs/specification/verdict.md defines each.
     """
     series, totals, motion = monitor.series, monitor.totals, monitor.motion
     return {

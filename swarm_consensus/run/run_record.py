@@ -55,7 +55,7 @@ class Run:
     folder: Path
     sheets: tuple[Sheet, ...] = ()  # additional tables from the systems
     scenario: Scenario | None = None  # with every robot at its start position; None only if constructed by hand
-    # arrays over time; docs/report.md lists the names
+    # arrays over time; docs/specification/verdict.md lists the names
     series: Mapping[str, NDArray[Any]] = field(default_factory=dict, compare=False)
 
     def plot(self, axes: Axes | None = None) -> Axes:

@@ -1,6 +1,6 @@
 """The world file, version 1: one YAML file with site, radio, robots, mission, faults and expectations.
 
-Lengths are in metres, times in seconds, angles in radians; the world frame is ENU. docs/worlds.md explains every field.
+Lengths are in metres, times in seconds, angles in radians; the world frame is ENU. See docs/specification/keys.md.
 `swarm schema` takes each field's description from its trailing comment.
 """
 

@@ -1,4 +1,4 @@
-"""The largest input files, which docs/worlds.md lists, and the reading of hand-written text files.
+"""The largest input files, listed in docs/specification/keys.md, and the reading of hand-written text files.
 
 For scale: the imported Willow Garage office, 57 by 61 m, has 176 obstacles with 9,300 corners in 0.2 MB.
 """

@@ -1,4 +1,4 @@
-"""The packaged worlds are valid, and docs/worlds.md matches the world-file schema."""
+"""The packaged worlds are valid, and the pages about world files match the schema."""
 
 import functools
 import re
@@ -10,7 +10,6 @@ import pytest
 import yaml
 
 from swarm_consensus.cli.schema import schema
-from swarm_consensus.errors import InputError
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
@@ -70,7 +69,7 @@ def test_the_demo_is_what_was_promised() -> None:
     assert check(with_robots(scenario, 50)) == []
 
 
-# --- docs/worlds.md ---------------------------------------------------------------------------------------------------
+# --- docs/worlds.md and the key reference -----------------------------------------------------------------------------
 
 
 def test_the_key_reference_is_up_to_date() -> None:
@@ -115,9 +114,19 @@ def test_the_key_reference_gives_types_bounds_and_defaults(row: str) -> None:
     assert f"\n{row}" in REFERENCE
 
 
-def test_the_page_names_the_worlds_that_ship() -> None:
-    table = PAGE.split("## The worlds that come with the package")[1].split("\n## ")[0]
-    assert sorted(re.findall(r"^\| `(\w+)`", table, flags=re.MULTILINE)) == [path.stem for path in WORLDS]
+def test_the_keys_on_the_page_exist_with_these_defaults() -> None:
+    types = schema()["$defs"]
+    rows = re.findall(r"^\| (`.*?) \|(.*?)\| ", PAGE, flags=re.MULTILINE)
+    shown = {path: default.strip() for keys, default in rows for path in re.findall(r"`(.*?)`", keys)}
+    assert 35 <= len(shown) <= 50  # the page is a selection
+    for path, default in shown.items():
+        *outer, key = path.split(".")
+        kind = types["Scenario"]
+        for section in outer:
+            kind = types[GENERATOR["struct_in"](kind["properties"][section])]
+        assert default == ("required" if key in kind["required"] else GENERATOR["default"](kind["properties"][key])), (
+            path
+        )
 
 
 def test_the_example_on_the_page_is_a_world() -> None:
@@ -125,15 +134,6 @@ def test_the_example_on_the_page_is_a_world() -> None:
     scenario = parse(example, "mine.yaml")
     place(scenario, np.random.default_rng(0))
     assert set(yaml.safe_load(example)) >= set(schema()["$defs"]["Scenario"]["required"])
-
-
-def test_the_messages_on_the_page_are_the_real_ones() -> None:
-    shown = PAGE.split("$ swarm check worlds/mine.yaml\n")[1].split("```")[0].splitlines()
-    example = PAGE.split("```yaml\n")[1].split("```")[0]
-    broken = example.replace("range_m", "rangem").replace("vehicle: multirotor", "vehicle: rovr")
-    with pytest.raises(InputError) as caught:
-        parse(broken, "worlds/mine.yaml")
-    assert [f"swarm: {problem}" for problem in caught.value.problems] == shown
 
 
 def test_the_vehicles_on_the_page_are_the_real_ones() -> None:

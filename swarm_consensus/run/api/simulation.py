@@ -345,7 +345,7 @@ class Simulation:
         return self._record.verdict(self._wall, notes, complete=self.done)
 
     def series(self) -> dict[str, NDArray[Any]]:
-        """Return arrays over the steps so far, such as ``time`` and ``path``; docs/report.md lists the names."""
+        """Return arrays over the steps so far, such as ``time`` and ``path``; see docs/specification/verdict.md."""
         return self._record.series()
 
     def save(self, out: str | Path | None = None) -> Run:
