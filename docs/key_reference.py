@@ -114,12 +114,14 @@ def section(name: str, types: Node, where: dict[str, str]) -> str:
         if len(keys) > len(shared) > FEW and all(keys.get(key) == node for key, node in shared.items()):
             text += f" It also has all keys of [{path}](#{path.replace('.', '')})."
             keys = {key: node for key, node in keys.items() if key not in shared}
-    lines = [f"### {where[name]}", "", text, "", "Key | Values | Default | Meaning", "---|---|---|---"]
+    rows = [["Key", "Values", "Default", "Meaning"]]
     for key, node in keys.items():
         given = "required" if key in kind["required"] else default(node)
-        cells = (f"`{key}`", values(node, where), given, prose(node.get("description", "")))
-        lines.append(" | ".join(cells).replace("|  |", "| |").rstrip())
-    return "\n".join(lines)
+        rows.append([f"`{key}`", values(node, where), given, prose(node.get("description", ""))])
+    if not any(row[2] for row in rows[1:]):
+        rows = [[*row[:2], row[3]] for row in rows]
+    head, *body = (" | ".join(row).replace("|  |", "| |").rstrip() for row in rows)
+    return "\n".join([f"### {where[name]}", "", text, "", head, "|".join(["---"] * len(rows[0])), *body])
 
 
 def updated(page: str) -> str:

@@ -19,25 +19,25 @@ ErrorBound = Annotated[float, Meta(ge=0.0, le=50.0)]  # m
 
 
 class Scanner(Strict, frozen=True):
-    """A lidar, a depth camera or a proximity sensor. Omitted fields come from the preset `like`, or `ScannerModel`."""
+    """A lidar, a depth camera or a proximity sensor. Omitted fields come from `like`, or from an ideal lidar."""
 
     range_m: Annotated[float, Meta(ge=0.5, le=200.0)] | None = None  # space beyond it never counts as free
-    field_of_view_rad: Annotated[float, Meta(ge=0.3, le=6.29)] | None = None  # centred on its heading
+    field_of_view_rad: Annotated[float, Meta(ge=0.3, le=6.29)] | None = None  # view angle, centred on its heading
     beams: Annotated[int, Meta(ge=8, le=8192)] | None = None  # beams per scan
     rate_hz: Annotated[float, Meta(ge=1.0, le=100.0)] | None = None  # scans per second
     min_range_m: Annotated[float, Meta(ge=0.0, le=2.0)] | None = None  # shortest measurable range
-    position_m: tuple[Number, Number] = (0.0, 0.0)  # forward and left of the body's centre
-    heading_rad: Number = 0.0  # counter-clockwise from the body's
+    position_m: tuple[Number, Number] = (0.0, 0.0)  # mounting position, forward and left of the body's centre
+    heading_rad: Number = 0.0  # mounting direction, counter-clockwise from the body's
     mask_rad: tuple[tuple[Number, Number], ...] = ()  # sectors [from, to] in which beams hit the robot itself
     error_m: Annotated[float, Meta(ge=0.0, le=1.0)] | None = None  # bound on the error of a return, with odometry noise
     thinnest_m: Annotated[float, Meta(ge=0.005, le=10.0)] = 0.07  # width of the thinnest obstacle
-    wide_beams: bool = False  # each range is the least of its whole sector, as in MAVLink
-    timeout_s: Annotated[float, Meta(gt=0.0, le=10.0)] | None = None  # age of a stale scan; None: 0.5, or 3 periods
-    memory_s: Annotated[float, Meta(ge=0.0, le=60.0)] = 10.0  # for which free space and thin returns are remembered
-    no_return: Literal["inf", "zero", "nan", "above_max", "never"] | None = None  # driver: its value for "no echo"
-    last_beam_first: bool | None = None  # driver: it lists the beams in reverse order of measurement
-    cloud_heights_m: tuple[Number, Number] | None = None  # driver: it gives point clouds, cut to this band of the body
-    noise_std_m: NotNegative = 0.005  # simulation: of each range
+    wide_beams: bool = False  # true: each range is the least of its whole sector, as in MAVLink
+    timeout_s: Annotated[float, Meta(gt=0.0, le=10.0)] | None = None  # the robot stops if its scan is older
+    memory_s: Annotated[float, Meta(ge=0.0, le=60.0)] = 10.0  # how long free space and thin returns are remembered
+    no_return: Literal["inf", "zero", "nan", "above_max", "never"] | None = None  # what the driver gives for no return
+    last_beam_first: bool | None = None  # true: the driver lists the beams in reverse order of measurement
+    cloud_heights_m: tuple[Number, Number] | None = None  # the driver gives point clouds; use these body-frame heights
+    noise_std_m: NotNegative = 0.005  # simulation: standard deviation of each range, clipped at three times this
     dropout: Share = 0.0  # simulation: share of beams that are NaN
     loss: Share = 0.0  # simulation: share of whole scans that are lost
     delay_s: NotNegative = 0.05  # simulation: latency
@@ -59,19 +59,19 @@ class Vehicle(Strict, frozen=True):
     """A vehicle model. Omitted fields come from the preset `like`, or from a cautious preset of its kind."""
 
     kind: Kind  # motion model
-    like: str | None = None  # name of a preset
-    radius_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # of a sphere that contains the body
-    speed_m_s: Annotated[float, Meta(gt=0.0, le=FASTEST)] | None = None  # highest speed limit, and the default
-    lag_s: Annotated[float, Meta(ge=0.0, le=5.0)] | None = None  # the stopping distance from speed v is
-    braking_m_s2: Annotated[float, Meta(ge=0.1, le=1000.0)] | None = None  # lag_s v + v^2 / (2 braking_m_s2)
-    silence_s: Annotated[float, Meta(ge=0.0, le=5.0)] | None = None  # command timeout
-    tracking_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # tracking error bound
-    lookahead_m: NotNegative | None = None  # rover: from its centre to the point that tracks the setpoint
-    yaw_rate_rad_s: Positive | None = None  # maximum
-    height_m: NotNegative | None = None  # of its centre, at rest on the ground
+    like: str | None = None  # the preset that supplies omitted values
+    radius_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # bounding sphere, including propellers
+    speed_m_s: Annotated[float, Meta(gt=0.0, le=FASTEST)] | None = None  # maximum and default speed limit
+    lag_s: Annotated[float, Meta(ge=0.0, le=5.0)] | None = None  # response lag to a command
+    braking_m_s2: Annotated[float, Meta(ge=0.1, le=1000.0)] | None = None  # deceleration when stopping
+    silence_s: Annotated[float, Meta(ge=0.0, le=5.0)] | None = None  # how long it keeps executing its last command
+    tracking_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # tracking error bound, in the worst wind
+    lookahead_m: NotNegative | None = None  # rover: distance to its control point; with inertia, a margin to robots
+    yaw_rate_rad_s: Positive | None = None  # maximum yaw rate
+    height_m: NotNegative | None = None  # height of its centre when it rests on the ground
     localisation_m: tuple[ErrorBound, ErrorBound] | None = None  # bound on the position error: horizontal, vertical
     creep_tracking_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # rover: tracking_m at a quarter speed
-    scanner: Scanner | tuple[Scanner, ...] | None = None  # one or several; None: it senses no obstacles
+    scanner: Scanner | tuple[Scanner, ...] | None = None  # one scanner, or up to 8; default: no obstacle sensing
 
 
 class Origin(Strict, frozen=True):

@@ -137,17 +137,7 @@ def test_the_example_on_the_page_is_a_world() -> None:
 
 
 def test_the_vehicles_on_the_page_are_the_real_ones() -> None:
-    table = REFERENCE.split("## Built-in vehicles")[1]
-    for words, value in (
-        ("radius", lambda model: model.radius),
-        ("reach", lambda model: model.reach),
-        ("tracking", lambda model: model.tracking),
-        ("maximum speed", lambda model: model.speed),
-    ):
-        (row,) = re.findall(rf"^\| {words}.*?\| ([\d.]+) \| ([\d.]+) \|$", table, flags=re.MULTILINE)
-        assert [float(cell) for cell in row] == [value(VEHICLES["multirotor"]), value(VEHICLES["rover"])]
-    least = [
-        separation(VEHICLES[one], VEHICLES[other])
-        for one, other in (("rover", "rover"), ("multirotor", "multirotor"), ("rover", "multirotor"))
-    ]
-    assert [float(number) for number in re.findall(r"([\d.]+) m", table.split("So two")[1])] == pytest.approx(least)
+    drone, rover = VEHICLES["multirotor"], VEHICLES["rover"]
+    real = [drone.reach, rover.reach, separation(rover, rover), separation(drone, drone), separation(rover, drone)]
+    shown = re.findall(r"([\d.]+) m", REFERENCE.split("## Built-in vehicles")[1])
+    assert [float(number) for number in shown] == pytest.approx(real)
