@@ -43,7 +43,7 @@ class MapFile(Strict, frozen=True):
 
 
 class IncludedMap(Strict, frozen=True):
-    """The map whose geometry a world contains. The program writes this section into its copies of a world file."""
+    """The map whose geometry a world contains. Only the program writes this section."""
 
     file: str  # the map's path in the original world file
     digest: str  # hash of the geometry, which robots compare
@@ -155,7 +155,7 @@ class Sensors(Strict, frozen=True):
 class Spawn(Strict, frozen=True):
     """The start area of a group. Positions are drawn uniformly, outside docks, until the start is valid."""
 
-    polygon_m: list[Point]  # area for the robots' centres, as points [x, y]
+    polygon_m: list[Point]  # area for the robots' centres
     spacing_m: Positive  # smallest distance within the group; at least the minimum separation is used
     altitude_m: Positive = 1.0  # start altitude of multirotors
 
@@ -230,7 +230,7 @@ class Gust(Strict, frozen=True):
 
 
 class Control(Strict, frozen=True):
-    """Control parameters. docs/specification/guarantees.md gives the reasons for the defaults."""
+    """Control parameters. docs/specification/guarantees.md explains the defaults."""
 
     starts: Literal["file", "anywhere"] = "file"  # anywhere: starts come from localisation; robots may join and leave
     rate_hz: Annotated[int, Meta(ge=5, le=100)] = 20  # ticks per second; a divisor of 240
