@@ -29,6 +29,10 @@ class Expectation(msgspec.Struct, frozen=True):
     open: bool = False  # the run ended early, and the expectation could still have been met
     measured: bool = True  # False: the flight records of a real sortie cannot show it; `held` is then False too
 
+    def __bool__(self) -> bool:
+        """Return `held`."""
+        return bool(self.held)
+
     def mark(self, complete: bool) -> str:
         """Return the label of the outcome. In an incomplete run a pass is provisional."""
         if not self.measured:

@@ -121,6 +121,10 @@ class Verdict(msgspec.Struct, frozen=True):
         """True if the run is complete and every expectation was met."""
         return self.complete and all(expectation.held for expectation in self.expectations)
 
+    def __bool__(self) -> bool:
+        """Return `held`, so that ``assert sim.run()`` checks the run."""
+        return self.held
+
     def __str__(self) -> str:
         """Return the outcome, one line per expectation, and the notes."""
         outcome = "held" if self.held else "FAILED" if self.complete else "not complete"

@@ -68,6 +68,10 @@ class Run:
     def _shown(self) -> tuple[Scenario, Mapping[str, NDArray[Any]]]:
         return load_run(self.folder)._shown() if self.scenario is None else (self.scenario, self.series)
 
+    def __bool__(self) -> bool:
+        """Return whether the verdict has held."""
+        return self.verdict.held
+
     def __repr__(self) -> str:
         """Summarise the run in one line."""
         return f"<Run {self.verdict.title}, held={self.verdict.held}, in {self.folder}>"
