@@ -16,6 +16,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.observations import Observations
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, OCCUPIED, SIDE, TILE, Cells, Key, Points, assemble
+from swarm_consensus.safety.sensing.scan import Scan
 
 DOUBT: Final = 30.0  # s after its last observation, at the earliest, from which an obstacle may have gone
 _SURE: Final = 300.0  # s, the same at the latest
@@ -60,6 +61,7 @@ class SiteMap:
         self.clearance = clearance
         self.static = StaticLayer(walls, fence)
         self.own = Observations()
+        self.scans: dict[int, Scan] = {}  # the newest usable one of each of this robot's scanners
         self.reports: TeamReports | None = None
         self.obstacles: dict[Key, Obstacles] = {}
         self.now = 0.0

@@ -51,6 +51,7 @@ class Mapper:
         """Map the scans of one tick. `dead` are the lost robots as walls."""
         config, site, now = self._config, self.site, context.tick / self._config.rate
         for scan in context.scans:
+            site.scans[scan.scanner] = scan
             # a teammate whose position is unknown would be mapped as a wall
             if site.own.is_due(scan) and not context.neighbours.awaits_states:
                 robots = _teammates(config, context, now - scan.time)

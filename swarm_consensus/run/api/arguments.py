@@ -10,7 +10,6 @@ from typing import Any
 import numpy as np
 
 from swarm_consensus.errors import InputError, nearest
-from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import ExternalInput, Goal, VelocityCommand
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.systems.external.component import ExternalControl
@@ -41,9 +40,9 @@ def velocities_by_robot(velocities: Any, names: Sequence[str]) -> dict[int, Sequ
     return _table(velocities, "velocities", names, (3, 2), _VELOCITY)
 
 
-def external_inputs(commands: Any, plans: Any, goals: Any, agents: Sequence[Agent]) -> dict[int, ExternalInput]:
+def external_inputs(commands: Any, plans: Any, goals: Any, loop: TickLoop) -> dict[int, ExternalInput]:
     """Return the external inputs by robot index; raise `InputError` if one is malformed or not enabled."""
-    names = agents[0].names
+    agents, names = loop.agents, [robot.name for robot in loop.engine.robots]
     moves = _table(commands, "commands", names, (4,), _COMMAND)
     paths = {i: _path(each, f"plans[{names[i]!r}]") for i, each in _by_robot(plans, "plans", names).items()}
     places = {i: _goal(each, f"goals[{names[i]!r}]") for i, each in _by_robot(goals, "goals", names).items()}

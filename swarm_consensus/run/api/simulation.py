@@ -6,11 +6,11 @@ import math
 import reprlib
 import time
 import weakref
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
@@ -33,6 +33,7 @@ from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.folder import create_folder
 from swarm_consensus.run.interrupts import deferred_interrupts
+from swarm_consensus.run.journal import InputJournal, Replayable, entries
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.run_record import Run, RunRecord
@@ -45,9 +46,8 @@ if TYPE_CHECKING:
     from swarm_consensus.systems.tasks.listing import TaskRow
 
 Policy: TypeAlias = Callable[[Situation], ArrayLike | PreferredVelocity]
-
-
 """Maps what one robot knows to its preferred velocity in the world frame, m/s."""
+_Answer = TypeVar("_Answer")
 
 
 class Steering:
@@ -61,8 +61,9 @@ class Steering:
         The first failure of the policy. It is kept until the tick is complete, and the robot stops meanwhile.
     """
 
-    def __init__(self, policy: Policy | None) -> None:
-        self.policy = policy
+    def __init__(self, policy: Policy | None, journal: InputJournal) -> None:
+        self.policy, self._journal = policy, journal
+        self.replayed: Iterator[Any] | None = None  # while a copy is made: a journal with the earlier answers
         self.velocities: dict[int, Sequence[float]] = {}
         self.error: Exception | None = None
 
@@ -73,11 +74,17 @@ class Steering:
 
     def guarded(self, executor: Callable[[TaskAction], bool | None], request: TaskAction) -> bool | None:
         """Call the user's executor. If it raises, the action stays pending, and `error` keeps the exception."""
+        return self._answer(lambda: None if (result := executor(request)) is None else bool(result))
+
+    def _answer(self, ask: Callable[[], _Answer]) -> _Answer | None:
+        """Call the user's code, unless its answer is replayed, and record the answer: None if the call raises."""
+        answer = None if self.replayed is None else next(self.replayed)
         try:
-            return executor(request)
+            answer = ask() if self.replayed is None else answer
         except Exception as error:
             self.error = self.error or error
-            return None
+        self._journal.add(answer)
+        return answer
 
     def preferred(self, robot: RobotContext, situation: Situation) -> PreferredVelocity | None:
         """Return a robot's preferred velocity, or None if it follows an operator, a charging trip or its mission."""
@@ -88,14 +95,14 @@ class Steering:
             return _preferring(velocity, situation)
         if self.policy is None or robot.components.aim() is not None:
             return None
-        try:
-            result = self.policy(whole(situation))
-            if isinstance(result, PreferredVelocity):
-                return checked(result, situation, "the policy")
-            return _preferring(rows(result, "the policy's result", [(2,), (3,)], "a velocity in m/s"), situation)
-        except Exception as error:
-            self.error = self.error or error
-            return _preferring((0.0, 0.0), situation)
+        return self._answer(partial(_asked, self.policy, situation)) or _preferring((0.0, 0.0), situation)
+
+
+def _asked(policy: Policy, situation: Situation) -> PreferredVelocity:
+    result = policy(whole(situation))
+    if isinstance(result, PreferredVelocity):
+        return checked(result, situation, "the policy")
+    return _preferring(rows(result, "the policy's result", [(2,), (3,)], "a velocity in m/s"), situation)
 
 
 class _SteeredRobot(SystemComponent):
@@ -119,11 +126,15 @@ def _preferring(velocity: Sequence[float], situation: Situation) -> PreferredVel
     return PreferredVelocity(share * np.array(numbers), arrived=False, pushing=speed > 0.0, guided=False)
 
 
-class Simulation:
+class Simulation(Replayable):
     """A world whose robots a Python program steers, one control period at a time and through their safety filters.
 
     A notebook shows it as a map with the paths so far. The physics engine is released by `close`, at the end of a
     ``with`` block, or when the object is deleted.
+
+    `copy.deepcopy` and `pickle` repeat the steps so far, which takes about as long as they took. The policy and the
+    executor are copied, and not called for those steps. A copy has no window. If it does not reach the same state,
+    because a behaviour of the world is not deterministic, `SwarmError` is raised.
 
     Parameters
     ----------
@@ -168,6 +179,9 @@ class Simulation:
     0
     """
 
+    _REBUILT = ("_journal", "_steering", "_loop", "_requests", "_engine", "_release", "_record", "_gui", "state")
+    _gui = False
+
     def __init__(
         self,
         world: WorldSource,
@@ -187,14 +201,15 @@ class Simulation:
             raise InputError([f"policy is {reprlib.repr(policy)}, must be a function of a Situation; {repair}"])
         if executor is not None and not callable(executor):
             raise InputError([f"executor is {reprlib.repr(executor)}, must be a function of an action's request"])
-        self._executor = executor
+        self._policy, self._executor, self._gui = policy, executor, gui
         self.scenario = resolve(options)
         self.period = 1.0 / self.scenario.control.rate_hz
-        self._steering = Steering(policy)
-        self._start(options)
+        self._start(replace(options, world=self.scenario, gui=False))
 
     def _start(self, options: Options) -> None:
-        engine, disks = make_engine(options, self.scenario), Disks()
+        engine, disks = make_engine(replace(options, gui=self._gui), self.scenario), Disks()
+        self._journal = InputJournal()  # each call that changes the run, followed by the user's answers during it
+        self._steering = Steering(self._policy, self._journal)
         release = weakref.finalize(self, engine.world.close)
         try:
             self._loop = TickLoop(engine, disks=disks, equipment=[self._steering.equipment])
@@ -204,8 +219,21 @@ class Simulation:
             raise
         self._options, self._engine, self._release = options, engine, release
         self._record = RunRecord(options, engine, disks)
-        self._wall = 0.0  # s spent in ticks
+        self._wall, self._is_closed = 0.0, False  # s spent in ticks
         self.state = state_of(self._loop, [None] * len(engine.robots))
+
+    def _replay(self, inputs: Iterator[Any]) -> None:
+        wall, is_closed = self._wall, self._is_closed
+        self._start(self._options)
+        self._steering.replayed = inputs
+        for method, *arguments in inputs:
+            getattr(self, method)(*arguments)
+        self._steering.replayed, self._wall = None, wall
+        if is_closed:
+            self.close()
+
+    def _outcome(self) -> object:
+        return self._engine.tick, self._record.recorder.digest
 
     def reset(self, seed: int | None = None) -> SwarmState:
         """Start again, with another seed if one is given. The same seed and inputs give the same run, to the bit.
@@ -260,35 +288,34 @@ class Simulation:
         """
         self._require_running()
         steering, names = self._steering, self.state.names
-        steering.velocities, steering.error = velocities_by_robot(velocities, names), None
-        external = external_inputs(commands, plans, goals, self._loop.agents)
-        if both := [names[i] for i in steering.velocities if i in external and external[i].command is not None]:
+        given, external = velocities_by_robot(velocities, names), external_inputs(commands, plans, goals, self._loop)
+        if both := [names[i] for i in given if i in external and external[i].command is not None]:
             raise InputError([f"velocities and commands are both given for {', '.join(both)}; give one per robot"])
         if external and steering.policy is not None:
             raise InputError(["a simulation with a policy takes no commands, plans or goals; give velocities instead"])
         is_first = self._engine.tick == 0  # a robot can check a goal only once it has its position
         if not is_first and (problems := refused_goals(external, self._loop)):
             raise InputError(problems)
-        self._tick(external)
+        before = self._journal.packed() if is_first else b""
+        self._tick(given, external)
         if is_first and (problems := refused_goals(external, self._loop)):
-            requests = self._requests
-            self.reset()
-            if requests is not None:
-                self._tasks.take_over(requests)
+            self._release()
+            self._replay(entries(before))
             raise InputError(problems)
         if steering.error is not None:
             raise steering.error
         return self.state
 
     def _require_running(self) -> None:
-        if self.done or not self._release.alive:
+        if self.done or self._is_closed:
             what = f"has reached its duration of {self.scenario.duration_s:g} s" if self.done else "is closed"
             raise SwarmError(f"the simulation {what}; call reset() to start again")
 
-    def _tick(self, external: Mapping[int, ExternalInput]) -> None:
-        start = time.perf_counter()
+    def _tick(self, velocities: dict[int, Sequence[float]], external: Mapping[int, ExternalInput]) -> None:
+        start, self._steering.velocities, self._steering.error = time.perf_counter(), velocities, None
         with deferred_interrupts() as interrupts:
             try:
+                self._journal.add(("_tick", velocities, external))
                 if self._requests is not None:
                     self._requests.hand_over()
                 outputs = self._loop.step(external)
@@ -306,12 +333,13 @@ class Simulation:
         Raises `InputError` if it is malformed, no robot can do it, its name is taken or too many tasks are open.
         """
         self._require_running()
-        self._tasks.submit(task)
+        self._journal.add(("submit", self._tasks.submit(task)))
 
     def cancel(self, name: str) -> None:
         """Cancel a task during the next steps. Raises `InputError` if none of that name is open or submitted."""
         self._require_running()
         self._tasks.cancel(name)
+        self._journal.add(("cancel", name))
 
     def tasks(self) -> list[TaskRow]:
         """Return the open tasks, the last 100 that have ended, and those that have not reached the log."""
@@ -322,6 +350,7 @@ class Simulation:
         self._require_running()
         point = None if place is None else rows(place, "place", [(2,), (3,)], "x and y in m")
         self._tasks.report_find(robot_index(robot, "robot is", self.state.names), point)
+        self._journal.add(("report_find", robot, point))
 
     @property
     def _tasks(self) -> TaskRequests:
@@ -342,10 +371,12 @@ class Simulation:
     def verdict(self) -> Verdict:
         """Evaluate the world's expectations on the steps so far. Until `done`, `complete` and `held` are False."""
         notes = [] if self.done else [f"evaluated at {self._engine.time:.2f} s of {self.scenario.duration_s:g} s"]
+        self._journal.add(("verdict",))  # when the evaluators run affects their rounding and sampling
         return self._record.verdict(self._wall, notes, complete=self.done)
 
     def series(self) -> dict[str, NDArray[Any]]:
         """Return arrays over the steps so far, such as ``time`` and ``path``; see docs/specification/verdict.md."""
+        self._journal.add(("series",))
         return self._record.series()
 
     def save(self, out: str | Path | None = None) -> Run:
@@ -380,6 +411,7 @@ class Simulation:
 
     def close(self) -> None:
         """Release the physics engine. The results stay available, and `reset` starts again."""
+        self._is_closed = True
         self._release()
 
     def __enter__(self) -> Simulation:

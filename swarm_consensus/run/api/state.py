@@ -67,7 +67,7 @@ def state_of(loop: TickLoop, outputs: Sequence[TickOutput | None]) -> SwarmState
     controls = [agent.part(ExternalControl) for agent in loop.agents]
     return SwarmState(
         time=engine.time,
-        names=loop.agents[0].names,
+        names=tuple([robot.name for robot in engine.robots]),
         positions=truth.position.copy(),
         velocities=truth.velocity.copy(),
         headings=np.array([heading_of(each) for each in truth.orientation]),

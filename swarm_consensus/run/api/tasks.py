@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 from typing import Any, TypeVar
 
@@ -60,17 +60,14 @@ class TaskRequests:
         self._pending: list[_TaskRequest] = []
         self._dropped: deque[TaskRow] = deque(maxlen=KEPT)  # tasks that have never been in the log
 
-    def take_over(self, other: TaskRequests) -> None:
-        """Take the pending requests of a simulation that was abandoned in its first tick."""
-        self._pending = [replace(each, holder=None) for each in other._pending]
-
     @property
     def _board(self) -> TaskBoard:
         """The most recent replica."""
         agent = max(self._loop.agents, key=lambda each: _part(each, LogComponent).log_node.state.log.applied)
         return _part(agent, TasksComponent).board
 
-    def submit(self, content: Mapping[str, Any]) -> None:
+    def submit(self, content: Mapping[str, Any]) -> Mapping[str, Any]:
+        """Queue a task, and return it as plain values."""
         try:  # tuples and arrays become lists
             content = msgspec.json.decode(msgspec.json.encode(content, enc_hook=lambda each: each.tolist()))
         except (*UNREADABLE, TypeError, AttributeError) as error:
@@ -83,6 +80,7 @@ class TaskRequests:
         if why := board.objection(task, [each.task for each in self._pending if each.task is not None]):
             raise InputError([why])
         self._pending.append(_TaskRequest(task.name, spec, task))
+        return content
 
     def cancel(self, name: str) -> None:
         unsent = [each for each in self._pending if each.name == name and each.task is not None]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import sys
 from collections.abc import Mapping
 from typing import Any
 
@@ -16,10 +17,25 @@ from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.rl.episode import STILL, Episode
 from swarm_consensus.run.rl.policy import Observation, observation_size
+from swarm_consensus.run.rl.ranges import NO_SCANNER
 from swarm_consensus.run.rl.reward import Reward, Transition
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.models import model_of
+from swarm_consensus.scenario.roster import names_of, robot_names
 
 Infos = dict[str, dict[str, Any]]
+
+
+class TensorInfo(dict[str, Any]):
+    """An agent's info in a program that has imported TorchRL, which makes a tensor of each value of `items`.
+
+    PyTorch refuses every kind of string, so `items` alone gives ``held`` as a bool.
+    """
+
+    def items(self) -> Any:
+        return (self | {"held": bool(self["held"])} if "held" in self else dict(self)).items()
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return TensorInfo, (dict(self),)
 
 
 class SwarmEnv(ParallelEnv):  # type: ignore[misc]
@@ -28,11 +44,14 @@ class SwarmEnv(ParallelEnv):  # type: ignore[misc]
     metadata = {"name": "swarm_consensus_v0", "render_modes": []}
     render_mode = None
 
-    def __init__(self, options: Options, shield: bool, reward: Reward, neighbours: int, rays: int) -> None:
-        size = observation_size(neighbours, rays)
-        self._options, self._scenario = options, resolve(options)
-        self._settings, self._reward = (shield, neighbours, rays), reward
-        self._seeds = np.random.default_rng()
+    def __init__(self, options: Options, shield: bool, reward: Reward, layout: tuple[int, int, int]) -> None:
+        size, scenario = observation_size(*layout), resolve(options)
+        blind = [name for e in scenario.robots if not model_of(scenario, e.vehicle).scanners for name in names_of(e)]
+        if layout[2] and (name := next((each for each in blind if each != scenario.mission.base), None)):
+            raise InputError([f"beams is {layout[2]}, but {name} {NO_SCANNER}"])
+        self._options, self._scenario = dataclasses.replace(options, world=scenario), scenario
+        self._settings, self._reward = (shield, layout), reward
+        self._seeds: np.random.Generator | None = None  # until the first reset, so that copies get different episodes
         self._episode: Episode | None = None
         self.possible_agents = list(robot_names(self._scenario))
         self.agents: list[str] = []
@@ -56,6 +75,7 @@ class SwarmEnv(ParallelEnv):  # type: ignore[misc]
 
         Without `seed`, it is drawn from a generator that the last given seed has initialised.
         """
+        self._seeds = self._seeds or np.random.default_rng()
         run = dataclasses.replace(self._options, seed=int(self._seeds.integers(2**63)) if seed is None else seed)
         if seed is not None:
             self._seeds = np.random.default_rng(seed)
@@ -131,4 +151,4 @@ class SwarmEnv(ParallelEnv):  # type: ignore[misc]
                 "lost_links": lost_links[robot],
                 "powered": episode.powered[robot],
             }
-        return infos
+        return {name: TensorInfo(each) for name, each in infos.items()} if "torchrl" in sys.modules else infos

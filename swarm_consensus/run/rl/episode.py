@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import dataclasses
 import math
-from collections.abc import Sequence
+import weakref
+from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import Any
 
@@ -20,6 +21,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine
+from swarm_consensus.run.journal import InputJournal, Replayable
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.rl.observation import velocity_of
@@ -102,7 +104,7 @@ class Commanded(PolicyBehaviour):
 
     def __init__(self, briefing: Briefing) -> None:
         episode: Episode = briefing.task.options["episode"]
-        super().__init__(briefing, episode.neighbours, episode.rays)
+        super().__init__(briefing, *episode.layout)
         episode.behaviours[briefing.index] = self
         self.velocity = STILL  # m/s
 
@@ -110,7 +112,7 @@ class Commanded(PolicyBehaviour):
         return self._preferred(self.velocity)
 
 
-class Episode:
+class Episode(Replayable):
     """A run in which actions replace the mission's behaviour. Sequences are in roster order.
 
     Attributes
@@ -123,15 +125,15 @@ class Episode:
         Why each robot did not follow its last action, as a value of `Reason`; '' if it did.
     """
 
-    def __init__(self, options: Options, scenario: Scenario, shield: bool, neighbours: int, rays: int) -> None:
-        self.neighbours, self.rays = neighbours, rays
+    _REBUILT = ("_journal", "behaviours", "engine", "close", "_kind", "_disks", "_loop", "_incidents")
+
+    def __init__(self, options: Options, scenario: Scenario, shield: bool, layout: tuple[int, int, int]) -> None:
+        self._arguments, self.layout, self._journal = (options, scenario, shield), layout, InputJournal()
         self.behaviours: dict[int, Commanded] = {}
-        self._size, self._kind = (
-            observation_size(neighbours, rays),
-            Agent if shield else partial(Agent, shield=NoShield),
-        )
+        self._size, self._kind = observation_size(*layout), Agent if shield else partial(Agent, shield=NoShield)
         mission = msgspec.structs.replace(scenario.mission, behaviour=f"{__name__}:Commanded")
         self.engine = make_engine(options, msgspec.structs.replace(scenario, mission=mission))
+        self.close = weakref.finalize(self, self.engine.world.close)  # releases the physics engine
         self._disks = Disks()
         self._loop = TickLoop(self.engine, make_agent=self._agent, disks=self._disks)
         self._incidents = Incidents(self.engine)
@@ -139,12 +141,21 @@ class Episode:
         self.held = [""] * len(self._speeds)
         self._perceive()
 
+    def _replay(self, inputs: Iterator[Any]) -> None:
+        Episode.__init__(self, *self._arguments, self.layout)
+        for velocities in inputs:
+            self.step(velocities)
+
+    def _outcome(self) -> object:
+        return self.engine.tick, self.positions.tobytes()
+
     def velocity(self, robot: int, action: Any) -> Vector:
         """Return the velocity for a robot's action, m/s, or raise `ValueError`."""
         return velocity_of(action, self._speeds[robot], self.behaviours[robot].dims)
 
     def step(self, velocities: Sequence[Vector]) -> Transition:
         """Finish this tick with these preferred velocities, m/s, and run the next one up to the observations."""
+        self._journal.add(velocities)
         count = len(velocities)
         outputs: list[Any] = [None] * count
         links: list[tuple[int, ...]] = [()] * count
@@ -178,10 +189,6 @@ class Episode:
     def is_gone(self, robot: int) -> bool:
         """Return whether a robot has no power and gets none again in this episode."""
         return not self.powered[robot] and not self.engine.returns(robot)
-
-    def close(self) -> None:
-        """Release the physics engine."""
-        self.engine.world.close()
 
     def _agent(self, config: AgentConfig, **parts: Any) -> Agent:
         parts["disk"] = self._disks.files.setdefault(config.index, MemoryDisk())  # it survives a restart

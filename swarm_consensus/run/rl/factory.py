@@ -21,6 +21,7 @@ def parallel_env(
     reward: Reward = default_reward,
     neighbours: int = NEIGHBOURS,
     rays: int = RAYS,
+    beams: int = 0,
     robots: int | None = None,
     duration: float | None = None,
     vehicle: str | None = None,
@@ -40,8 +41,8 @@ def parallel_env(
         False removes the safety filter, for comparison. A real robot has no such switch.
     reward
         Maps a `Transition` to one number per robot, or to one number for all.
-    neighbours, rays
-        Number of nearest robots, and of distances to walls, in an observation.
+    neighbours, rays, beams
+        Number of nearest robots, of distances to mapped walls, and of lidar ranges in an observation.
 
     Raises
     ------
@@ -61,4 +62,4 @@ def parallel_env(
     if not callable(reward):
         raise InputError([f"reward is {reward!r}, must be a function from a Transition to the robots' rewards"])
     options = Options(world, physics=physics, robots=robots, duration=duration, vehicle=vehicle)
-    return SwarmEnv(options, shield, reward, neighbours, rays)
+    return SwarmEnv(options, shield, reward, (neighbours, rays, beams))

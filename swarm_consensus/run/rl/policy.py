@@ -13,19 +13,15 @@ from swarm_consensus.arrays import Vector
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity
 from swarm_consensus.run.rl.observation import OWN, PER_NEIGHBOUR, ObservationBuilder, velocity_of
+from swarm_consensus.run.rl.ranges import NO_SCANNER, sector_ranges
 
 Observation: TypeAlias = NDArray[np.float32]
 Policy: TypeAlias = Callable[[Observation], ArrayLike]
 NEIGHBOURS, RAYS = 4, 8  # defaults
-_MOST = 360  # of either
+_MOST = 360  # of each
 
 
-class ObservationParts(NamedTuple):
-    """Views of an observation, or of a batch of them, with k neighbours and r rays. Vectors are east, north, up.
-
-    The observation holds the first four fields, then the next five for each neighbour, nearest first, then `walls`.
-    """
-
+class _Unpacked(NamedTuple):
     position: Observation  # (3,) m, of the robot's setpoint
     velocity: Observation  # (3,) m/s, of the setpoint
     goal: Observation  # (3,) m, from the setpoint to the goal; 0 without one
@@ -38,11 +34,27 @@ class ObservationParts(NamedTuple):
     walls: Observation  # (r,) m, to an obstacle or the geofence on the map, at most 5; counter-clockwise from east
 
 
-def split(observation: Observation, neighbours: int = NEIGHBOURS) -> ObservationParts:
+class ObservationParts(_Unpacked):
+    """Views of an observation, or of a batch of them, with k neighbours and r rays. Vectors are east, north, up.
+
+    The observation holds the first four fields, then the next five for each neighbour, nearest first, then `walls`
+    and `beams`. The last is an attribute only, and not an item of the tuple.
+
+    `beams` has the nearest lidar return in equal sectors, counter-clockwise from one that is centred on east: m from
+    the scanner, in its last scan. Without a return it is the scanner's range, and at most 5. It is 0, as for a contact,
+    if part of the sector is outside the field of view or has no valid beam for 0.05 rad, or if the scan is stale.
+    """
+
+    beams: Observation = np.zeros(0, dtype=np.float32)
+
+
+def split(observation: Observation, neighbours: int = NEIGHBOURS, beams: int = 0) -> ObservationParts:
     """Return the named parts of an observation, or of a batch with observations along its last axis."""
-    end = OWN + PER_NEIGHBOUR * neighbours
+    end, last = OWN + PER_NEIGHBOUR * neighbours, observation.shape[-1] - beams
+    if not end <= last <= observation.shape[-1]:
+        raise InputError([f"{observation.shape[-1]} numbers cannot hold {neighbours} neighbours and {beams} beams"])
     others = observation[..., OWN:end].reshape(*observation.shape[:-1], neighbours, PER_NEIGHBOUR)
-    return ObservationParts(
+    parts = ObservationParts(
         observation[..., 0:3],
         observation[..., 3:6],
         observation[..., 6:9],
@@ -52,20 +64,22 @@ def split(observation: Observation, neighbours: int = NEIGHBOURS) -> Observation
         others[..., 4:7],
         others[..., 7],
         others[..., 8],
-        observation[..., end:],
+        observation[..., end:last],
     )
+    parts.beams = observation[..., last:]
+    return parts
 
 
-def observation_size(neighbours: int, rays: int) -> int:
+def observation_size(neighbours: int, rays: int, beams: int = 0) -> int:
     """Return the length of an observation, or raise `InputError` if a count is invalid."""
     problems = [
         f"{name} is {count!r}, must be a whole number from 0 to {_MOST}"
-        for name, count in (("neighbours", neighbours), ("rays", rays))
+        for name, count in (("neighbours", neighbours), ("rays", rays), ("beams", beams))
         if not isinstance(count, Integral) or not 0 <= count <= _MOST
     ]
     if problems:
         raise InputError(problems)
-    return int(OWN + PER_NEIGHBOUR * neighbours + rays)
+    return int(OWN + PER_NEIGHBOUR * neighbours + rays + beams)
 
 
 class PolicyBehaviour:
@@ -74,15 +88,24 @@ class PolicyBehaviour:
     lazy = True  # it gets a `LazySituation`, which leads to the neighbour table
     yields = False
 
-    def __init__(self, briefing: Briefing, neighbours: int, rays: int) -> None:
-        self.dims = briefing.dims
-        self.observe = ObservationBuilder(briefing, int(neighbours), int(rays)).observe
+    def __init__(self, briefing: Briefing, neighbours: int, rays: int, beams: int = 0) -> None:
+        if beams and not briefing.scanners and briefing.index != briefing.task.base:
+            raise InputError([f"beams is {beams}, but this robot {NO_SCANNER}"])
+        self.dims, self._briefing, self._beams = briefing.dims, briefing, int(beams)
+        self._mapped = ObservationBuilder(briefing, int(neighbours), int(rays)).observe
+        self.observe = self._with_ranges if beams else self._mapped
+
+    def _with_ranges(self, situation: Any) -> Any:
+        ranges = sector_ranges(self._briefing, self._beams, situation.tick * self._briefing.period)
+        return np.concatenate((self._mapped(situation), ranges), dtype=np.float32)
 
     def _preferred(self, velocity: Vector) -> PreferredVelocity:
         return PreferredVelocity(np.array(velocity[: self.dims]), arrived=False, keeps_course=True)
 
 
-def as_behaviour(policy: Policy, *, neighbours: int = NEIGHBOURS, rays: int = RAYS) -> type[PolicyBehaviour]:
+def as_behaviour(
+    policy: Policy, *, neighbours: int = NEIGHBOURS, rays: int = RAYS, beams: int = 0
+) -> type[PolicyBehaviour]:
     """Return a behaviour that runs a policy of `parallel_env` on a robot, behind the safety filter.
 
     Parameters
@@ -90,7 +113,7 @@ def as_behaviour(policy: Policy, *, neighbours: int = NEIGHBOURS, rays: int = RA
     policy
         Maps an observation to an action. It is not called while the robot is held. If it raises an exception or
         returns anything but three finite numbers, the robot stops and reports that.
-    neighbours, rays
+    neighbours, rays, beams
         As given to `parallel_env`.
 
     Examples
@@ -101,11 +124,11 @@ def as_behaviour(policy: Policy, *, neighbours: int = NEIGHBOURS, rays: int = RA
     """
     if not callable(policy):
         raise InputError([f"policy is {policy!r}, must be a function from an observation to an action"])
-    observation_size(neighbours, rays)
+    observation_size(neighbours, rays, beams)
 
     class Learned(PolicyBehaviour):
         def __init__(self, briefing: Briefing) -> None:
-            super().__init__(briefing, neighbours, rays)
+            super().__init__(briefing, neighbours, rays, beams)
 
         def __call__(self, situation: Any) -> PreferredVelocity:
             return self._preferred(velocity_of(policy(self.observe(situation)), situation.speed, self.dims))
