@@ -5,11 +5,13 @@ from __future__ import annotations
 import argparse
 import gc
 import importlib.util
+import itertools
 import json
 import os
 import sys
 import time
 from collections.abc import Callable, Sequence
+from contextlib import closing
 from pathlib import Path
 from typing import TYPE_CHECKING, get_args
 
@@ -101,7 +103,7 @@ def build_parser() -> argparse.ArgumentParser:
     add_task(subcommands)
     add_fleet(subcommands)
     add_preflight(subcommands)
-    _add_sweep(subcommands.add_parser("sweep", help="run a world with many seeds, without ROS"))
+    _add_sweep(subcommands.add_parser("sweep", help="run a world with many seeds and settings, without ROS"))
     _add_graph(subcommands.add_parser("graph", help="analyse a graph's convergence and Byzantine robustness"))
     _add_calibrate(subcommands.add_parser("calibrate", help="measure a vehicle's parameters in a short test run"))
     bench = subcommands.add_parser("bench", help="run the benchmarks of a source checkout")
@@ -186,6 +188,9 @@ def _add_sweep(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--cluster", metavar="ADDRESS", help="run on the workers of this Dask scheduler instead of locally"
     )
+    varies = "vary a key of the world file, such as radio.loss=0,0.2; repeat it to run all combinations"
+    parser.add_argument("--set", action="append", default=[], metavar="KEY=A,B", help=varies)
+    parser.add_argument("--out", metavar="FILE", help="new CSV file with a row per run (with --set, default: in runs/)")
     parser.set_defaults(command=_sweep)
 
 
@@ -386,18 +391,24 @@ def _schema(_: argparse.Namespace) -> int:
 def _sweep(args: argparse.Namespace) -> int:
     from swarm_consensus.run.options import Options  # noqa: PLC0415
     from swarm_consensus.run.progress import with_progress  # noqa: PLC0415
-    from swarm_consensus.run.sweep import Tally, judged_runs  # noqa: PLC0415
+    from swarm_consensus.run.settings import parse_settings, tabulated, variants  # noqa: PLC0415
+    from swarm_consensus.run.sweep import Tally, summary, varied_runs  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
-    from swarm_consensus.runner import resolve  # noqa: PLC0415
 
-    console, tally, began = terminal(), Tally(), time.monotonic()
+    console, began = terminal(), time.monotonic()
     options = Options(world=args.world, robots=args.robots, vehicle=args.vehicle, physics=args.physics)
-    runs = judged_runs(resolve(options, console.out), args.seeds, args.physics, args.jobs, args.cluster)
-    for verdict in with_progress(runs, len(args.seeds), console):
-        tally.add(verdict)
-    console.print(tally.table())
+    worlds = variants(options, parse_settings(args.set), console.out)
+    runs, tallies = varied_runs(worlds, args.seeds, args.physics, args.jobs, args.cluster), [Tally() for _ in worlds]
+    names = (Path("runs", f"{worlds[0][1].name}-sweep-{number}.csv") for number in itertools.count(1))
+    if out := args.out or (args.set and next(path for path in names if not path.exists())):
+        runs = tabulated(runs, Path(out))
+    with closing(runs):  # writes the table after Ctrl-C too
+        for number, verdict in with_progress(runs, len(worlds) * len(args.seeds), console):
+            tallies[number].add(verdict)
+    console.print(summary(worlds, tallies) if args.set else tallies[0].table())
+    console.out(f"Table: {out}\n" if out else "", end="", highlight=False)
     _suggest_full_build(began, console)
-    return FAILED if tally.failed else SUCCESS
+    return FAILED if any(tally.failed for tally in tallies) else SUCCESS
 
 
 def _graph(args: argparse.Namespace) -> int:

@@ -69,7 +69,7 @@ def execute(
         simulation.world.close()
 
 
-def resolve(options: Options, tell: Callable[[str], None] | None = None) -> Scenario:
+def resolve(options: Options, tell: Callable[[str], None] | None = None, folder: Path = Path()) -> Scenario:
     """Load the world file and apply the overrides in the options.
 
     Parameters
@@ -78,13 +78,15 @@ def resolve(options: Options, tell: Callable[[str], None] | None = None) -> Scen
         The arguments of ``swarm run``.
     tell
         Called with a line of text for each warning, and if the world was rescaled for another vehicle.
+    folder
+        Where relative paths start if the world is a dictionary.
 
     Raises
     ------
     InputError
         If the file or an override is invalid, or no robot can ever move.
     """
-    scenario, source = _read(options.world)
+    scenario, source = _read(options.world, folder)
     if options.robots is not None:
         scenario = with_robots(scenario, options.robots)
     refit = None if options.vehicle is None else with_vehicle(scenario, options.vehicle)
@@ -156,10 +158,10 @@ def show(result: Run, console: Console) -> None:
     console.print(f"Run folder: {result.folder}", highlight=False, soft_wrap=True)
 
 
-def _read(world: WorldSource) -> tuple[Scenario, str]:
+def _read(world: WorldSource, folder: Path) -> tuple[Scenario, str]:
     """Return the validated world, and what messages call it."""
     if isinstance(world, Mapping | Scenario):
-        return parse_values(world), SOURCE
+        return parse_values(world, folder), SOURCE
     return load(find_world(world)), str(world)
 
 
@@ -203,26 +205,27 @@ def _run(options: Options, simulation: Engine, folder: Path, console: Console, d
     return result
 
 
-def parse_values(world: Mapping[str, Any] | Scenario) -> Scenario:
+def parse_values(world: Mapping[str, Any] | Scenario, folder: Path = Path()) -> Scenario:
     """Validate the content of a world file, in which numpy values may stand for lists and numbers.
 
     Raises `InputError` with one sentence per problem.
     """
     try:
-        return parse(write(_plain(world, "")), SOURCE)
+        return parse(write(plain(world, "")), SOURCE, folder=folder)
     except InputError as error:
         raise InputError(_LINE.sub("", problem) for problem in error.problems) from None
 
 
-def _plain(value: Any, path: str) -> Any:
+def plain(value: Any, path: str) -> Any:
+    """Return a deep copy that holds only the types of YAML. `path` names the value in an `InputError`."""
     if isinstance(value, msgspec.Struct):
-        value = msgspec.to_builtins(value, enc_hook=lambda each: _plain(each, path))
+        value = msgspec.to_builtins(value, enc_hook=lambda each: plain(each, path))
     elif isinstance(value, np.ndarray | np.generic):
         value = value.tolist()
     if isinstance(value, Mapping):
-        return {_plain(key, path): _plain(each, f"{path}.{key}".lstrip(".")) for key, each in value.items()}
+        return {plain(key, path): plain(each, f"{path}.{key}".lstrip(".")) for key, each in value.items()}
     if isinstance(value, list | tuple):
-        return [_plain(each, f"{path}[{index}]") for index, each in enumerate(value)]
+        return [plain(each, f"{path}[{index}]") for index, each in enumerate(value)]
     if isinstance(value, PurePath):
         return str(value)
     if value is None or type(value) in (bool, int, float, str, bytes):

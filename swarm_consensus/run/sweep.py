@@ -1,9 +1,9 @@
-"""Seed sweeps: run one world with many seeds in parallel, and evaluate each run."""
+"""Sweeps: run one world with many seeds and settings in parallel, and evaluate each run."""
 
 from __future__ import annotations
 
 from bisect import insort
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import CancelledError
 from functools import partial
 from itertools import islice
@@ -12,7 +12,8 @@ from typing import Any, TypeVar
 
 import numpy as np
 from joblib import Parallel, delayed
-from rich.table import Table
+from rich.table import Column, Table
+from rich.text import Text
 
 from swarm_consensus import __version__
 from swarm_consensus.errors import InputError, SwarmError
@@ -21,9 +22,10 @@ from swarm_consensus.evaluation.recorder import TrajectoryDigest
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.run.experiment import make_engine, resolve
+from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options, Physics
+from swarm_consensus.run.settings import Variant, label, tabulated, variants
 from swarm_consensus.scenario import Scenario
 
 __all__ = ["judged_run", "judged_runs", "sweep", "table", "worst"]
@@ -98,6 +100,20 @@ class Tally:
         shown.add_row("worst seed", f"{failures} failed" if failures else "nothing failed", f"seed {self.worst.seed}")
         return shown
 
+    def row(self) -> tuple[str, ...]:
+        """Return the cells of `summary`."""
+        failures = ", ".join(f"{name} ({count})" for name, count in self._failures.items() if count)
+        separation = f"{self._extremes['min_separation_m'][0]:.3f} m" if "min_separation_m" in self._extremes else ""
+        return f"{self.count - self.failed} of {self.count}", failures, separation, str(self.worst.seed)
+
+
+def summary(worlds: Sequence[Variant], tallies: Sequence[Tally]) -> Table:
+    """Return a table with one row for each setting."""
+    shown = Table(Column("setting", overflow="fold"), "held", "failed (runs)", "smallest separation", "worst seed")
+    for (setting, _), tally in zip(worlds, tallies, strict=True):
+        shown.add_row(*map(Text, (label(setting), *tally.row())))
+    return shown
+
 
 def table(verdicts: Iterable[Verdict]) -> Table:
     """Return the `Tally` table of the given runs."""
@@ -138,8 +154,10 @@ def sweep(
     jobs: int = 2,
     tell: Callable[[str], None] | None = None,
     cluster: str | None = None,
+    settings: Mapping[str, Sequence[Any]] | None = None,
+    out: str | Path | None = None,
 ) -> list[Verdict]:
-    """Run a world in memory once for each seed.
+    """Run a world in memory once for each seed and each combination of settings.
 
     Parameters
     ----------
@@ -159,20 +177,26 @@ def sweep(
         Receives the message about how the world was scaled for `vehicle`.
     cluster
         Address of a dask scheduler to run on, instead of this machine.
+    settings
+        Values by key of the world file, such as ``{"radio.loss": [0, 0.2]}``. A run has its own in the metric
+        ``settings``.
+    out
+        A new CSV file, which gets one row per run.
 
     Returns
     -------
     list of Verdict
-        In the order of `seeds`. A seed gives the same run as ``swarm run --seed``.
+        By setting, and then in the order of `seeds`. A seed gives the same run as ``swarm run --seed``.
 
     Raises
     ------
     InputError
         If the world is invalid, or the scheduler is unreachable.
     """
-    scenario = resolve(Options(world=world, robots=robots, physics=physics, vehicle=vehicle), tell)
-    found = {verdict.seed: verdict for verdict in judged_runs(scenario, seeds, physics, jobs, cluster)}
-    return [found[seed] for seed in seeds]
+    worlds = variants(Options(world=world, robots=robots, physics=physics, vehicle=vehicle), settings or {}, tell)
+    runs = varied_runs(worlds, seeds, physics, jobs, cluster)
+    found = {(number, each.seed): each for number, each in (runs if out is None else tabulated(runs, Path(out)))}
+    return [found[number, seed] for number in range(len(worlds)) for seed in seeds]
 
 
 def judged_runs(
@@ -183,10 +207,32 @@ def judged_runs(
     `scenario` must be validated. The other arguments are those of `sweep`. On a cluster, errors are those of
     `on_cluster`.
     """
+    return (verdict for _, verdict in varied_runs([({}, scenario)], seeds, physics, jobs, cluster))
+
+
+def varied_runs(
+    worlds: Sequence[Variant], seeds: Sequence[int], physics: Physics, jobs: int, cluster: str | None
+) -> Generator[tuple[int, Verdict]]:
+    """Do what `judged_runs` does for several worlds, and yield each verdict with the index of its world."""
+    runs = (
+        (seed, label(world[0]), partial(_varied_run, number, world, seed, physics))
+        for number, world in enumerate(worlds)
+        for seed in seeds
+    )
     if cluster is None:
-        parallel = Parallel(n_jobs=jobs, return_as="generator_unordered")
-        return iter(parallel(delayed(judged_run)(scenario, seed, physics) for seed in seeds))
-    return on_cluster(cluster, partial(judged_run, scenario, physics=physics), seeds)
+        yield from Parallel(n_jobs=jobs, return_as="generator_unordered")(delayed(run)() for *_, run in runs)
+    else:
+        yield from on_cluster(cluster, runs)
+
+
+def _varied_run(number: int, world: Variant, seed: int, physics: Physics) -> tuple[int, Verdict]:
+    setting, scenario = world
+    try:
+        verdict = judged_run(scenario, seed, physics)
+    except InputError as error:  # the robots find no room with this seed
+        raise InputError(f"with {label(setting)}: {each}" if setting else each for each in error.problems) from None
+    verdict.metrics.update({"settings": setting} if setting else {})
+    return number, verdict
 
 
 def judged_run(
@@ -219,8 +265,8 @@ def judged_run(
         world.close()
 
 
-def on_cluster(address: str, run: Callable[[int], _Found], seeds: Iterable[int]) -> Iterator[_Found]:
-    """Yield ``run(seed)`` for each seed in order of completion, without keeping the results.
+def on_cluster(address: str, runs: Iterator[tuple[int, str, Callable[[], _Found]]]) -> Iterator[_Found]:
+    """Yield ``run()`` for each ``(seed, setting, run)`` in order of completion, without keeping the results.
 
     If a worker dies, another one repeats its run. joblib's dask backend is not used because it waits forever for a run
     that kills every worker.
@@ -238,22 +284,21 @@ def on_cluster(address: str, run: Callable[[int], _Found], seeds: Iterable[int])
     with _client(address) as client:
         from distributed import KilledWorker, as_completed  # noqa: PLC0415 - an extra
 
-        left = iter(seeds)
-        names: dict[str, int] = {}  # seeds by the keys of their futures
+        names: dict[str, tuple[int, str]] = {}  # seeds and settings by the keys of their futures
 
         def submitted(count: int) -> Iterator[Any]:
-            for seed in islice(left, count):
-                future = client.submit(run, seed, pure=False)
-                names[future.key] = seed
+            for seed, setting, run in islice(runs, count):
+                future = client.submit(run, pure=False)
+                names[future.key] = seed, setting
                 yield future
 
         done = as_completed(submitted(_AT_ONCE), loop=client.loop)
         for future in done:
-            seed = names.pop(future.key)
+            seed, setting = names.pop(future.key)
             try:
                 found: _Found = future.result()
             except KilledWorker:
-                why = "each worker that ran it died, perhaps for lack of memory"
+                why = f"each worker that ran it{setting and f' with {setting}'} died, perhaps for lack of memory"
                 raise SwarmError(f"--cluster {address}: seed {seed}: {why}; try it here: --seeds {seed}") from None
             except CancelledError:
                 raise SwarmError(f"--cluster {address}: the scheduler ended before seed {seed} was done") from None

@@ -16,12 +16,13 @@ from swarm_consensus.run.run import resolve
 
 from swarm_consensus.cli import main
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.sweep import judged_runs
+from swarm_consensus.run.sweep import judged_runs, sweep
 
 pytest.importorskip("distributed", reason="dask is not installed: pip install '.[cluster]'")
 pytestmark = pytest.mark.slow
 
 SEEDS = range(8)
+SETTINGS = {"robots[0].count": [1, 3]}
 WORLD = """
 file_version: 1
 name: pair
@@ -71,11 +72,13 @@ def test_a_worker_that_is_killed_loses_no_seed(scheduler: str, tmp_path: Path) -
         found = [next(runs)]
         os.kill(workers[0].pid, signal.SIGKILL)
         found += runs
+        varied = sweep(world, [0], cluster=scheduler, settings=SETTINGS)
     finally:
         for worker in workers:
             worker.kill()
             worker.communicate()
     assert sorted(found, key=lambda verdict: verdict.seed) == [*judged_runs(scenario, SEEDS, jobs=1)]
+    assert varied == sweep(world, [0], jobs=1, settings=SETTINGS)
 
 
 def test_scheduler_without_workers_gives_a_clear_error(scheduler: str, capsys: pytest.CaptureFixture[str]) -> None:

@@ -1,0 +1,140 @@
+"""The settings of a sweep: values for keys of the world file, the worlds that they give, and the table of results."""
+
+from __future__ import annotations
+
+import csv
+import json
+import math
+import re
+import reprlib
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
+from dataclasses import replace
+from itertools import product
+from pathlib import Path
+from typing import Any
+
+from swarm_consensus.errors import InputError
+from swarm_consensus.evaluation.verdict import Verdict
+from swarm_consensus.run.experiment import SOURCE, plain, resolve
+from swarm_consensus.run.options import Options
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.limits import PROBLEMS, read_text, shortened
+from swarm_consensus.scenario.reading.find import find_world
+from swarm_consensus.scenario.syntax.text import read
+
+MOST_SETTINGS = 1000  # each is validated before the first run, and stays in memory
+Variant = tuple[dict[str, Any], Scenario]  # one value for each varied key, and the world that has them
+_KEY = re.compile(r"[^.\[\]]+(?:\.[^.\[\]]+|\[[0-9]+\])*")
+_FORMULA = re.compile(r"\s*[-+=@]|[\t\r]")  # a spreadsheet evaluates text that begins like this
+
+
+def parse_settings(texts: Sequence[str]) -> dict[str, list[Any]]:
+    """Return the values by key for the arguments of ``--set``, or raise `InputError`."""
+    settings = {}
+    for key, equals, values in (text.partition("=") for text in texts):
+        if key in settings or not equals:
+            raise InputError([f"--set {key}: must be given once, with all its values, such as radio.loss=0,0.2"])
+        settings[key] = read(f"[{values}]", f"--set {key}")[0]
+    return settings
+
+
+def variants(options: Options, settings: Mapping[str, Any], tell: Callable[[str], None] | None = None) -> list[Variant]:
+    """Return a validated world for each combination of values; the last key varies fastest. Raises `InputError`."""
+    if not settings:
+        return [({}, resolve(options, tell))]
+    world, folder, source, lists = options.world, Path(), SOURCE, [_values(*each) for each in settings.items()]
+    if (count := math.prod(map(len, lists))) > MOST_SETTINGS:
+        raise InputError([f"--set gives {count:,} combinations, must give at most {MOST_SETTINGS:,}; split the sweep"])
+    if not isinstance(world, Mapping | Scenario):
+        path, source = find_world(world), str(world)
+        world, folder = read(read_text(path), source)[0], path.resolve().parent if path.is_file() else folder
+    found, told, problems = [], list[str](), dict[str, str]()
+    for setting in (dict(zip(settings, values, strict=True)) for values in product(*lists)):
+        try:
+            content = {SOURCE: plain(world, "")}
+            for key in sorted(setting, key=len):  # a section before the keys in it
+                _assign(content, key, plain(setting[key], key))
+            found.append((setting, resolve(replace(options, world=content[SOURCE]), told.append, folder)))
+        except InputError as error:
+            for problem in error.problems:
+                problems.setdefault(problem.removeprefix(f"{SOURCE}: "), f"{source} with {label(setting)}")
+        if len(problems) >= PROBLEMS:
+            break
+    if problems:
+        raise InputError(f"{where}: {problem}" for problem, where in problems.items())
+    if tell is not None and told:
+        tell("\n".join(dict.fromkeys(told)))
+    return found
+
+
+def _values(key: Any, given: Any) -> Sequence[Any]:
+    if not (isinstance(key, str) and _KEY.fullmatch(key)):
+        raise InputError([f"--set {key!r}: the key must be a path such as radio.loss or robots[0].count"])
+    values = given if isinstance(given, range) else plain(given, key)
+    if not (isinstance(values, list | range) and values):
+        raise InputError([f"--set {key}: the values are {reprlib.repr(given)}, must be a list of at least one"])
+    return values
+
+
+def _assign(content: dict[str, Any], key: str, value: Any) -> None:
+    """Set a key of ``content[SOURCE]``, and add the sections on its path that the file leaves out."""
+    part: Any = content
+    step: Any = SOURCE
+    for match in re.finditer(r"[^.\[\]]+", key):
+        name, where = match[0], key[: match.start()].rstrip(".[") or "the file"
+        if where == "map" and isinstance(part.get(step), str):  # the short form
+            part[step] = {"file": part[step]}
+        part = part[step] if isinstance(part, list) else part.setdefault(step, [] if name.isdecimal() else {})
+        if isinstance(part, list) and not (name.isdecimal() and len(name) < 9 and int(name) < len(part)):
+            raise InputError([f"{where} is a list of {len(part)} and has no entry {name}; count from 0, or set it all"])
+        if not isinstance(part, list | dict):
+            raise InputError([f"{where} is {reprlib.repr(part)} and has no key {name}; set {where} as a whole"])
+        step = int(name) if isinstance(part, list) else name
+    part[step] = value
+
+
+def label(setting: Mapping[str, Any]) -> str:
+    """Return a setting as a short text."""
+    return shortened(", ".join(f"{key}={_text(value)}" for key, value in setting.items()))
+
+
+def _text(value: Any) -> str:
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False, default=str)
+
+
+def tabulated(runs: Iterable[tuple[int, Verdict]], out: Path) -> Generator[tuple[int, Verdict]]:
+    """Pass on runs with the numbers of their settings, and write those that have finished to a new CSV file."""
+    rows = []
+    try:
+        out.parent.mkdir(parents=True, exist_ok=True)
+        file = out.open("x", newline="", encoding="utf-8", errors="backslashreplace")
+    except OSError as error:
+        raise InputError([f"--out {out}: {(error.strerror or str(error)).lower()}; name a new file"]) from None
+    with file:
+        try:
+            for number, verdict in runs:
+                rows.append((number, verdict.seed, _row(verdict)))
+                yield number, verdict
+        finally:
+            rows.sort(key=lambda each: each[:2])
+            columns = dict.fromkeys(key for *_, row in rows for key in row)
+            writer = csv.writer(file, quoting=csv.QUOTE_NONNUMERIC)
+            writer.writerow(map(_cell, columns))
+            writer.writerows([_cell(row.get(key)) for key in columns] for *_, row in rows)
+            if not rows:
+                out.unlink()
+
+
+def _row(verdict: Verdict) -> dict[str, Any]:
+    metrics, failed = dict(verdict.metrics), " ".join(each.name for each in verdict.expectations if not each.held)
+    row: dict[str, Any] = metrics.pop("settings", {}) | {"seed": verdict.seed, "held": verdict.held, "failed": failed}
+    for name, value in metrics.items():
+        parts = {f"{name}.{key}": each for key, each in value.items()} if isinstance(value, dict) else {name: value}
+        row |= {f"metrics.{key}" if key in row else key: each for key, each in parts.items()}
+    return row
+
+
+def _cell(value: Any) -> Any:
+    if value is None or isinstance(value, int | float):
+        return value
+    return "'" * bool(_FORMULA.match(_text(value))) + _text(value)
