@@ -194,6 +194,9 @@ class Status:
         tuple[int, int, ClaimStage], ...
     ] = ()  # robot index, number and stage of each latest claim, ended or not
     overdue: tuple[tuple[str, str], ...] = ()  # robots that are not back by their deadline, and the area to search
+    heading: float | None = None  # rad, counter-clockwise from east, by its odometry
+    home: tuple[float, float] | None = None  # m, where the order `home` takes it; None until it knows its start
+    behaviour: str = ""  # the one that it runs: the mission's, unless an order has replaced it
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""

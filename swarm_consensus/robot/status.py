@@ -31,6 +31,8 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
     status.refused, status.charge, status.vehicle = refused, given.charge, given.vehicle
     if (pose := robot.tracking.pose) is not None:
         status.altitude, status.speed = pose.position[2], math.hypot(*pose.odometry.velocity.tolist())
+        status.heading = pose.heading
+    status.home, status.behaviour = robot.sortie.pad, robot.orders.task.behaviour
     status.tail, status.strays = None if shield.tail is None else np.array(shield.tail), robot.tracking.body.extra_error
     for name, reported in robot.systems.status().items():
         setattr(status, name, reported)
