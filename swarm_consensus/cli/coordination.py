@@ -176,6 +176,9 @@ def send_orders(
     scenario = find_world(args.scenario)
     side = desk(scenario, args.operator, words, args.seal, keys, args.swarm, args.robot, to)
     bodies = bodies if side.body is None else [side.body]
+    if side.followers:
+        who = ", ".join(side.followers)
+        sys.stderr.write(f"swarm: note: the mission's behaviour may pull {who} along, unless they have other orders\n")
     check_ros()
     from swarm_consensus.ros.station.ground_station import ask_each  # noqa: PLC0415 - ROS is optional
 

@@ -22,7 +22,7 @@ from std_msgs.msg import Float64MultiArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.cdr import ODOMETRY, TWIST, pack_stamp, write_numbers
 from swarm_consensus.motion.excursion import ExcursionPhase
-from swarm_consensus.network.frame import FARTHEST, FASTEST, Count, Index
+from swarm_consensus.network.frame import FARTHEST, FASTEST, Count, Index, Metres
 from swarm_consensus.robot.messages import (
     Fix,
     LifeState,
@@ -179,6 +179,8 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
         values["charge"] = repr(float(status.charge))
     measured = {"reception": status.reception, "altitude_m": status.altitude, "speed_m_s": status.speed}
     measured["longest_tick_s"] = status.longest_tick
+    measured["heading_rad"] = None if status.heading is None else round(status.heading, 2)  # short, for reports
+    values["behaviour"], values["home_m"] = status.behaviour, " ".join(f"{each:.2f}" for each in status.home or ())
     values |= {key: repr(float(number)) for key, number in measured.items() if number is not None}
     if status.vehicle is not None:
         reported = vehicle_state_to_ros(status.vehicle)
@@ -255,6 +257,9 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             reception=_share(values.get("reception")),
             altitude=_finite(values.get("altitude_m", "nan")),
             speed=_finite(values.get("speed_m_s", "nan")),
+            heading=_finite(values.get("heading_rad", "nan")),
+            home=msgspec.convert([*map(float, values.get("home_m", "").split())] or None, tuple[Metres, Metres] | None),
+            behaviour=values.get("behaviour", ""),
             longest_tick=_finite(values.get("longest_tick_s", "nan")),
             vehicle=_vehicle(values, "vehicle_state"),
             recorder_fault="" if values.get("recorder") == _RECORDING else values.get("recorder"),

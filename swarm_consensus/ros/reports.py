@@ -22,6 +22,7 @@ _DICTIONARY = (
     b'"reference_m":"","desired_m_s":"0.0 0.0 0.0","velocity_m_s":"","held":"","lost":"","active":"link ",'
     b'"frames_dropped":"0","lambda2":"unknown","reception":"1.0","altitude_m":"0.0","speed_m_s":"0.",'
     b'"longest_tick_s":"0.00","recorder":"recording","armed":"armed","tail_m":"","fence":"","orders_denied":"",'
+    b'"behaviour":"rendezvous go_to patrol tasks","home_m":"","heading_rad":"'
     b'"orders_obeyed":"","orders_details":"[]","journal_lines":"0","refused own":"'
 )
 _decoder = msgspec.json.Decoder(tuple[bool, bool, str, dict[str, str]])

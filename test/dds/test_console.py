@@ -107,7 +107,7 @@ async def command(started: Console) -> None:
         await select(browser, 0, 2)
         await browser.click("[data-do=goto]")
         await click_map(browser, 15.0, 0.0)
-        await browser.shows("#given", "for a, c: allowedobeyed by a, c")
+        await browser.shows("#given", "for a, c: allowedunder way: a, c")
         await select(browser, 0)
         for order in ("halt", "resume"):
             await browser.click(f"[data-do={order}]")

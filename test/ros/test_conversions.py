@@ -264,6 +264,9 @@ LEASES = st.builds(
         lambda2=st.none() | st.floats(0.0, 256.0),
         altitude=st.none() | FINITE,
         speed=st.none() | FINITE,
+        heading=st.sampled_from([None, 0.0, -3.14]),
+        home=st.sampled_from([None, (0.0, -12.25)]),
+        behaviour=st.sampled_from(["", "my.module:law"]),
         reception=st.none() | st.floats(0.0, 1.0),
         link_fault=st.sampled_from([None, "", "no network"]),
         recorder_fault=st.sampled_from([None, "", "the disk is too slow"]),
@@ -301,6 +304,7 @@ def test_a_status_keeps_every_bit_and_name(status: Status) -> None:
     for name in ("mode", "held", "lost", "active", "dropped", "lambda2", "reports", "orders", "reception", "vehicle"):
         assert getattr(found, name) == getattr(status, name)
     assert found.link_fault == status.link_fault
+    assert (found.heading, found.home, found.behaviour) == (status.heading, status.home, status.behaviour)
     assert (found.altitude, found.speed, found.recorder_fault) == (status.altitude, status.speed, status.recorder_fault)
     assert [(each.name, bits(each.value), each.spread) for each in found.values] == [
         (each.name, bits(each.value), each.spread) for each in status.values

@@ -42,8 +42,8 @@ def test_only_the_addressed_robots_obey(tmp_path: Path) -> None:
     done = run(Options(world=tmp_path / "some.yaml", out=tmp_path / "run", transport="memory", physics="kinematic"))
     assert done.verdict.held  # all robots have reached their goals
     events = [event.what for event in done.verdict.events]
-    assert any(what.startswith("alice orders goto [3, 2], first obeyed by ") for what in events)
-    assert "alice orders halt, first obeyed by rover_2" in events
+    assert any(what.startswith("alice orders goto [3, 2], first accepted by ") for what in events)
+    assert "alice orders halt, first accepted by rover_2" in events
     series = np.load(tmp_path / "run" / "series.npz")
     path = dict(zip(series["names"].tolist(), series["path"].swapaxes(0, 1)[..., :2], strict=True))
     at = series["time"].searchsorted

@@ -6,7 +6,7 @@ import { View, toDegrees, worldFrame } from "./frame.js";
 import { Labels } from "./labels.js";
 import { Pen } from "./pen.js";
 import { listenForPresses } from "./presses.js";
-import { drawDraft, drawNetwork, drawOrders, drawRobots, drawSurroundings, drawTasks, drawTerritories } from "./scene.js";
+import { drawDraft, drawHomes, drawNetwork, drawOrders, drawRobots, drawSurroundings, drawTasks, drawTerritories } from "./scene.js";
 
 const REACH = 14; // px beyond a robot's edge within which a click selects it
 const REACTION = 300; // ms for which a click still finds a robot where it was
@@ -39,6 +39,7 @@ export class GroundMap {
     this.territories = [];
     this.taskLabels = []; // of tasks and territories
     this.draft = null; // {kind, points} of the fence or route being drawn
+    this.rows = null; // what a live station reports of each robot: {halted, home}
     this.levels = []; // of each robot's alarms
     this.gone = (age) => `${age} s ago`; // label of a robot that is in no network component
 
@@ -132,6 +133,7 @@ export class GroundMap {
     if (this.stale) this.drawGround();
     scene.begin(view);
     const docks = drawSurroundings(scene, plan, moment);
+    drawHomes(scene, this.rows ?? []);
     drawNetwork(scene, moment, this.trails);
     const orders = drawOrders(scene, this.inForce, moment.robots);
     if (this.draft) drawDraft(scene, this.draft);

@@ -129,11 +129,8 @@ export class Player {
       if (gone || run.unknown.some(([robot, from, until]) => robot === i && from <= sample && sample < until)) return null;
       const y = this.y[i], here = within(row), next = within(row + 1);
       const off = run.off.find(([robot, from, until]) => robot === i && from <= time && (time < until || until === run.end));
-      let seen = next; // the heading is that of the robot's last movement
-      while (seen > first && x[seen] === x[seen - 1] && y[seen] === y[seen - 1]) seen--;
-      const heading = seen > first ? Math.atan2(y[seen] - y[seen - 1], x[seen] - x[seen - 1]) : 0;
       const position = [x, y, this.z[i]].map((values) => values[here] + share * (values[next] - values[here]));
-      return [...position, heading, off ? time - off[1] : 0, off ? -1 : parts[i] || 0];
+      return [...position, null, off ? time - off[1] : 0, off ? -1 : parts[i] || 0]; // a run folder has no headings
     });
   }
 

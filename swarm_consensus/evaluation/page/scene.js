@@ -6,6 +6,7 @@ const TASK = "#9467d8";
 const TERRITORY = "#0f9bb0";
 const NAMED_TASKS = 20; // open tasks up to which all have lines and labels; held ones up to which those have
 const LEADS = 12; // robots of one order up to which each has a line to its goal
+const HOUSE = [[-6, -6], [-6, 1], [0, 7], [6, 1], [6, -6]]; // px
 const RANK = { chosen: 0, error: 1, warning: 2, order: 3, robot: 4, dock: 5 }; // of labels; the lowest is placed first
 
 export function drawSurroundings(pen, plan, { time, obstacles = [], people = [] }) {
@@ -113,6 +114,13 @@ export function drawDraft(pen, { kind, points }) {
   for (const point of points) pen.square(pen.view.pixel(...point), 4, { fill: ground, stroke: data, width: 2 });
 }
 
+export function drawHomes(pen, rows) {
+  const size = 1 / pen.view.scale;
+  for (const { home } of rows.filter((row) => row.home && !row.gone)) {
+    pen.polygon(HOUSE.map(([x, y]) => [home[0] + size * x, home[1] + size * y]), { stroke: pen.colours.soft, width: 1.5 });
+  }
+}
+
 export function drawNetwork(pen, { robots, links }, trails) {
   for (const trail of trails) if (trail.length > 1) pen.line(trail, { stroke: pen.colours.data, opacity: 0.35 });
   for (const [one, other] of links) {
@@ -121,7 +129,7 @@ export function drawNetwork(pen, { robots, links }, trails) {
 }
 
 // `far` says whether a label may move far from its robot; in a large swarm only those that need attention do.
-export function drawRobots(pen, { plan, moment, chosen, levels, inForce, gone }, far) {
+export function drawRobots(pen, { plan, moment, chosen, levels, rows, inForce, gone }, far) {
   const { ink, soft, ground, warn, bad, data } = pen.colours;
   const halted = new Set(inForce.filter((order) => order.action === "halt").flatMap((order) => order.robots));
   return plan.robots.flatMap(({ name, flies, radius: metres }, robot) => {
@@ -139,7 +147,7 @@ export function drawRobots(pen, { plan, moment, chosen, levels, inForce, gone },
       pen.circle(at, radius, { fill: alarm, opacity: 0.3 });
       pen.circle(at, radius, { stroke: alarm, width: level === "error" ? 3 : 1.5 });
     }
-    if (halted.has(robot)) pen.square(at, size + 4, { stroke: bad, width: 2 });
+    if (rows ? rows[robot]?.halted : halted.has(robot)) pen.square(at, size + 4, { stroke: bad, width: 2 });
     if (chosen.has(robot)) {
       radius += 6;
       pen.circle(at, radius, { stroke: ink, width: 2.5, halo: true });
@@ -147,7 +155,7 @@ export function drawRobots(pen, { plan, moment, chosen, levels, inForce, gone },
     const shape = flies ? "circle" : "square";
     if (plan.background?.tiles) pen[shape](at, size + 2, { fill: ground });
     pen[shape](at, size, { fill, stroke: ink });
-    pen.segment(at, [at[0] + 1.8 * size * Math.cos(heading), at[1] - 1.8 * size * Math.sin(heading)], { stroke: ink });
+    if (heading !== null) pen.segment(at, [at[0] + (size + 8) * Math.cos(heading), at[1] - (size + 8) * Math.sin(heading)], { stroke: ink, width: 2 });
     const detail = silent ? `, ${gone(Math.round(age))}` : flies ? ` · ${(Math.round(10 * z) / 10).toFixed(1)} m` : "";
     const text = `${{ warning: "! ", error: "!! " }[level] ?? ""}${name}${detail}`;
     const rank = chosen.has(robot) ? RANK.chosen : RANK[level] ?? RANK.robot;

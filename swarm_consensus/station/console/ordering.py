@@ -7,15 +7,22 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from swarm_consensus.robot.messages import Status
+from swarm_consensus.robot.messages import LifeState, Obeyed, OrdersStatus, Status
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.station.console.alarms import Concern
+from swarm_consensus.station.console.outcomes import OBEYED, is_halted, outcome
+from swarm_consensus.station.console.robot_list import activity_of
 from swarm_consensus.systems.operators.commands import ABOUT, RESTRAINTS
+from swarm_consensus.systems.operators.in_force import applying
 from swarm_consensus.systems.operators.order_syntax import order as make_order
 from swarm_consensus.systems.operators.roles import ALL, ALWAYS, ONCE, Body, Order, Ruling, addressed, concerns
+from swarm_consensus.systems.shared_log.status import LogStatus
 
 KEPT = 20  # number of orders shown
 UNANSWERED_S = 5.0  # s without a ruling, after which an order raises an alarm
 WAITING = 8  # maximum queue length; further orders are refused, except a halt
+# ended: obeyed, and superseded since. lost: accepted, and not heard since. silent and apart: not accepted so far.
+_OUTCOMES = ("obeyed", "under_way", "ended", "superseded", "lost", "silent", "apart")
 
 
 def _is_halt(body: Body) -> bool:
@@ -31,8 +38,19 @@ class GivenOrder:
     body: Body
     time: float  # s, when it was given
     ruling: Ruling | None = None  # the latest ruling; final if it has a log index
-    obeyed: set[int] = field(default_factory=set)  # robots that have executed it at any time
-    replaced: set[int] = field(default_factory=set)  # robots that have reported a newer order on the same subject
+    exempt: Collection[int] = ()  # robots that it addresses but does not apply to, such as the base
+    accepted: set[int] = field(default_factory=set)  # robots that have reported it in force
+    obeyed: set[int] = field(default_factory=set)  # robots on which it has had its effect
+    ended: set[int] = field(default_factory=set)  # robots on which it is no longer in force
+
+    def record_in(self, status: Status, operator: str) -> Obeyed | None:
+        """Return this order as a robot reports it in force. A robot obeys a halt before its log has it."""
+        index, orders = 0 if self.ruling is None else self.ruling.index, status.orders or OrdersStatus("", (), 0)
+        for each in [*applying(orders), *(each for each in orders.obeyed if each.action == "resume")]:
+            is_ahead = _is_halt(self.body) and (each.action, each.author) == (ALWAYS, operator)
+            if each.index == index != 0 or (is_ahead and 0 in (index, each.index)):
+                return each
+        return None
 
 
 @dataclass(slots=True)
@@ -69,12 +87,12 @@ class OrderBook:
         self._waiting.clear()
         self._sent = None
 
-    def give(self, words: str, body: Body, now: float) -> str:
+    def give(self, words: str, body: Body, now: float, exempt: Collection[int] = ()) -> str:
         """Queue an order; return the reason for refusing it, or ''."""
         halts = _is_halt(body)
         if len(self._waiting) >= WAITING and not halts:
             return f"{WAITING} orders are already pending"
-        order = GivenOrder(self._next, words, body, now)
+        order = GivenOrder(self._next, words, body, now, exempt=exempt)
         self._next += 1
         self._given.append(order)
         if halts:
@@ -125,15 +143,20 @@ class OrderBook:
                 self._sent = None
 
     def update(self, status: Mapping[int, Status]) -> None:
-        """Record which robots report that they have executed each order."""
+        """Record on which robots each order has had its effect, and on which it has ended."""
         for robot, report in status.items():
-            obeyed = () if report.orders is None else report.orders.obeyed
-            newest = {ABOUT.get(each.action): each.index for each in obeyed}
+            newest = max((each.index for each in (report.orders.obeyed if report.orders else ())), default=0)
+            if report.state is LifeState.LANDED and (log := report.report_of(LogStatus)):
+                newest = log.index  # the landing may have ended an order before any status has listed it
             for order in self._given:
-                if order.ruling is not None and order.ruling.index:
-                    index = newest.get(ABOUT.get(order.ruling.action), 0)
-                    if index >= order.ruling.index:
-                        (order.obeyed if index == order.ruling.index else order.replaced).add(robot)
+                if order.ruling is None or not (order.ruling.index and order.ruling.allowed):
+                    continue
+                if (record := order.record_in(report, self._operator)) is not None and record.index:
+                    order.accepted.add(robot)
+                    order.ended.discard(robot)
+                    order.obeyed |= {robot} if outcome(record, report) == OBEYED else set()
+                elif robot in order.accepted or newest >= order.ruling.index:
+                    order.ended.add(robot)
 
     def concerns(self, now: float, delay: float = 0.0, halted: int = 0) -> Iterator[Concern]:
         """Yield an alarm if the order that was sent last has had no ruling for long.
@@ -151,38 +174,47 @@ class OrderBook:
     def lines(
         self, names: Sequence[str], status: Mapping[int, Status], now: float, apart: Collection[int] = ()
     ) -> list[dict[str, Any]]:
-        """Return the orders, newest first, each with the robots that executed it, refused it or have not answered.
+        """Return the orders, newest first, each with its robots by outcome. `status` has only recent statuses.
 
-        Robots that are `apart`, out of range by agreement, are listed separately unless the order has ended.
+        ``hindered`` lists the robots that do not carry an order out, by cause. Robots that are `apart` are out of range
+        by agreement.
         """
         return [self._line(order, names, status, now, apart) for order in reversed(self._given)]
 
     def _line(
         self, order: GivenOrder, names: Sequence[str], status: Mapping[int, Status], now: float, apart: Collection[int]
     ) -> dict[str, Any]:
-        ruling, body = order.ruling, order.body
-        obeyable = body if isinstance(body, Order) and body.action not in ONCE else None
-        recipients = [robot for robot in range(self.count) if obeyable is not None and concerns(obeyable, robot)]
-        denied = f"{self._operator}: {body.action if isinstance(body, Order) else ''}: "
-        refused = {
-            robot
-            for robot, report in status.items()
-            if report.orders is not None and report.orders.denied.startswith(denied) and robot not in order.obeyed
-        }
-        allowed = ruling is not None and ruling.index > 0 and ruling.allowed
-        answered = order.obeyed | order.replaced | refused
-        state, missing = self._state(order), [robot for robot in recipients if robot not in answered]
-        return {
-            "number": order.number,
-            "words": order.words,
-            "age": round(now - order.time),
-            "state": state,
-            "why": "" if ruling is None else ruling.why,
-            "obeyed": [names[robot] for robot in recipients if robot in order.obeyed],
-            "refused": [names[robot] for robot in recipients if robot in refused],
-            "silent": [names[robot] for robot in missing if allowed and robot not in apart],
-            "apart": [names[robot] for robot in missing if robot in apart and state not in ("denied", "given up")],
-        }
+        body, state, why = order.body, self._state(order), "" if order.ruling is None else order.ruling.why
+        line = {"number": order.number, "words": order.words, "age": round(now - order.time), "state": state}
+        robots: dict[str, list[str]] = {kind: [] for kind in _OUTCOMES}
+        hindered: dict[str, list[str]] = {}
+        if isinstance(body, Order) and body.action not in ONCE and state not in ("denied", "given up"):
+            for robot in [each for each in range(self.count) if concerns(body, each) and each not in order.exempt]:
+                kind, cause = self._outcome(order, body.action, robot, status.get(robot))
+                if kind == "silent" and (robot in apart or state != "allowed"):
+                    kind = "apart" if robot in apart else ""
+                if kind or cause:
+                    (robots[kind] if kind else hindered.setdefault(cause, [])).append(names[robot])
+        return line | robots | {"why": why, "hindered": hindered}
+
+    def _outcome(self, order: GivenOrder, action: str, robot: int, status: Status | None) -> tuple[str, str]:
+        """Return one of `_OUTCOMES`, or else '' and why the robot does not carry out the order."""
+        denied = status.orders.denied if status and status.orders else ""
+        _, is_ours, why = denied.partition(f"{self._operator}: {action}: ")
+        is_earlier = any(each.ruling is not None and each.ruling.why == why for each in self._given)
+        if is_ours and not is_earlier and robot not in order.accepted:
+            return "", f"refused: {why}"
+        if robot in order.ended:
+            return "ended" if robot in order.obeyed else "superseded", ""
+        if robot in order.obeyed and action not in (ALWAYS, "fence"):  # those two must go on holding
+            return OBEYED, ""
+        if status is None or status.orders is None:
+            return "lost" if robot in order.accepted else "silent", ""
+        if (record := order.record_in(status, self._operator)) is not None:
+            kind = outcome(record, status)
+            cause = "halted" if status.reason is Reason.VEHICLE and is_halted(status) else activity_of(status, 0.0)
+            return kind, "" if kind else cause
+        return "silent", ""
 
     def _state(self, order: GivenOrder) -> str:
         """Return the progress of an order as the page labels it."""

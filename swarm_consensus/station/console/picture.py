@@ -15,7 +15,7 @@ from swarm_consensus.network.frame import FARTHEST, Frame, pack_ids, unpack_ids
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.territory import ClaimStage, Territory
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.station.console.territories import TerritoryHolder, newest_claims
 from swarm_consensus.station.relay.packets import period_of
@@ -24,7 +24,6 @@ SILENT_S = 3.0  # s without a frame, after which a robot counts as out of radio 
 MISSED = 4  # periods without a report, after which a robot that reports on the radio counts as silent
 GAP_S = 1.25  # s without a frame or a message on the status topic, after which a robot is asked to report
 RECEPTION_S = 5.0  # s over which the share of received frames is measured
-_MIN_SPEED = 0.02  # m/s; a slower robot keeps its last heading
 
 
 class SwarmPicture:
@@ -37,12 +36,11 @@ class SwarmPicture:
         self.names: tuple[str, ...] = ()
         self.map: dict[str, Any] = {}
         self.frames: dict[int, Frame] = {}  # the latest of each robot
-        self._rate = scenario.control.rate_hz
+        self._rate, self.mission = scenario.control.rate_hz, scenario.mission
         self._tick, self._tick_at = 0, 0.0  # of the frame that arrived last, and its arrival, s
         self._territories: dict[int, Territory] = {}  # the newest of each robot; a report has only a few
         self._arrivals: list[deque[float]] = []  # s, of each robot's frames within `RECEPTION_S`
         self._first: dict[int, float] = {}  # s, arrival of each robot's first frame
-        self._heading: list[float] = []  # rad, direction of the last observed motion
         self._received: list[float] = []  # s, time of each robot's last position, from a frame or a report
         self._limits: list[float] = []  # s, age at which each robot's data is stale
         self._published: dict[int, float] = {}  # s, arrival of the last message on each robot's status topic
@@ -58,9 +56,8 @@ class SwarmPicture:
         """Adopt a roster that extends the present one. `map` is updated in place."""
         more = len(robots) - len(self.names)
         self.names = tuple(robot.name for robot in robots)
-        self.map.update(map_of(scenario, robots))
+        self.map.update(map_of(scenario, robots), mission=self.mission != Mission() and self.mission.behaviour)
         self._arrivals += [deque(maxlen=math.ceil(RECEPTION_S * self._rate)) for _ in range(more)]
-        self._heading += [0.0] * more
         self._received += [-math.inf] * more
         self._limits += [SILENT_S] * more
         self._maintained += [frozenset()] * more
@@ -82,9 +79,6 @@ class SwarmPicture:
     def _locate(self, frame: Frame, at: float) -> None:
         robot = frame.sender
         self.frames[robot], self._received[robot] = frame, at
-        east, north, _ = frame.velocity
-        if math.hypot(east, north) > _MIN_SPEED:
-            self._heading[robot] = math.atan2(north, east)
         self._maintained[robot] = unpack_ids(frame.held)
 
     def take_status(self, name: str, status: Status, now: float) -> None:
@@ -206,18 +200,18 @@ class SwarmPicture:
     def moment(self, now: float) -> dict[str, Any]:
         """Return the positions and links that the page draws several times a second.
 
-        Each robot has x, y, z in m, heading in rad, data age in s and the index of its connected component, or None if
-        it is away or has not been heard. ``links`` lists the pairs in which both robots report the link as maintained.
+        Each robot has x, y, z in m, heading in rad (None if unknown), data age in s and its connected component; or is
+        None if it is away or has not been heard. ``links`` lists the pairs in which both robots maintain the link.
         """
         places = [None if stage == "away" else self.place(robot) for robot, stage in enumerate(self.gone(now))]
+        statuses = [self.fresh_status(robot, now) for robot in range(len(self.names))]
+        headings = [None if each is None or each.heading is None else round(each.heading, 2) for each in statuses]
         links = self._links()
         parts = self._components_of(links, self.heard(now))
         return {
             "robots": [
-                None
-                if place is None
-                else [*(round(each, 2) for each in place), round(heading, 2), round(now - at, 1), part]
-                for place, heading, at, part in zip(places, self._heading, self._received, parts, strict=True)
+                None if place is None else [*(round(each, 2) for each in place), heading, round(now - at, 1), part]
+                for place, heading, at, part in zip(places, headings, self._received, parts, strict=True)
             ],
             "links": links,
         }

@@ -6,11 +6,15 @@ import math
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any, Literal, TypeAlias
 
+import numpy as np
+
 from swarm_consensus.network.frame import unpack_ids
 from swarm_consensus.robot.messages import Fix, LifeState, Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.station.console.alarms import Concern
+from swarm_consensus.station.console.outcomes import is_halted
 from swarm_consensus.station.console.picture import SwarmPicture
+from swarm_consensus.systems.operators.in_force import follows_others
 from swarm_consensus.systems.tasks.status import TaskStatus
 
 Checks: TypeAlias = Sequence[tuple[bool, str]]
@@ -122,8 +126,13 @@ class RobotList:
         checks, via = self._checks.get(name, ()), picture.via.get(robot, robot)
         if all(passed for passed, _ in checks):  # otherwise they explain the robot's own result
             checks = [*_own_checks(status), *checks]
+        fresh = picture.fresh_status(robot, now) or Status("", *np.zeros((3, 3)), (), (), (), 0)
+        is_directed = fresh.orders is not None and fresh.orders.goal is not None and fresh.behaviour == "rendezvous"
         return {
             "name": name,
+            "halted": is_halted(fresh),
+            "behaviour": fresh.behaviour,  # '' without a recent status
+            "follows": not is_directed and follows_others(picture.mission, name, fresh.behaviour),
             "activity": activity,
             "level": level,
             "gone": gone,
@@ -145,14 +154,14 @@ class RobotList:
 
 def _reported(status: Status | None) -> dict[str, Any]:
     if status is None:
-        return dict.fromkeys(("state", "reason", "charge", "lambda2", "gnss"))
+        return dict.fromkeys(("state", "reason", "charge", "lambda2", "gnss", "home"))
     gnss = None
     vehicle = status.vehicle
     if vehicle is not None and (vehicle.fix is not Fix.GOOD or vehicle.horizontal):  # else it may have no receiver
         bounds = {"horizontal": vehicle.horizontal, "vertical": vehicle.vertical}
         gnss = {"fix": vehicle.fix.value, **{axis: _rounded(bound or None, 2) for axis, bound in bounds.items()}}
     numbers = {"charge": _rounded(status.charge, 3), "lambda2": _rounded(status.lambda2, 3)}
-    return {"state": status.state.value, "reason": status.reason.value, "gnss": gnss, **numbers}
+    return {"state": status.state.value, "reason": status.reason.value, "gnss": gnss, "home": status.home, **numbers}
 
 
 def _own_checks(status: Status | None) -> Checks:

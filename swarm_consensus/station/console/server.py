@@ -89,6 +89,11 @@ def new_code() -> str:
     return "-".join(f"{secrets.randbelow(10_000):04}" for _ in range(2))
 
 
+def _plain(code: object) -> str:
+    """Return a login code without separators, which a phone's numeric keypad may lack."""
+    return "".join(filter(str.isalnum, str(code)))
+
+
 class ConsoleServer:
     """Serves the console of one swarm.
 
@@ -195,7 +200,7 @@ class ConsoleServer:
 
     async def _log_in(self, page: _Page, asked: Mapping[str, Any]) -> None:
         typed = "code" in asked
-        given, secret = (asked["code"], self._code) if typed else (asked["token"], self.token)
+        given, secret = (_plain(asked["code"]), _plain(self._code)) if typed else (asked["token"], self.token)
         page.known = bool(self._code) and hmac.compare_digest(str(given).strip().encode(), secret.encode())
         if page.known:
             await page.send({"known": True, "why": "", "token": self.token})

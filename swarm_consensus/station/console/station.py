@@ -18,6 +18,7 @@ from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.roster import is_worker
 from swarm_consensus.station.console.actions import Action, ActionRequest
 from swarm_consensus.station.console.alarms import Alarms, Concern
 from swarm_consensus.station.console.ordering import OrderBook
@@ -337,13 +338,15 @@ class ConsoleStation:
             gone, self._is_watched = picture.gone(now), True
             holders = picture.holders(now)
             apart = [robot for robot, holder in holders.items() if holder.is_out_of_range and not gone[robot]]
-            reports = dict.fromkeys(apart, OrdersStatus("", (), 0))  # so that no order is shown as obeyed by all
+            # a robot that has not reported counts too, so that no order is shown as obeyed by all
+            reports = {robot: OrdersStatus("", (), 0) for robot, stage in enumerate(gone) if not stage}
             reports |= {i: each.orders for i, each in picture.status.items() if each.orders is not None and not gone[i]}
+            recent = {robot: each for robot in picture.status if (each := picture.fresh_status(robot, now))}
             return {
                 "robots": self._list(now).rows(),
                 "alarms": self._alarms.lines(now),
                 "in_force": in_force(reports),
-                "orders": self.book.lines(picture.names, picture.status, now, apart),
+                "orders": self.book.lines(picture.names, recent, now, apart),
                 "territories": [holder.for_page(picture.names[robot]) for robot, holder in holders.items()],
                 "proposal": self._proposal,
                 "notice": self.notice,
@@ -369,7 +372,13 @@ class ConsoleStation:
             now, picture = self._clock(), self.picture
             claims = {robot: holder.claim for robot, holder in picture.holders(now).items()}
             refusal = release_objection(body, picture.names, claims, picture.heard(now))
-            return refusal or self.book.give(text, body, now)
+            return refusal or self.book.give(text, body, now, self._exempt(words[0]))
+
+    def _exempt(self, action: str) -> set[int]:
+        """Return the robots that an order does not move: the base and the relays, and for an altitude the rovers."""
+        robots = enumerate(self.picture.map["robots"] if action in ("goto", "route", "altitude") else ())
+        mission, climbs = self.picture.mission, action == "altitude"
+        return {i for i, each in robots if not is_worker(mission, each["name"]) or (climbs and not each["flies"])}
 
     def act(self, request: ActionRequest) -> str:
         """Carry out an action and return its outcome; raise `SwarmError` if it fails. It may take seconds."""

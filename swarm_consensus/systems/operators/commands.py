@@ -331,15 +331,23 @@ class Commands:
         return self.delegate.title(order) if order.action in DELEGATED else order.action
 
     def _denial(self, order: Order) -> str:
-        """Return why an authorised order is denied, or ''. A single robot's objection cannot deny a restraint."""
-        objection, fence = self._objection, self.standing.get("fence")
+        """Return why an authorised order is denied, or ''."""
+        objection = self._objection
         if order.action in DELEGATED:
             if isinstance(order, OrderToSome):
                 return f"'{order.action}' is for all robots"
             return objection.why if objection else self.delegate.carry_out(self._index, order)
-        why = self._superseded(order) or self._infeasible(order)
+        why = self._superseded(order) or self.impossible(order, objection)
         if not why and objection is None and isinstance(args := args_of(order), TerritoryRelease):
             self.released.append((args, self._brought))
+        return why
+
+    def impossible(self, order: Order, objection: Objection | None) -> str:
+        """Return why an order is impossible, or ''. The log, the console and the command line all decide by this.
+
+        `objection` is that of `Feasibility`. It comes from a single robot or station, so it cannot deny a restraint.
+        """
+        why, fence = self._infeasible(order), self.standing.get("fence")
         if why or objection is None or order.action in RESTRAINTS:
             return why
         return objection.why if objection.fence in (0, fence and fence.index) else ""

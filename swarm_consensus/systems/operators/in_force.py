@@ -6,6 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from swarm_consensus.robot.messages import Obeyed, OrdersStatus
+from swarm_consensus.scenario import Mission
+from swarm_consensus.scenario.roster import goal_named
 
 
 def applying(report: OrdersStatus) -> list[Obeyed]:
@@ -16,6 +18,13 @@ def applying(report: OrdersStatus) -> list[Obeyed]:
         for order in report.obeyed
         if order.action != "resume" and not (order.action in ("land", "home") and order.index < armed)
     ]
+
+
+def follows_others(mission: Mission, name: str, behaviour: str) -> bool:
+    """Return whether a robot without an ordered goal goes after a robot that is sent away, in its `behaviour`."""
+    has_goal = mission.base or mission.agreed_goal or goal_named(mission, name) is not None
+    is_coupled = behaviour in ("flocking", "formation", "follow") or (behaviour == "rendezvous" and not has_goal)
+    return is_coupled and name not in (mission.base, mission.leader)
 
 
 def in_force(reports: Mapping[int, OrdersStatus]) -> list[dict[str, Any]]:

@@ -167,7 +167,7 @@ class OrdersJudge(Judge):
             self._restraints.order(Restraint(index, action, robots, issued, committed, order.points, order.altitude))
         if index not in self._seen:
             self._seen.add(index)
-            self._tell(time, f"{author} orders {_described(order)}, first obeyed by {self._names[robot]}")
+            self._tell(time, f"{author} orders {_described(order)}, first accepted by {self._names[robot]}")
         before = self._obeyed[robot].setdefault(index, (tick, author, action))
         self._ever[robot, index] = max(self._ever.get((robot, index), (0, "")), (tick, author))
         self._last[robot, author] = max(self._last.get((robot, author), (-1, 0, "")), (tick, index, action))

@@ -65,6 +65,7 @@ from swarm_consensus.systems.operators.roles import (
     DELEGATED,
     ONCE,
     RELEASE,
+    Body,
     Order,
     OrderToSome,
     Request,
@@ -115,6 +116,11 @@ def _action(request: Request) -> str:
     """Return the action that the author needs permission for."""
     body = body_of(request)
     return body.action if isinstance(body, Order) else "grant"
+
+
+def entry_size(request: bytes, body: Body | None) -> int:
+    """Return the bytes of the log that a signed request needs. Robots drop one that exceeds ``message_bytes``."""
+    return AROUND + len(request) + SPARE * (isinstance(body, Order) and body.action in ONCE)
 
 
 def _read_obeyed(data: bytes | None) -> dict[str, StandingOrder]:
@@ -232,7 +238,7 @@ class OrderDesk:
     def take_request(self, packet: bytes, tick: int) -> None:
         """Handle an untrusted packet from a ground station."""
         request = read_request(packet[len(MAGIC) :])
-        if request is None or len(packet) - len(MAGIC) + SPARE * (_action(request) in ONCE) > self._largest:
+        if request is None or entry_size(packet[len(MAGIC) :], body_of(request)) > self._largest + AROUND:
             self.refused["garbage" if request is None else "oversized"] += 1
             return
         waits = self._waiting.get((request.author, request.number))

@@ -19,7 +19,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     Waypoints,
     order,
 )
-from swarm_consensus.systems.operators.orders import AROUND
+from swarm_consensus.systems.operators.orders import entry_size
 from swarm_consensus.systems.operators.roles import DELEGATED, Body, Grant, Order, Revoke, sign
 from swarm_consensus.systems.operators.schema import CommandSpec
 
@@ -28,7 +28,8 @@ def size(command: CommandSpec, names: Sequence[str]) -> int:
     """Return the size of a command in the log, bytes; 0 if it names a nonexistent robot."""
     if command.robot is not None and command.robot not in names:
         return 0
-    return AROUND + len(sign(simulated_key(b"", "operator", ""), 2**32, body_of(command, names, b""), b""))
+    body = body_of(command, names, b"")
+    return entry_size(sign(simulated_key(b"", "operator", ""), 2**32, body, b""), body)
 
 
 def expiries(scenario: Scenario) -> dict[str, int]:

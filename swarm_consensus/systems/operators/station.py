@@ -11,22 +11,27 @@ from typing import Literal, TypeAlias
 
 import numpy as np
 import shapely
+from msgspec import structs
 
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.network import key_files
+from swarm_consensus.network.frame import pack_ids
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.network.seal import Identity
+from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.identity import Trust
 from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import start_regions
 from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.scenario.identities import group_secret, simulated_key, swarm_of, trust_of
+from swarm_consensus.scenario.identities import founders, group_secret, simulated_key, swarm_of, trust_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.roster import group_of, members, names_of, robot_names
+from swarm_consensus.scenario.roster import group_of, members, names_of
+from swarm_consensus.systems.operators.commands import Commands, Objection
 from swarm_consensus.systems.operators.feasibility import Feasibility, goals_and_sites, place_name
+from swarm_consensus.systems.operators.in_force import follows_others
 from swarm_consensus.systems.operators.order_syntax import (
     FARTHEST,
     TO_SOME,
@@ -42,8 +47,18 @@ from swarm_consensus.systems.operators.order_syntax import (
     order,
     waypoints,
 )
-from swarm_consensus.systems.operators.orders import AROUND
-from swarm_consensus.systems.operators.roles import ROLES, Body, Grant, Order, Revoke, Ruling, concerns, sign
+from swarm_consensus.systems.operators.orders import entry_size
+from swarm_consensus.systems.operators.roles import (
+    ROLES,
+    Body,
+    Grant,
+    Order,
+    OrderToSome,
+    Revoke,
+    Ruling,
+    concerns,
+    sign,
+)
 from swarm_consensus.systems.shared_log import queries
 from swarm_consensus.systems.shared_log.schema import Agreement
 
@@ -69,24 +84,39 @@ USAGE = {
 ORDERS = tuple(USAGE)
 
 
-class Regions:
-    """Checks that a path leads from each addressed robot's start to each goal.
+class StationCheck:
+    """Refuses the orders that the log denies in any state. `config` is a robot's that knows the whole roster.
 
-    Only a ground station checks this, since it takes too long for a robot's tick.
-
+    A station knows neither the orders in force nor which robots have left, so it asks an empty log in which no goal
+    stands. It also refuses a goal that walls close off from a robot's start, which takes too long for a robot's tick.
     With ``control.starts: anywhere``, the starts in the world file are true only if the swarm `is_simulated`.
     """
 
-    def __init__(self, scenario: Scenario, is_simulated: bool) -> None:
-        self._scenario = scenario
-        self._applies = bool(scenario.obstacles) and (is_simulated or scenario.control.starts == "file")
+    def __init__(self, scenario: Scenario, config: AgentConfig, is_simulated: bool) -> None:
+        self._scenario, self._feasibility = scenario, Feasibility(config)
+        self._is_fixed = scenario.control.starts == "file"  # no robot leaves or is retired
+        self._knows_starts = bool(scenario.obstacles) and (is_simulated or self._is_fixed)
+        rules = OrderValidator(config, sites=goals_and_sites(scenario)[1], behaviour=scenario.mission.behaviour)
+        self._names, self._idle = config.names, (config.task.base, *config.task.relays)
+        self._log = Commands(founders(scenario), b"", rules)  # it checks no signature, so simulated keys will do
+        self._log.fleet = rules.fleet if self._is_fixed else structs.replace(rules.fleet, running=0, area=0.0)
 
     def __call__(self, given: Order) -> str:
-        """Return why a robot cannot reach a goal or waypoint, or ''."""
-        for point in waypoints(args_of(given)) if self._applies else ():
+        """Return why an order is impossible, or ''."""
+        if given.action == "formation" and not self._is_fixed:  # the number of places depends on who has left
+            return ""
+        robots = [robot for robot in range(len(self._names)) if concerns(given, robot)]
+        alone = (OrderToSome(given.action, given.data, pack_ids([robot])) for robot in robots)
+        why = self._objection(given) if self._is_fixed or all(map(self._objection, alone)) else ""
+        return self._log.impossible(given, Objection(why) if why else None)
+
+    def _objection(self, given: Order) -> str:
+        if (why := self._feasibility(given)) or not self._knows_starts:
+            return why
+        for point in waypoints(args_of(given)):
             spot = shapely.Point(point[:2])
-            for robot, name in enumerate(robot_names(self._scenario)):
-                moves = concerns(given, robot) and name != self._scenario.mission.base
+            for robot, name in enumerate(self._names):
+                moves = concerns(given, robot) and robot not in self._idle
                 if moves and not any(part.distance(spot) <= NEAR for part in self._parts[name]):
                     return f"{place_name(given, point)} is closed off from {name}: choose another place or robot"
         return ""
@@ -109,6 +139,7 @@ class OperatorStation:
     # parses an order and its addressees (robots or groups); raises InputError if they are invalid
     asked: Callable[[Sequence[str], Sequence[str]], Body] = lambda *_: Order("look")
     may_part: bool = False  # the world has ``control.apart_s``
+    followers: Sequence[str] = ()  # robots that the mission sends after those that `body` sends away
 
 
 def desk(
@@ -163,21 +194,23 @@ def desk(
         where, name = keys or key_files.folder(None), (swarm or scenario.name).encode()
         key = key_files.private_key(where, operator)
         trust, group = _trusted(names, where, name, seal)
-    validator = OrderValidator(config, *goals_and_sites(scenario), scenario.mission.behaviour)
-    feasibility, regions = Feasibility(config), Regions(scenario, is_simulated=seal == "simulated")
+    check = StationCheck(scenario, config, is_simulated=seal == "simulated")
 
     def asked(words: Sequence[str], to: Sequence[str]) -> Body:
         body = body_from(words, names, lambda who: _identity(scenario, who, seal, keys), to)
-        nonsense = "" if isinstance(body, Grant | Revoke) else validator(body) or feasibility(body) or regions(body)
-        if nonsense:
-            raise InputError([nonsense])
-        taken, most = AROUND + len(sign(key, 2**45, body, name)), (scenario.agreement or Agreement()).message_bytes
+        if isinstance(body, Order) and (why := check(body)):
+            raise InputError([why])
+        taken, most = entry_size(sign(key, 2**45, body, name), body), (scenario.agreement or Agreement()).message_bytes
         if taken > most:  # robots would drop it without a reply
             raise InputError([f"this takes {taken} bytes of the log, must be at most agreement.message_bytes, {most}"])
         return body
 
     ears = FrameVerifier(trust, group, MemoryMarks())
-    return OperatorStation(key, name, ears, asked(words, to) if words else None, asked, bool(scenario.control.apart_s))
+    body, mission = asked(words, to) if words else None, scenario.mission
+    sends = isinstance(body, Order) and body.action in ("goto", "route", "home") and body
+    others = [each for index, each in enumerate(names) if sends and not concerns(sends, index)]
+    followers = [each for each in others if follows_others(mission, each, mission.behaviour)]
+    return OperatorStation(key, name, ears, body, asked, bool(scenario.control.apart_s), followers)
 
 
 def listener(scenario: Scenario, names: Sequence[str], seal: Seal, keys: Path | None, swarm: str = "") -> FrameVerifier:

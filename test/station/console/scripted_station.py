@@ -16,6 +16,8 @@ STATES = [
 ]
 ROW = STATES[0] | {
     "gone": "",
+    "halted": False,
+    "behaviour": "patrol",
     "age": 0.1,
     "stale": False,
     "via": None,
@@ -28,7 +30,8 @@ ROW = STATES[0] | {
     "preflight": None,
 }
 ALARM = {"id": 1, "level": "error", "robot": "", "text": "no fix", "age": 3, "active": True, "acknowledged": False}
-GIVEN = {"number": 1, "words": "land", "state": "allowed", "why": "", "obeyed": [], "refused": [], "silent": []}
+GIVEN = {"number": 1, "words": "land", "state": "allowed", "why": "", "hindered": {}}
+GIVEN |= {kind: [] for kind in ("obeyed", "under_way", "ended", "superseded", "lost", "silent", "apart")}
 HALT = {"index": 7, "author": "bob", "action": "halt", "all": False, "robots": [0], "points": [], "altitude": None}
 
 
@@ -48,6 +51,7 @@ class ScriptedStation:
             "docks": [],
             "goals": [],
             "orders": True,
+            "mission": "patrol",
             "origin": None,
             "robots": [{"name": name, "flies": True, "radius": 0.1} for name in names],
         }

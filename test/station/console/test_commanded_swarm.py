@@ -16,11 +16,12 @@ pytest.importorskip("aiohttp")
 
 from aiohttp.test_utils import TestServer
 from station.console.browser import CHROMIUM, Browser, element
-from station.console.operating import CODE, click_map, reload, row, select, visit
+from station.console.operating import CODE, MAP, click_map, reload, row, select, visit
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.replay import replay
 from swarm_consensus.evaluation.report import read_run
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
 from swarm_consensus.scenario.placement import as_placed
@@ -106,14 +107,12 @@ class Flight:
     async def until_rows(self, key: str, value: str) -> None:
         await self.until(lambda: all(each[key] == value for each in self.session.station.lists()["robots"]))
 
-    async def order(self, browser: Browser, button: str, words: str) -> None:
-        """Click the button that sends an order, and wait until the robots have obeyed it."""
+    async def order(self, browser: Browser, button: str, words: str, outcome: str = "under_way") -> None:
+        """Click the button that sends an order, and wait until a robot has this outcome."""
         await browser.click(button)
         await browser.until(f"{element('#given li')}?.textContent.startsWith({json.dumps(words)})")
-        await self.until(
-            lambda: (newest := self.session.station.lists()["orders"][0])["obeyed"] and not newest["silent"]
-        )
-        await browser.shows("#given li", "allowedobeyed by")
+        await self.until(lambda: self.session.station.lists()["orders"][0][outcome])
+        await browser.shows("#given li", outcome.replace("_", " "))
 
 
 def test_a_whole_sortie_is_flown_from_the_page(in_browser: Any) -> None:
@@ -160,6 +159,49 @@ def test_a_whole_sortie_is_flown_from_the_page(in_browser: Any) -> None:
                 await browser.shows(f"{row(1)} .state", "landed")
                 assert np.linalg.norm(flight.positions - ground, axis=1).max() < NEAR
                 assert (flight.positions[:, 2] < 0.2).all()
+
+
+def test_the_page_tells_who_is_halted_and_who_is_pulled_along(in_browser: Any) -> None:
+    world = {key: value for key, value in PATROL.items() if key != "mission"} | {"control": {"rate_hz": 10}}
+    with closing(Flight(world)) as flight:
+
+        @in_browser
+        async def _(browser: Browser) -> None:
+            async with visit(browser, flight.console()):
+                await flight.run_for(2.0)
+                await browser.shows("#mission", "No mission: by default the robots gather. Behaviour: rendezvous.")
+                await browser.click("#legend summary")
+                await browser.shows("#legend ul", "Home")
+                await browser.click("#halt")
+                await browser.shows("#given", "halt")
+                await flight.run_for(2.0)
+                await browser.shows("#halted", "HALTED: all 3 robots.")
+                rows, drawn = await browser.value(f"(async () => [{MAP}.rows, {MAP}.moment.robots])()")
+                assert np.array([each["home"] for each in rows]) == pytest.approx(np.array([*STARTS.values()]), abs=0.1)
+                true = [heading_of(each) for each in flight.session.engine.world.truth().orientation]
+                assert [each[3] for each in drawn] == pytest.approx(true, abs=0.1)
+
+                await select(browser, 0)
+                await browser.click("[data-do=goto]")
+                await click_map(browser, 0.0, 0.0)  # the others are halted, so nothing is asked
+                await browser.shows("#given", "goto")
+                await flight.run_for(2.0)
+                await browser.shows("#reply[data-level=warning]", "not carried out by a (halted by player)")
+
+                await select(browser, 1)
+                await flight.order(browser, "[data-do=resume]", "resume for b", "obeyed")
+                await browser.until(f"{element('#halted')}.textContent === 'HALTED: a, c.'")
+                await select(browser, 0)
+                await browser.click("[data-do=goto]")
+                await click_map(browser, 1.0, 1.0)
+                await browser.shows("#hint", "This may pull b along (behaviour rendezvous, the default without a")
+                assert len(flight.session.station.lists()["orders"]) == 3
+
+                flight.session.engine.radio_cut = frozenset({2})
+                await flight.run_for(3.5)
+                await browser.shows("#halted", "HALTED: a. Not heard, may be moving: c.")
+                await browser.shows("#given", "accepted by c, not heard since")
+                assert await browser.value(f"(async () => {MAP}.moment.robots[2][3])()") is None
 
 
 def test_halt_all_after_a_reload_stops_every_robot_within_two_ticks(in_browser: Any) -> None:

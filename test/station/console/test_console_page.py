@@ -420,6 +420,40 @@ def test_an_added_robot_keeps_the_selection_and_cancels_an_order_for_all(
             assert await received(station, 1) == [("land", ["one", "two", "three"])]
 
 
+def test_buttons_fit_the_selected_vehicles(in_browser: Any, station: ScriptedStation) -> None:
+    station.plan["robots"][2]["flies"] = False
+    offered = "[...document.querySelectorAll('[data-do]:enabled:not([hidden])')].map((each) => each.textContent)"
+
+    @in_browser
+    async def _(browser: Browser) -> None:
+        async with visit(browser, console(station)):
+            await browser.click("[data-do=land]")
+            assert await browser.text("#question") == "Land all 2 drones?"
+            await browser.click("#confirm")
+            await select(browser, 1, 2)
+            await browser.click("[data-do=land]")
+            assert await received(station, 2) == [("land", ["one", "two"]), ("land", ["two"])]
+            await select(browser, 1)
+            of_drones = set(await browser.value(offered))
+            await select(browser, 2)
+            assert of_drones ^ set(await browser.value(offered)) == {"Take off", "Altitude", "Land", "Arm"}
+            await browser.click("[data-do=goto]")
+            assert not await browser.value(element("[name=altitude]"))
+            station.plan["robots"] = [each | {"flies": False} for each in station.plan["robots"]]
+            await reload(browser)
+            await browser.shows(row(2), "three")
+            assert not await is_visible(browser, "[data-do=land]")
+
+
+@pytest.mark.parametrize("typed", ["12345678", " 1234 5678 ", "1234-5678"])
+def test_the_login_code_can_be_typed_on_a_phone(in_browser: Any, station: ScriptedStation, typed: str) -> None:
+    @in_browser
+    async def _(browser: Browser) -> None:
+        await browser.size(390, 800, touch=True)
+        async with visit(browser, console(station), token=False):
+            await log_in(browser, typed)
+
+
 def test_text_from_robots_and_files_stays_text(in_browser: Any) -> None:
     used: list[str] = []
 
@@ -429,14 +463,16 @@ def test_text_from_robots_and_files_stays_text(in_browser: Any) -> None:
 
     station = ScriptedStation([markup("name"), "other"])
     station.operator, station.plan["name"] = markup("operator"), markup("world")
-    station.panels["robots"][0] |= {key: markup(key) for key in ("activity", "state", "reason")} | {
+    station.panels["robots"][0] |= {key: markup(key) for key in ("activity", "state", "reason", "behaviour")} | {
         "gnss": {"fix": markup("fix"), "horizontal": None, "vertical": None},
         "preflight": [{"passed": False, "text": markup("check")}],
     }
     station.panels |= {
         "alarms": [ALARM | {"robot": markup("robot"), "text": markup("alarm")}],
         "in_force": [HALT | {"author": markup("author"), "action": markup("action")}],
-        "orders": [GIVEN | {"words": markup("words"), "why": markup("why"), "silent": [markup("silent")]}],
+        "orders": [
+            GIVEN | {"words": markup("words"), "why": markup("why"), "hindered": {markup("cause"): [markup("who")]}}
+        ],
         "notice": markup("notice"),
     }
     field, outcome = ActionField("field", markup("field"), (markup("choice"),)), "<b>outcome</b>"

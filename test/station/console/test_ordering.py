@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from itertools import product
 
 import numpy as np
 import pytest
 
-from swarm_consensus.robot.messages import Obeyed, OrdersStatus, Status
+from swarm_consensus.robot.messages import LifeState, Obeyed, OrdersStatus, Status, VehicleState
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.station.console.ordering import WAITING, OrderBook
 from swarm_consensus.systems.operators.order_syntax import Fence, Goto, order
 from swarm_consensus.systems.operators.roles import Body, Order, Ruling, concerns
+from swarm_consensus.systems.shared_log.status import LogStatus
 
 NAMES = "abc"
 
@@ -35,18 +38,56 @@ def test_an_order_waits_for_the_answer_to_the_one_before_and_a_halt_for_nothing(
     assert [line["state"] for line in book.lines(NAMES, {}, 1.0)] == ["sent", "given up", "given up"]
 
 
-def test_each_robot_is_listed_as_obeying_refusing_or_silent() -> None:
+def allowed(body: Order) -> OrderBook:
     book = OrderBook("alice", 3)
-    book.give("goto", order("goto", Goto([1.0, 2.0]), [0, 1, 2]), 0.0)
+    book.give(body.action, body, 0.0)
     book.due()
-    book.answer(Ruling(7, "alice", "goto", True, ""))
-    status = {0: told(7), 1: told(denied="alice: goto: roles are 45 ticks old"), 2: told(6)}
+    book.answer(Ruling(7, "alice", body.action, True, ""))
+    return book
+
+
+def outcomes(book: OrderBook, status: dict[int, Status]) -> dict[str, object]:
     book.update(status)
-    (line,) = book.lines(NAMES, status, 3.0)
-    assert (line["obeyed"], line["refused"], line["silent"]) == (["a"], ["b"], ["c"])
-    book.update({0: told(9), 1: told(7)})  # a newer one took its place on the first
-    (line,) = book.lines(NAMES, {}, 3.0)
-    assert line["obeyed"] == ["a", "b"]
+    line = book.lines(NAMES, status, 3.0)[0]
+    return {key: each for key, each in line.items() if each and isinstance(each, list | dict)}
+
+
+def test_each_robot_is_listed_with_what_it_does_now() -> None:
+    book = allowed(order("goto", Goto([1.0, 2.0])))
+    status = {0: told(7), 1: told(denied="alice: goto: roles are old"), 2: told(6)}
+    assert outcomes(book, status) == {
+        "under_way": ["a"],
+        "hindered": {"refused: roles are old": ["b"]},
+        "silent": ["c"],
+    }
+    status = {1: replace(told(7), reason=Reason.ARRIVED), 2: replace(told(7), reason=Reason.BLOCKED, detail="b")}
+    assert outcomes(book, status) == {"lost": ["a"], "obeyed": ["b"], "hindered": {"blocked by b": ["c"]}}
+    assert outcomes(book, {0: told(9), 1: told(9)}) == {"superseded": ["a"], "ended": ["b"], "lost": ["c"]}
+
+
+def test_the_denial_of_an_earlier_order_is_not_a_refusal_of_the_next() -> None:
+    book = OrderBook("alice", 3)
+    for index, why in ((6, "outside"), (7, "")):
+        book.give("goto", order("goto", Goto([1.0, 2.0]), [0]), 0.0)
+        book.due()
+        book.answer(Ruling(index, "alice", "goto", not why, why))
+    assert outcomes(book, {0: told(denied="alice: goto: outside")}) == {"silent": ["a"]}
+
+
+def test_a_halt_counts_before_the_log_has_it_and_only_while_it_holds() -> None:
+    book, orders = OrderBook("alice", 3), OrdersStatus("", (Obeyed(0, "alice", "halt", 1),), 0)
+    book.give("halt", order("halt", robots=[0, 1]), 0.0)
+    book.due()
+    halted = replace(told(), mode="halted", reason=Reason.HALTED, orders=orders)
+    flown = replace(halted, mode="pilot", reason=Reason.VEHICLE, vehicle=VehicleState(LifeState.PILOT))
+    assert outcomes(book, {0: halted, 1: flown}) == {"obeyed": ["a"], "hindered": {"pilot": ["b"]}}
+    book.answer(Ruling(7, "alice", "halt", True, ""))
+    assert outcomes(book, {1: halted}) == {"obeyed": ["b"], "silent": ["a"]}
+
+
+def test_a_goal_that_a_landing_ends_before_any_status_lists_it_is_superseded() -> None:
+    landed = replace(told(), state=LifeState.LANDED, reports=(LogStatus("a", 1, 7, 7, ""),))
+    assert outcomes(allowed(order("goto", Goto([1.0, 2.0]), [0])), {0: landed}) == {"superseded": ["a"]}
 
 
 def test_a_halt_is_accepted_while_the_order_queue_is_full() -> None:
@@ -63,7 +104,7 @@ def test_a_robot_that_reports_only_the_next_order_is_not_silent_for_ever() -> No
     book.answer(Ruling(7, "alice", "goto", True, ""))
     book.update({0: told(7), 1: told(8)})
     (line,) = book.lines(NAMES, {}, 3.0)
-    assert (line["obeyed"], line["silent"]) == (["a"], ["c"])
+    assert (line["superseded"], line["silent"]) == (["b"], ["c"])
 
 
 def drain(book: OrderBook) -> list[Body]:

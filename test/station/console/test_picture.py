@@ -35,14 +35,15 @@ def test_links_need_both_ends_and_determine_the_components(picture: SwarmPicture
     assert found["links"] == [(0, 1)]
     assert [robot[5] for robot in found["robots"][:3]] == [0, 0, 1]
     assert found["robots"][3] is None
-    assert found["robots"][0] == [0.0, 0.5, 1.0, 0.0, 0.5, 0]
+    assert found["robots"][0] == [0.0, 0.5, 1.0, None, 0.5, 0]
 
 
 def test_a_silent_robot_is_in_no_component_and_stays_on_the_map(picture: SwarmPicture) -> None:
-    picture.take_frame(said(0, (), speed=(0.0, 0.5, 0.0)), 0.0)
-    picture.take_frame(said(0, (), speed=(0.0, 0.001, 0.0)), 1.0)  # who stands keeps its heading
+    picture.take_frame(said(0, (), speed=(0.0, 0.5, 0.0)), 1.0)  # it moves sideways
+    picture.take_status(picture.names[0], Status("moving", *np.zeros((3, 3)), (), (), (), 0, heading=3.0), 1.0)
+    assert picture.moment(1.0)["robots"][0][3] == 3.0
     x, y, _, heading, age, part = picture.moment(1.0 + 2 * SILENT_S)["robots"][0]
-    assert (x, y, heading, age, part) == (0.0, 0.5, 1.57, 2 * SILENT_S, -1)
+    assert (x, y, heading, age, part) == (0.0, 0.5, None, 2 * SILENT_S, -1)
 
 
 def test_the_roster_grows_and_a_robot_that_is_away_leaves_the_map() -> None:

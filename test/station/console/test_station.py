@@ -322,7 +322,7 @@ def test_a_relayed_robot_is_shown_with_its_age_and_raises_an_alarm_once_its_repo
     lists = beyond_range(air, 8, far)
     row, moment = lists["robots"][2], air.station.moment()
     assert (row["activity"], row["age"], row["via"], row["stale"]) == ("moving", 1.5, NAMES[0], False)
-    assert (moment["robots"][2], moment["links"]) == ([40.0, 1.0, 2.5, 0.79, 1.5, 0], [(0, 1), (1, 2)])
+    assert (moment["robots"][2], moment["links"]) == ([40.0, 1.0, 2.5, None, 1.5, 0], [(0, 1), (1, 2)])
     assert (lists["alarms"], air.station.indirect(), list(air.station.running())) == ([], [2], NAMES)
     lists = air.run(3.0)
     assert lists["robots"][2]["stale"]

@@ -48,7 +48,7 @@ async def visit(url: str) -> None:
         await page.send_json({"action": "drop_obstacle", "point": [0, 3]})
         assert (await until("outcome"))["ok"]
         await page.send_json({"order": ["goto", "1", "1"], "to": []})
-        while not any(order["state"] == "allowed" and order["obeyed"] for order in await until("orders")):
+        while not any(order["under_way"] or order["obeyed"] for order in await until("orders")):
             pass
 
 

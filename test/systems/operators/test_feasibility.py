@@ -15,7 +15,7 @@ import pytest
 from swarm_consensus.agreement.machines import unpack
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.safety.ledger import Ledger, Seat
+from swarm_consensus.safety.ledger import Ledger, Seat, Stage
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -182,6 +182,34 @@ def test_retired_robots_and_the_base_take_no_goal_but_a_stop_is_never_denied() -
     config = configs_of(parsed())[0]
     based = Feasibility(replace(config, task=replace(config.task, base=0)))
     assert based(body("goto 0 3", ["rover"])) == "rover is the base, which does not move: choose another robot"
+
+
+@pytest.mark.parametrize(
+    ("earlier", "words", "changes"),
+    [
+        (["goto 0 3"], "fence -5,-5 5,-5 5,5 -5,5", {"mission": {"goal_m": [8, 8]}}),
+        ([], "goto 3 0", {"control": {"starts": "anywhere"}}),  # too low for the rover, which is retired
+        ([], "formation 0,0", {"control": {"starts": "anywhere"}}),
+    ],
+)
+def test_the_station_sends_what_the_log_allows_in_some_state(
+    earlier: list[str], words: str, changes: dict[str, object]
+) -> None:
+    side, replica = desk(parsed(**changes), "ada", (), "simulated"), Replica(retired="control" in changes)
+    replica.desk._fleet.put(0, replace(replica.desk._fleet.seats[0], stage=Stage.LEFT))
+    for number, each in enumerate([*earlier, words], 1):
+        given = side.asked(each.split(), [])
+        assert isinstance(given, Order)
+        assert replica.apply(replica.propose(given, number)).why == ""
+
+
+def test_the_command_line_knows_who_is_pulled_along() -> None:
+    def followers(words: str, to: list[str], **changes: object) -> Sequence[str]:
+        return desk(parsed(**changes), "ada", words.split(), "simulated", to=to).followers
+
+    assert followers("goto 0 3", ["rover"]) == ["drone"]
+    assert followers("goto 0 3", []) == followers("halt", ["rover"]) == []
+    assert followers("goto 0 3", ["rover"], mission={"goal_m": [8, 8]}) == []
 
 
 def test_an_objection_that_rests_on_a_geofence_lapses_with_it() -> None:

@@ -9,6 +9,7 @@ function factsOf(robot, place) {
   return [
     ["State", robot.reason ? `${stateOf(robot)} (${robot.reason.replaceAll("_", " ")})` : stateOf(robot)],
     ["Position", place ? `${place.slice(0, 3).map((each) => fixed(each, 1)).join(", ")} m` : UNKNOWN],
+    ["Behaviour", robot.behaviour || UNKNOWN],
     ["GNSS", gnss ? [gnss.fix, ...bounds].join(", ") : UNKNOWN],
     ["Reception", `here ${percent(link?.station)}, on board ${percent(link?.neighbours)}`],
     ["Links", `${link?.count ?? UNKNOWN} maintained, λ₂ ${fixed(robot.lambda2, 2)}`],

@@ -9,14 +9,16 @@ const OPTIONAL_ALTITUDE = metres("altitude", "Altitude (m)", { placeholder: "unc
 // By the order's first word. `words` returns the others.
 const ORDERS = {
   arm: {
-    label: "Take off",
-    ask: (who) => `Arm ${who} and take off?`,
+    label: "Arm",
+    flying: "Take off", // the label if only drones are addressed
+    ask: (who, flies) => `Arm ${who}${flies ? " and take off" : ""}?`,
     hint: "A halted robot also needs Resume.",
     confirm: true,
   },
   goto: {
     label: "Go to",
     ask: (who) => `Send ${who} to a goal?`,
+    pulls: true,
     points: { least: 1, most: 1, hint: "Click the goal on the map." },
     fields: [OPTIONAL_ALTITUDE],
     words: ([goal], { altitude }) => (altitude ? [...goal, altitude] : goal),
@@ -24,21 +26,23 @@ const ORDERS = {
   route: {
     label: "Route",
     ask: (who) => `Send ${who} along a route?`,
+    pulls: true,
     points: { least: 1, most: MOST_POINTS, hint: "Click each waypoint on the map." },
     fields: [OPTIONAL_ALTITUDE],
     words: (points, { altitude }) => points.map((point) => (altitude ? [...point, altitude] : point).join()),
   },
   altitude: {
     label: "Altitude",
+    forDrones: true,
     ask: (who) => `Set the altitude of ${who}?`,
     fields: [metres("altitude", "Altitude (m)", { required: true })],
     words: (_, { altitude }) => [altitude],
   },
   halt: { label: "Halt", ask: (who) => `Halt ${who}?` },
   resume: { label: "Resume", ask: (who) => `Resume ${who}?` },
-  home: { label: "Home", ask: (who) => `Send ${who} home?` },
-  land: { label: "Land", ask: (who) => `Land ${who}?` },
-  disarm: { label: "Disarm", ask: (who) => `Disarm ${who}?`, hint: "A flying drone lands first.", confirm: true },
+  home: { label: "Home", ask: (who) => `Send ${who} home?`, pulls: true },
+  land: { label: "Land", ask: (who) => `Land ${who}?`, forDrones: true },
+  disarm: { label: "Disarm", ask: (who) => `Disarm ${who}?`, droneHint: "A flying drone lands first.", confirm: true },
   fence: {
     label: "Fence",
     ask: (who) => `Set the geofence of ${who}?`,
@@ -82,6 +86,7 @@ const TASKS = {
 
 export class Orders {
   plan = { robots: [] };
+  rows = []; // the station's, one per robot
   #actions = ""; // those that have buttons, as JSON
 
   /** `freeName` proposes the name of a new task of a kind. */
@@ -102,23 +107,47 @@ export class Orders {
   }
 
   /** Return the robots that an order addresses now: their names, whether they are all, and a phrase for them. */
-  scope(forAll = false) {
-    const roster = this.plan.robots.map((robot) => robot.name);
-    const all = forAll || this.chosen.size === 0 || this.chosen.size === roster.length;
-    const names = roster.filter((_, i) => all || this.chosen.has(i));
-    return { names, all, text: all && names.length > 1 ? `all ${names.length} robots` : listed(names) };
+  scope({ forAll, forDrones } = {}) {
+    const { robots } = this.plan;
+    const isWide = forAll || this.chosen.size === 0 || this.chosen.size === robots.length;
+    const addressed = robots.filter((robot, i) => (isWide || this.chosen.has(i)) && (robot.flies || !forDrones));
+    const names = addressed.map((robot) => robot.name);
+    const all = names.length === robots.length;
+    const text = isWide && names.length > 1 ? `all ${names.length} ${all ? "robots" : "drones"}` : listed(names);
+    return { names, all, isWide, text, drones: addressed.filter((robot) => robot.flies).length };
+  }
+
+  /** Offer only what the selected robots can do. A button that suits some of the fleet keeps its place. */
+  fitButtons() {
+    const { names, drones } = this.scope();
+    for (const button of get("order-buttons").children) {
+      const { label, flying, forDrones } = ORDERS[button.dataset.do];
+      write(button, flying && drones === names.length ? flying : label);
+      button.hidden = Boolean(forDrones) && !this.scope({ forAll: true }).drones;
+      button.disabled = Boolean(forDrones) && !drones;
+    }
+  }
+
+  /** Return a warning if the behaviour of other robots makes them go after the robots `names`, or else "". */
+  #pulled(names) {
+    const others = this.rows.filter((row) => row.follows && !row.halted && !row.gone && !names.includes(row.name));
+    if (!others.length) return "";
+    const why = this.plan.mission ? "" : ", the default without a mission";
+    return `This may pull ${listed(others.map((row) => row.name))} along (behaviour ${others[0].behaviour}${why}). Halt those that must stay.`;
   }
 
   /** Start an order. A `proposed` goal is filled in and always needs confirmation. */
   begin(name, proposed) {
     const order = ORDERS[name];
-    const { names, all, text } = this.scope(order.forAll);
+    const { names, all, isWide, text, drones } = this.scope(order);
+    const warning = order.pulls ? this.#pulled(names) : "";
     this.prompt.open({
-      question: order.ask(text),
-      hint: order.hint,
-      verb: all ? `Yes, all ${names.length}` : order.label,
-      confirm: all || order.confirm || Boolean(proposed),
-      fields: order.fields,
+      question: order.ask(text, drones > 0),
+      hint: order.hint ?? (drones ? order.droneHint : ""),
+      warning,
+      verb: isWide ? `Yes, all ${names.length}` : get("order-buttons").querySelector(`[data-do=${name}]`).textContent,
+      confirm: isWide || order.confirm || Boolean(proposed || warning),
+      fields: drones ? order.fields : [], // all are altitudes
       points: proposed ? { ...order.points, given: [proposed], hint: "Proposed from RViz." } : order.points,
       send: (points, values) => {
         const words = [name, ...(order.words?.(points, values, this.plan.altitude) ?? [])].map(String);
@@ -130,8 +159,7 @@ export class Orders {
 
   #newTask(kind, proposed) {
     const { label, points, fields, content } = TASKS[kind];
-    const { names, all, text } = this.scope();
-    const flies = this.plan.robots.some((robot) => robot.flies && names.includes(robot.name));
+    const { names, all, text, drones } = this.scope();
     this.prompt.open({
       question: `${label}: a new task for ${all ? "any robot" : text}`,
       verb: "Submit",
@@ -142,7 +170,7 @@ export class Orders {
         { name: "task", label: "Name", value: proposed, required: true },
         { name: "priority", label: "Priority", type: "number", min: -100, max: 100, placeholder: "0" },
         ...fields,
-        ...(flies ? [{ ...OPTIONAL_ALTITUDE, placeholder: "as at start" }] : []),
+        ...(drones ? [{ ...OPTIONAL_ALTITUDE, placeholder: "as at start" }] : []),
       ],
       send: (places, values, each) => {
         const task = { name: values.task.trim(), priority: Number(values.priority), ...content(places, values, each) };

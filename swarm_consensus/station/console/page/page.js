@@ -11,6 +11,7 @@ import { Prompt } from "./prompt.js";
 import { showGiven, showInForce, showJournal, toggleJournal } from "./records.js";
 import { showReplay } from "./replay.js";
 import { RobotList, isCurrent } from "./robots.js";
+import { showRunning } from "./running.js";
 import { TaskQueue } from "./tasks.js";
 import { HolderList } from "./territories.js";
 
@@ -97,6 +98,7 @@ function showPlan(plan) {
   prompt.close(); // "all robots" may have changed its meaning
   orders.plan = plan;
   latest.robots = [];
+  orders.rows = [];
   map.show(plan);
   list.show(plan.robots);
   get("read-journal").hidden = !plan.orders;
@@ -107,6 +109,8 @@ function showPlan(plan) {
 
 function showRobots(robots) {
   map.levels = robots.map((robot) => robot.level);
+  map.rows = orders.rows = robots;
+  showRunning(robots, latest.plan.mission);
   list.update(robots);
   showDetails(robots, latest.moment.robots, map.chosen);
   extendPlots(robots, latest.moment.robots);
@@ -160,6 +164,7 @@ function showState() {
 function onSelection() {
   prompt.close();
   list.showSelection();
+  orders.fitButtons();
   showDetails(latest.robots, latest.moment.robots, map.chosen);
   write(get("chosen"), map.chosen.size ? `Orders for ${orders.scope().text}` : "No robot selected");
   map.draw();

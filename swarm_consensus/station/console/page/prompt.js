@@ -55,7 +55,7 @@ export class Prompt {
   }
 
   /**
-   * Start a task: `{question, verb, confirm, fields, points: {least, most, kind, hint, given, fields}, send}`.
+   * Start a task: `{question, hint, warning, verb, confirm, fields, points: {least, most, kind, hint, given, fields}, send}`.
    * `send(points, values, each)` gets the values of `fields`, and for each point those of `points.fields`.
    * With `isKept`, it can be reopened. Without `confirm`, it is sent as soon as it is complete.
    * Its scope is fixed: close it if the selection changes.
@@ -77,7 +77,7 @@ export class Prompt {
     get("each-point").replaceChildren();
     get("each-point").hidden = !points?.fields;
     write(get("question"), task.question);
-    write(get("hint"), points?.hint ?? task.hint ?? "", "");
+    write(get("hint"), [points?.hint ?? task.hint, task.warning].filter(Boolean).join(" "), task.warning ? "warning" : "");
     write(get("confirm"), task.verb);
     get("undo").hidden = !(points?.most > 1);
     get("prompt").hidden = false;

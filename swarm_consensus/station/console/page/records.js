@@ -5,6 +5,16 @@ import { fixed, get, listed, write, writeEntries } from "./dom.js";
 const TITLES = { goto: "go to", arm: "armed", disarm: "disarmed" };
 const STOPS = ["halt", "land", "disarm"];
 const LEVELS = { allowed: "ok", denied: "error", "given up": "warning", "held up": "warning" };
+const MISSING = ["apart", "lost", "silent"];
+const OUTCOMES = {
+  apart: (who) => `${who}: out of range, will obey only on contact`,
+  lost: (who) => `accepted by ${who}, not heard since`,
+  silent: (who) => `no reply from ${who}`,
+  under_way: (who) => `under way: ${who}`,
+  obeyed: (who) => `obeyed by ${who}`,
+  ended: (who) => `obeyed by ${who}, then superseded`,
+  superseded: (who) => `superseded for ${who}`,
+};
 
 function argumentsOf({ action, points, altitude, behaviour }) {
   const words = behaviour ? [behaviour] : [];
@@ -31,15 +41,15 @@ export function showInForce(list, orders, roster) {
 /** List this console's orders and return their entries, newest first. No reply is expected from robots in `gone`. */
 export function showGiven(orders, gone) {
   const entries = orders.map((order) => {
-    const silent = order.silent.filter((name) => !gone.has(name));
-    const replies = [["obeyed by", order.obeyed], ["refused by", order.refused], ["no reply from", silent]];
-    const notes = replies.filter(([, names]) => names.length).map(([what, names]) => `${what} ${listed(names)}`);
-    if (order.apart?.length) notes.unshift(`${listed(order.apart)}: out of range, will obey only on contact`);
-    const incomplete = order.apart?.length || (order.state === "allowed" && order.refused.length + silent.length > 0);
+    const hindered = Object.entries(order.hindered).map(([why, names]) => `not carried out by ${listed(names)} (${why})`);
+    const present = (kind) => order[kind].filter((name) => !(MISSING.includes(kind) && gone.has(name)));
+    const notes = Object.entries(OUTCOMES).filter(([kind]) => present(kind).length).map(([kind, text]) => text(listed(present(kind))));
+    const incomplete = hindered.length || MISSING.some((kind) => present(kind).length);
+    const isOpen = order.state === "allowed" && order.under_way.length + order.ended.length + order.superseded.length > 0;
     return {
       title: `${order.words}: ${order.state}`,
-      note: [order.why, ...notes].filter(Boolean).join("; "),
-      level: incomplete ? "warning" : LEVELS[order.state],
+      note: [order.why, ...hindered, ...notes].filter(Boolean).join("; "),
+      level: incomplete ? "warning" : isOpen ? "idle" : LEVELS[order.state],
     };
   });
   writeEntries(get("given"), entries);
