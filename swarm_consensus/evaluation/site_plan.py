@@ -60,7 +60,7 @@ def _site(axes: Axes, scenario: Scenario) -> None:
     starts = [start for entry in sure(lambda: scenario.robots) for start in sure(_start, axes, entry)]
     axes.plot(*np.reshape([at for _, at in starts], (-1, 2)).T, "o", color=plots.BLUE, zorder=3, label="start")
     axes.margins(0.02)
-    axes.locator_params(nbins=32)
+    axes.locator_params(nbins=24)
     axes.set(xlabel="x, m", ylabel="y, m", aspect="equal", axisbelow=False)
     if 0 < len(starts) <= plots.MOST_ON_MAP:
         label_points(axes, [name for name, _ in starts], np.array([at for _, at in starts]))

@@ -1,4 +1,4 @@
-"""The largest maps that the import accepts. docs/maps.md lists these limits."""
+"""The largest maps that the import accepts. docs/specification/maps.md lists these limits."""
 
 from __future__ import annotations
 

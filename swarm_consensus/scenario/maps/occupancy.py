@@ -153,7 +153,8 @@ def _image(plan: _Plan, path: Path) -> Image.Image:
     except Image.DecompressionBombError:
         at_most(PIXELS + 1, PIXELS, "pixels", file, _SMALLER)
     except FileNotFoundError:
-        raise InputError([f"{path}: image is {spell(plan.image)}, and there is no {file}"]) from None
+        found = f"{path}: image is {spell(plan.image)}, and there is no {file}"
+        raise InputError([f"{found}; put it there, or correct that key"]) from None
     except UnidentifiedImageError:
         raise InputError([f"{path}: image is '{plan.image}', which can't be read; save it as PGM or PNG"]) from None
     except (OSError, ValueError, SyntaxError) as error:  # Pillow reports damaged files with all three

@@ -63,7 +63,7 @@ def imported(
     Parameters
     ----------
     path
-        A map in one of the formats of docs/maps.md.
+        A map in one of the formats of docs/specification/maps.md.
     tolerance
         How far simplification may move walls and geofence, m. The free area only shrinks.
     origin

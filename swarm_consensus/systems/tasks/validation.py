@@ -20,7 +20,7 @@ from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems, label_problems, point_problems
-from swarm_consensus.scenario.checks.paths import SiteConfig, beyond_links, blocked, start_regions
+from swarm_consensus.scenario.checks.paths import SiteConfig, beyond_links, blocked, half_width, start_regions
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import cruise_altitude
@@ -224,7 +224,11 @@ class TaskValidator:
         if nearest is not None and nearest.length > SLACK:
             u, v = nearest.coords[0]
             return f"too near an obstacle or the geofence for the robot; move it to [{u:.2f}, {v:.2f}]"
-        return "to which no path leads that is wide enough for the robot; move it, or open a way"
+        width, finer = (
+            2.0 * half_width(scenario, mobility.model),
+            ", lower map.tolerance_m" * bool(scenario.included_map),
+        )
+        return f"to which no path leads that is {width:.2f} m wide, as the robot needs; move it{finer} or open a way"
 
     def _area_problems(self, task: StoredTask, area: SurveyArea, path: str) -> Iterator[str]:
         yield from _outline_problems(area, path)

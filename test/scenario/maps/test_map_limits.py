@@ -74,6 +74,6 @@ def test_a_complex_vector_map_is_refused(tmp_path: Path, text: str, words: str) 
 
 
 def test_the_manual_states_the_limits() -> None:
-    page = (Path(__file__).parents[3] / "docs" / "maps.md").read_text()
+    page = (Path(__file__).parents[3] / "docs" / "specification" / "maps.md").read_text()
     for limit in (limits.FILE_BYTES, limits.PIXELS, limits.SHAPES, limits.CORNERS, limits.CONTAINERS, limits.DEPTH):
         assert f"| {limit:,} |" in page
