@@ -92,7 +92,8 @@ def test_a_failed_check_warns_of_an_unreachable_goal_and_needs_no_matplotlib(
     hall.write_text(WORLD + "mission: {behaviour: go_to, goal_m: [18, 4]}\n")
     assert main(["check", str(hall)]) == 2
     out, err = capsys.readouterr()
-    assert "starts inside obstacles[0]" in err and "mission.goal_m is [18.0, 4.0], unreachable" in err
+    assert "starts inside obstacles[0]" in err
+    assert "mission.goal_m is [18.0, 4.0], unreachable" in err
     assert "matplotlib is not installed" in out
 
 

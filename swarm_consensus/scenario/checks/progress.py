@@ -157,7 +157,7 @@ def target_warnings(scenario: Scenario) -> Iterator[str]:
     for entry, mine, (divided, parts) in zip(scenario.robots, targets, start_regions(scenario), strict=True):
         needed, free = halves[entry.vehicle], regions[entry.vehicle]
         for path, target in mine.items():
-            if (path, entry.vehicle) in warned:
+            if (path, entry.vehicle) in warned or len(target) < 2:  # a problem that another check reports
                 continue
             point = shapely.Point(target[:2])
             # a robot heads for the nearest free point, so that point has to be in its own part of the free space

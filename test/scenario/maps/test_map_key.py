@@ -12,7 +12,7 @@ import numpy as np
 import pytest
 import yaml
 from PIL import Image
-from yard_rig import Yard
+from robot.yard_rig import Yard
 
 from swarm_consensus import Simulation
 from swarm_consensus.cli import main
@@ -79,7 +79,9 @@ def test_an_unknown_map_leaves_zones_and_the_worlds_own_obstacles_known(site: Pa
     (site / "mask.yaml").write_text((MAPS / "stockroom.yaml").read_text().replace("stockroom", "mask"))
     given = {"file": WORLD["map"], "known": False, "keep_out": ["mask.yaml"]}
     own, *walls, zone = load(written(site, map=given, obstacles=[BOX])).obstacles
-    assert own.known and zone.known and zone.keep_out
+    assert own.known
+    assert zone.known
+    assert zone.keep_out
     assert {wall.known for wall in walls} == {False}
 
 
@@ -88,7 +90,8 @@ def test_a_map_in_degrees_gives_the_origin_unless_the_world_has_one(site: Path) 
     (site / "field.json").write_text(json.dumps({"type": "Polygon", "coordinates": [ring]}))
     robots = [{"name": "r", "vehicle": "rover", "position_m": {"latitude_deg": 52.001, "longitude_deg": 4.001}}]
     centred = load(written(site, map="field.json", robots=robots))
-    assert centred.origin is not None and centred.origin.latitude_deg == pytest.approx(52.001, abs=3e-4)
+    assert centred.origin is not None
+    assert centred.origin.latitude_deg == pytest.approx(52.001, abs=3e-4)
     corner = load(written(site, map="field.json", robots=robots, origin={"latitude_deg": 52, "longitude_deg": 4}))
     assert np.min(corner.bounds_m, axis=0) == pytest.approx([0, 0], abs=0.11)  # the tolerance
     assert len(refusal(site, map="gone.json", robots=robots)) == 1  # nothing about the origin or the bounds
@@ -111,7 +114,8 @@ def test_a_map_in_degrees_gives_the_origin_unless_the_world_has_one(site: Path) 
 )
 def test_a_bad_map_is_one_problem_that_hides_no_other(site: Path, given: Any, words: str) -> None:
     found, other = refusal(site, map=given, duration_s=-1)
-    assert words in found and "--" not in found
+    assert words in found
+    assert "--" not in found
     assert other.startswith("duration_s is -1")
 
 
@@ -169,7 +173,8 @@ def test_a_fleet_carries_its_map_and_notices_a_change(site: Path, capsys: pytest
     shutil.rmtree(site)
     assert compared(load(fleet / "r0" / "world.yaml")) == wanted
     background = Background(load(fleet / "ground-station" / "world.yaml"))
-    assert background.describe()["floor"] and not background.notes
+    assert background.describe()["floor"]
+    assert not background.notes
 
 
 @pytest.mark.slow
