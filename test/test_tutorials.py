@@ -25,7 +25,10 @@ from swarm_consensus.cli import main
 
 ROOT = Path(__file__).parents[1]
 TUTORIALS = sorted(page for page in (ROOT / "docs" / "tutorials").glob("*.md") if page.stem not in ("python", "radio"))
-JOBS = [ROOT / "docs" / "how-to" / f"{name}.md" for name in ("deliveries", "survey", "patrol", "formation", "external")]
+JOBS = [
+    ROOT / "docs" / "how-to" / f"{name}.md"
+    for name in ("deliveries", "survey", "explore", "patrol", "formation", "external")
+]
 PAGES = [*TUTORIALS, *JOBS, ROOT / "docs" / "how-to" / "learning.md"]  # test/run/api runs the Python tutorial
 MANUAL = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)

@@ -15,7 +15,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from PIL import Image
+from PIL import Image, ImageChops, ImageDraw, ImageFont, ImageOps
 from PIL.PngImagePlugin import PngInfo
 
 from swarm_consensus.evaluation.report import map_png, read_run
@@ -24,6 +24,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PAGES = ("deliveries", "survey", "explore", "patrol", "formation", "external")
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 COLOURS = 128
+GAP = 24  # pixels
 
 
 def run(blocks: list[tuple[str, str]], folder: Path) -> Path:
@@ -39,14 +40,30 @@ def run(blocks: list[tuple[str, str]], folder: Path) -> Path:
     return verdict.parent
 
 
+def beside(paths: Image.Image, discovered: Image.Image) -> Image.Image:
+    """Return the picture of the paths with the discovered map on its right, without the map's unknown border."""
+    unknown = Image.new(discovered.mode, discovered.size, discovered.getpixel((0, 0)))
+    seen = discovered.crop(ImageChops.difference(discovered, unknown).getbbox())
+    seen = ImageOps.scale(seen, int(0.7 * paths.height / seen.height), Image.Resampling.NEAREST)
+    both = Image.new("RGB", (paths.width + seen.width + 2 * GAP, paths.height), "white")
+    left, top = paths.width + GAP, (paths.height - seen.height) // 2
+    both.paste(paths)
+    both.paste(seen, (left, top))
+    ImageDraw.Draw(both).text((left, top - GAP), "discovered map", "black", ImageFont.load_default(size=14))
+    return both
+
+
 def draw(page: str) -> Path:
     """Write the picture of a page, and return its path."""
     blocks = BLOCK.findall((ROOT / "docs" / "how-to" / f"{page}.md").read_text(encoding="utf-8").split("\n## ")[0])
     with tempfile.TemporaryDirectory() as folder:
-        scenario, verdict, series = read_run(run(blocks, Path(folder)))
+        results = run(blocks, Path(folder))
+        scenario, verdict, series = read_run(results)
         if not verdict.held:
             sys.exit(f"{page}: {verdict}")
         picture = Image.open(io.BytesIO(map_png(scenario, series))).convert("RGB")
+        if (results / "map.pgm").exists():
+            picture = beside(picture, Image.open(results / "map.pgm"))
     source = PngInfo()
     source.add_text("Source", "".join(text for _, text in blocks), zip=True)
     target = ROOT / "docs" / "images" / f"{page}.png"
