@@ -85,7 +85,6 @@ nav:
       - console.md
       - how-to/flight-recorder.md
       - behaviours.md
-      - cluster.md
   - Explanation:
       - concepts.md
       - design.md

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import csv
+import re
+import shlex
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -12,6 +14,7 @@ import pytest
 
 import swarm_consensus as sc
 from swarm_consensus.cli import main
+from swarm_consensus.cli.program import build_parser
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.settings import parse_settings, tabulated, variants
 from swarm_consensus.run.sweep import sweep
@@ -74,6 +77,12 @@ def test_a_setting_gives_the_run_of_the_edited_file() -> None:
     Path("lossy.yaml").write_text(WORLD.replace("range_m: 9", "range_m: 9, loss: 0.5"))
     edited, digests = sweep("lossy.yaml", [1], jobs=1)[0], [row["trajectory_sha256"] for row in rows("table.csv")]
     assert digests[0] != digests[2] == edited.metrics["trajectory_sha256"]
+
+
+def test_the_example_of_the_manual_is_valid() -> None:
+    page = (Path(__file__).parents[2] / "docs" / "command-line.md").read_text(encoding="utf-8")
+    args = build_parser().parse_args(shlex.split(re.findall(r"^swarm (sweep .*--set.*)", page, re.MULTILINE)[0]))
+    assert len(scenarios(*args.set, world=args.world)) == 4
 
 
 def test_any_key_can_be_set() -> None:
