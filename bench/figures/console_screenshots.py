@@ -1,4 +1,4 @@
-"""The screenshots of the console, at three widths, light and dark, and of the replay. Needs Chromium."""
+"""The screenshots of the console, at two widths, light and dark, and of the replay. Needs Chromium."""
 
 from __future__ import annotations
 
@@ -54,6 +54,7 @@ ORDERS = {  # by simulated second
     26: ("goto 22 -20 8", "drone_4"),
     28: ("goto 2 2", "drone_5"),
     33: ("halt", "drone_1"),
+    36: ("goto -30 -8", "drone_1"),
 }
 END_S = 41
 REPLAY_S = 17  # in the world `docks`, one rover has failed and another is cut off
@@ -98,19 +99,13 @@ async def shoot(session: Session) -> None:
             await asyncio.sleep(0.5)  # one update of the lists, for the plots
         await select(browser, 5)
         save("console.png", [await browser.screenshot()])
-        await browser.click("#select-none")
-        await browser.click("[data-do=land]")
-        save("console-dark.png", [await browser.screenshot(dark=True)])
-        await select(browser, 5)
-        await browser.size(820, 1180, touch=True)
-        save("console-tablet.png", [await browser.screenshot(dark=dark) for dark in (False, True)])
         await browser.size(390, 800, touch=True)
         shots = [await browser.screenshot()]
         await browser.click("[data-do=route]")
         await browser.fill("[name=points]", "10,12 -8,10")
         shots.append(await browser.screenshot(dark=True))
         await browser.click("#cancel")
-        await browser.value("document.getElementById('roster').scrollIntoView(); scrollBy(0, -104)")
+        await browser.value("document.getElementById('roster').scrollIntoView(); scrollBy(0, -150)")
         save("console-phone.png", [*shots, await browser.screenshot()])
 
 
@@ -139,7 +134,8 @@ async def shoot_territories(session: Session) -> None:
     session.advance(2.0)
     async with Browser() as browser, visit(browser, ConsoleServer(station.picture.map, station, CODE)):
         await browser.size(1360, 850)
-        save("console-territories.png", [await browser.screenshot()])
+        await browser.click("#legend summary")
+        save("console-territories.png", [await browser.screenshot(dark=True)])
 
 
 async def shoot_replay(report: Path) -> None:

@@ -77,11 +77,12 @@ def _add_authentication(parser: argparse.ArgumentParser, simulation: str) -> Non
 def _add_command(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "Sign an operator order and resend it until the robots answer. Exit status: 0 allowed, 1 denied or no "
-        "answer. Orders: goto X Y [Z] | behaviour NAME [ROBOT] | formation X,Y for each robot | halt | resume "
+        "answer; an allowed order waits while a robot is halted or disarmed. Orders: goto X Y [Z] | altitude Z "
+        "| route X,Y[,Z] for each waypoint | behaviour NAME [ROBOT] | formation X,Y for each robot | halt | resume "
         "| land | home | arm | disarm | fence X,Y for each corner [LOW..HIGH] | grant WHO ROLE | revoke WHO "
         "| release ROBOT CLAIM, which frees the territory of a robot that is off the site. "
         "home returns each robot to its start, where a drone lands and stops its motors; arm starts the next "
-        "sortie. Use --to to send goto, halt, resume, land, home, arm or disarm to some robots only."
+        "sortie. Use --to to send goto, route, altitude, halt, resume, land, home, arm or disarm to some robots only."
     )
     parser.add_argument("order", nargs="+", metavar="ORDER", help="the order and its arguments")
     parser.add_argument("--to", nargs="+", default=(), metavar="ROBOT", help="target robots or groups (default: all)")

@@ -85,6 +85,12 @@ def test_a_halt_counts_before_the_log_has_it_and_only_while_it_holds() -> None:
     assert outcomes(book, {1: halted}) == {"obeyed": ["b"], "silent": ["a"]}
 
 
+def test_a_drone_whose_vehicle_is_unknown_has_not_landed() -> None:
+    orders = OrdersStatus("", (Obeyed(7, "alice", "land", 1),), 0)
+    booting = replace(told(), state=LifeState.BOOTING, vehicle=VehicleState(LifeState.BOOTING), orders=orders)
+    assert outcomes(allowed(order("land", robots=[0])), {0: booting}) == {"hindered": {"booting": ["a"]}}
+
+
 def test_a_goal_that_a_landing_ends_before_any_status_lists_it_is_superseded() -> None:
     landed = replace(told(), state=LifeState.LANDED, reports=(LogStatus("a", 1, 7, 7, ""),))
     assert outcomes(allowed(order("goto", Goto([1.0, 2.0]), [0])), {0: landed}) == {"superseded": ["a"]}
