@@ -79,7 +79,8 @@ class Replica:
     def __init__(self, retired: bool = False, **changes: object) -> None:
         config = configs_of(parsed(**changes))[0]
         assert config.trust is not None
-        self.desk = OrderDesk(config, config.trust, 480, fleet=Ledger([Seat(retired=retired), Seat()]))
+        first = Seat(stage=Stage.LEFT, retired=True) if retired else Seat()
+        self.desk = OrderDesk(config, config.trust, 480, fleet=Ledger([first, Seat()]))
         self.index = 0
 
     def propose(self, given: Order, number: int = 1) -> bytes:
@@ -196,7 +197,6 @@ def test_the_station_sends_what_the_log_allows_in_some_state(
     earlier: list[str], words: str, changes: dict[str, object]
 ) -> None:
     side, replica = desk(parsed(**changes), "ada", (), "simulated"), Replica(retired="control" in changes)
-    replica.desk._fleet.put(0, replace(replica.desk._fleet.seats[0], stage=Stage.LEFT))
     for number, each in enumerate([*earlier, words], 1):
         given = side.asked(each.split(), [])
         assert isinstance(given, Order)
