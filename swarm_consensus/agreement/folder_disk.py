@@ -16,6 +16,14 @@ if TYPE_CHECKING:
 FOLDER = "facts"  # in a run folder; it has one log file per robot
 
 
+def why_empty(run: Path, what: str) -> str:
+    """Say why a run folder has no robot's `what`, although its world provides for it."""
+    if (run / "verdict.json").exists():
+        return f"no robot's {what} is in {FOLDER}/: the run was killed, or the files were removed; run it again"
+    why = "robots that share one process write it when the run ends; if the run was killed, run it again"
+    return f"no robot has written its {what} yet; {why}"
+
+
 class FolderDisk:
     """A `Disk` in a folder of its own, created on the first write. Failures raise `StorageError`."""
 

@@ -16,7 +16,7 @@ from rich.table import Table
 from swarm_consensus.agreement.byzantine.messages import ProvenDecision, Rules
 from swarm_consensus.agreement.byzantine.votes import Conflict, KeyRing, Poll, SignedVote, is_proof
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.agreement.folder_disk import FOLDER, FolderDisk
+from swarm_consensus.agreement.folder_disk import FOLDER, FolderDisk, why_empty
 from swarm_consensus.agreement.quorum import byzantine_quorum
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.reading.find import load
@@ -55,6 +55,8 @@ def read_decisions(folder: str | Path) -> list[Row]:
         raise InputError(
             [f"{folder}: the robots of this run decided nothing, because its world file has no section decisions"]
         )
+    if not (folder / FOLDER).is_dir():
+        raise InputError([f"{folder}: {why_empty(folder, 'ballot')}"])
     rows = []
     for decision in scenario.decisions:
         reader = BallotReader(question_of(scenario, decision), ring_of(scenario, decision), names)

@@ -11,7 +11,7 @@ from rich.markup import escape
 from rich.table import Table
 
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.agreement.folder_disk import FOLDER
+from swarm_consensus.agreement.folder_disk import FOLDER, why_empty
 from swarm_consensus.agreement.machines import unpack
 from swarm_consensus.agreement.raft.messages import COMMAND, Entry
 from swarm_consensus.agreement.sessions import Command
@@ -322,9 +322,10 @@ def _files(folder: Path) -> tuple[Scenario, list[Path]]:
     scenario = load(folder / "world.yaml")
     files = [folder / FOLDER / f"{name}.sqlite" for name in robot_names(scenario)]
     files = [file for file in files if file.is_file()]
-    if not scenario.operators or not files:
-        what = "this run has no journal, because its world file has no section operators"
-        raise InputError([f"{folder}: {what}"])
+    if not scenario.operators:
+        raise InputError([f"{folder}: this run has no journal, because its world file has no section operators"])
+    if not files:
+        raise InputError([f"{folder}: {why_empty(folder, 'journal')}"])
     return scenario, files
 
 

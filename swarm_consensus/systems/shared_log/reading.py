@@ -15,7 +15,7 @@ from rich.markup import escape
 from rich.table import Table
 
 from swarm_consensus.agreement import semaphore, trigger
-from swarm_consensus.agreement.folder_disk import FOLDER
+from swarm_consensus.agreement.folder_disk import FOLDER, why_empty
 from swarm_consensus.agreement.machines import JOBS, LOCKS, PERMITS, REPORTS, Machines, read_part, read_report, unpack
 from swarm_consensus.agreement.quorum import majority
 from swarm_consensus.agreement.raft.identity import identity_text
@@ -171,8 +171,7 @@ def read_log(folder: str | Path, robot: str | None = None) -> SharedLog:
     files = {name: folder / FOLDER / f"{name}.sqlite" for name in layout.mates(robot)}
     saved = {name: found for name, file in files.items() if (found := read_disk(file, name)) is not None}
     if not saved:
-        why = "robots that share one process write it when the run ends"
-        raise InputError([f"{folder}: no robot has written its log yet; {why}"])
+        raise InputError([f"{folder}: {why_empty(folder, 'log')}"])
     return SharedLog.shared(names, scenario.control.rate_hz, saved, {}, layout, robot)
 
 
