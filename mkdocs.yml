@@ -89,6 +89,7 @@ nav:
       - concepts.md
       - design.md
       - specification/guarantees.md
+      - specification/vehicles.md
       - specification/tasks.md
       - specification/traffic.md
       - specification/airtime.md

@@ -162,7 +162,7 @@ def test_launch_arguments_that_tutorials_name_exist() -> None:
     launch = (ROOT / "launch" / "robot.launch.py").read_text(encoding="utf-8")
     page = (ROOT / "docs" / "tutorials" / "your-robot.md").read_text(encoding="utf-8")
     named = set(re.findall(r"(\w+):=", page))
-    assert {"robot", "scenario"} <= named
+    assert {"base", "odom"} <= named
     assert all(f'"{name}"' in launch for name in named)
 
 

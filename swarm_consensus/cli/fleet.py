@@ -104,6 +104,7 @@ def _add(args: argparse.Namespace) -> int:
     sys.stdout.write(f"{made.folder / args.name}: added; the other robots learn of it when it starts\n")
     user = open_fleet(made.folder)[0].starting.user
     _say_copy(made, "it to the robot", args.name, user, [name for name in made.elsewhere if name == args.name])
+    sys.stderr.writelines(f"swarm: warning: {text}\n" for text in made.warnings)
     return SUCCESS
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import os
+import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -55,6 +56,7 @@ def _preflight(args: argparse.Namespace) -> int:
 
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.fleet import deployment_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.configuration import agent_configs  # noqa: PLC0415
     from swarm_consensus.scenario.placement import place  # noqa: PLC0415
     from swarm_consensus.scenario.reading.find import find_world, load  # noqa: PLC0415
@@ -64,6 +66,7 @@ def _preflight(args: argparse.Namespace) -> int:
 
     path = find_world(args.world)
     scenario = load(path)
+    sys.stderr.writelines(f"swarm: warning: {args.world}: {text}\n" for text in deployment_warnings(scenario))
     configs = agent_configs(scenario, place(scenario, np.random.default_rng(0)))
     names, link = configs[-1].names, link_of(args, path)
     collector = ReportCollector(len(names), scenario.control.rate_hz, _verifier(args, path, scenario, names))

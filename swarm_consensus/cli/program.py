@@ -297,12 +297,14 @@ def _worlds(_: argparse.Namespace) -> int:
 
 def _check(args: argparse.Namespace) -> int:
     from swarm_consensus.evaluation.weaker import weaker  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.fleet import placeholders  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.missions import mission_summary  # noqa: PLC0415
     from swarm_consensus.scenario.checks.progress import progress_warnings, target_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.checks.sortie import takeoff_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.checks.vehicles import consequences  # noqa: PLC0415
     from swarm_consensus.scenario.limits import read_text  # noqa: PLC0415
     from swarm_consensus.scenario.partly import sure  # noqa: PLC0415
-    from swarm_consensus.scenario.reading.find import find_world, folder_of  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.find import find_world, folder_of, is_deployed_earlier  # noqa: PLC0415
     from swarm_consensus.scenario.reading.loading import examine  # noqa: PLC0415
 
     if args.draw and (len(args.files) > 1 or args.draw.suffix.lower() != ".png"):
@@ -312,7 +314,7 @@ def _check(args: argparse.Namespace) -> int:
         scenario = None
         try:
             path = find_world(name)
-            scenario, found = examine(read_text(path), str(path), folder=folder_of(path))
+            scenario, found = examine(read_text(path), str(path), True, folder_of(path), is_deployed_earlier(path))
             for note in sure(lambda world: world.included_map.notes if world.included_map else (), scenario):
                 sys.stdout.write(f"{name}: note: map: {note}\n")
             if found:
@@ -325,7 +327,9 @@ def _check(args: argparse.Namespace) -> int:
                 scenario, scaling = refit.scenario, f"{name}: {refit.summary(refit.scenario.duration_s)}\n"
             sys.stderr.writelines(f"swarm: warning: {warning}\n" for warning in progress_warnings(scenario, name))
             sys.stdout.write(f"{name}: ok, '{scenario.name}'\n{scaling}")
-            sys.stdout.writelines(f"{name}: {line}\n" for line in consequences(scenario))
+            sys.stdout.writelines(f"{name}: {line}\n" for line in (mission_summary(scenario), *consequences(scenario)))
+            if scenario.included_map or scenario.floor_plan or scenario.origin:  # a real site
+                sys.stdout.writelines(f"{name}: note: {note}\n" for note in placeholders(scenario))
             sys.stdout.writelines(f"{name}: note: {note}\n" for note in weaker(scenario))
             sys.stderr.writelines(f"swarm: warning: {name}: {warning}\n" for warning in takeoff_warnings(scenario))
             if scenario.radio.rate_mbit_s is not None:

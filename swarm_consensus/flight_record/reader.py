@@ -41,8 +41,9 @@ class FlightSession:
 
     def scenario(self, plugins: Collection[str] | None = (), judged: bool = False) -> Scenario:
         """Return the robot's world, or raise `SwarmError`. `plugins` are the modules that it may import; None: any."""
+        earlier = self.header.software.get("swarm_consensus", "").startswith(("0.2.", "0.3."))
         with restricted(plugins):
-            scenario = parse(self.header.world, f"the world in {self.segments[0]}", judged)
+            scenario = parse(self.header.world, f"the world in {self.segments[0]}", judged, earlier=earlier)
         return structs.replace(scenario, security=Security()) if self.header.signed else scenario
 
     def events(self) -> Iterator[AnyEvent | RecordGap]:

@@ -12,8 +12,8 @@ from msgspec.structs import asdict
 from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.sensing.scan import Scan
-from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
-from swarm_consensus.scenario import Control, Robot, Scanner, Scenario, Vehicle
+from swarm_consensus.safety.vehicle import LEASH, ScannerModel, VehicleModel
+from swarm_consensus.scenario import Control, Robot, Scanner, Scenario, Sensors, Vehicle
 from swarm_consensus.scenario.partly import Unread
 from swarm_consensus.scenario.vehicles import attribute_of
 
@@ -30,6 +30,8 @@ FIELDS = {  # world-file key: attribute of the model
     "silence_s": "silence",
     "localisation_m": "localisation",
 }
+# Tracking error per metre by which a stopping distance is shorter or longer than a preset's. Wind does not shrink.
+_ERROR_PER_M = {"rover": (2.0 / 7.0, 0.15), "multirotor": (0.0, 0.08)}
 
 
 def model_of(scenario: Scenario, vehicle: str) -> VehicleModel:
@@ -40,7 +42,31 @@ def model_of(scenario: Scenario, vehicle: str) -> VehicleModel:
         return known[vehicle]
     if described is None or not (described.like is None or described.like in known):
         raise Unread(vehicle)
-    return _described(described)
+    if described.like is not None:
+        return _described(described)
+    stated = [entry.sensors for entry in scenario.robots if entry.vehicle == vehicle]
+    noisy = any(s.position_std_m > Sensors().position_std_m or s.drift_std_m or s.jump_m or s.delay_s for s in stated)
+    return _derived(described, scenario.control.rate_hz, noisy)
+
+
+def tracking_for(model: VehicleModel, preset: VehicleModel, speed: float) -> float:
+    """Return a preset's tracking error bound, m, adapted to the stopping distance of a model from a speed in m/s."""
+    longer = model.stopping(speed) - preset.stopping(preset.speed)
+    return math.ceil(round(100.0 * (preset.tracking + _ERROR_PER_M[model.kind][longer > 0.0] * longer), 6)) / 100.0
+
+
+@lru_cache(maxsize=256)
+def _derived(vehicle: Vehicle, rate: int, noisy: bool) -> VehicleModel:
+    """Return the model of a vehicle without `like`. docs/specification/vehicles.md gives the reasons."""
+    model, preset = _described(vehicle), presets()[CAUTIOUS[vehicle.kind]]
+    if vehicle.tracking_m is None:
+        needed = tracking_for(model, preset, model.speed), model.speed / (LEASH * rate), model.creep_tracking or 0.0
+        model = replace(model, tracking=max(preset.tracking * noisy, *needed))
+        if model.dims == 2 and model.creep_tracking is None:
+            creeping = max(preset.tracking, tracking_for(model, preset, model.creep_speed))
+            model = replace(model, creep_tracking=min(model.creep_reach, creeping))
+    turning = min(preset.yaw_rate, model.speed / model.radius) if model.dims == 2 else preset.yaw_rate
+    return replace(model, lookahead=vehicle.lookahead_m or 0.0, yaw_rate=vehicle.yaw_rate_rad_s or turning)
 
 
 @lru_cache(maxsize=256)

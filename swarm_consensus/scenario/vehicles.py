@@ -56,7 +56,7 @@ def attribute_of(key: str) -> str:
 
 
 class Vehicle(Strict, frozen=True):
-    """A vehicle model. Omitted fields come from the preset `like`, or from a cautious preset of its kind."""
+    """A vehicle model. Omitted fields come from the preset `like`, or else follow from its kind, size and speed."""
 
     kind: Kind  # motion model
     like: str | None = None  # the preset that supplies omitted values

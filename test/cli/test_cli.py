@@ -71,7 +71,9 @@ def test_a_world_is_run_with_another_vehicle(world: Path, tmp_path: Path, capsys
 
 def test_a_check_tells_how_large_a_world_becomes(world: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert status("check", str(world)) == 0
-    assert capsys.readouterr().out == f"{world}: ok, 'pair'\n"
+    [ok, behaviour] = capsys.readouterr().out.splitlines()
+    assert ok == f"{world}: ok, 'pair'"
+    assert behaviour.startswith(f"{world}: the behaviour is rendezvous without a goal")
     assert status("check", str(world), "--vehicle", "turtlebot") == 0
     assert f"{world}: 1.25 times as large, for " in capsys.readouterr().out
     assert status("check", str(world), "swap", "--vehicle", "copter_450") == 2

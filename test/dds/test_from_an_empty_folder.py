@@ -1,4 +1,4 @@
-"""Follows the tutorial "Your own robot" literally, from an empty folder to four robots that gather. About a minute.
+"""Follows the tutorial "Your own robot" literally, from an empty folder to three robots that gather. About a minute.
 
 `base.py` replaces the vehicle. The robots do not start at the positions of the world file.
 """
@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 import re
+import shutil
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -18,8 +19,8 @@ from dds.machines import DESK, PATIENCE_S, ROOT, Site, nearest
 from swarm_consensus.ros.executor import INTERRUPTED
 
 PAGE = (ROOT / "docs" / "tutorials" / "your-robot.md").read_text(encoding="utf-8")
-STARTS = {"rover_1": (-1.0, 2.5), "rover_2": (-1.5, -2.0), "rover_3": (0.0, -0.5), "rover_4": (-2.0, 0.7)}
-GOAL, WITHIN_M, RADIUS_M = (4.0, 0.0), 1.5, 0.3  # as in the tutorial
+STARTS = {"rover_1": (2.0, 4.5), "rover_2": (2.0, 1.5), "rover_3": (0.5, 2.5)}
+GOAL, WITHIN_M, RADIUS_M = (6.0, 3.0), 1.0, 0.2  # as in the tutorial
 
 
 def block(start: str) -> str:
@@ -43,9 +44,10 @@ def site(tmp_path: Path) -> Iterator[Site]:
 
 
 @pytest.mark.slow
-def test_four_robots_start_by_the_tutorial_pass_preflight_gather_and_are_updated_one_at_a_time(site: Site) -> None:
+def test_three_robots_start_by_the_tutorial_pass_preflight_gather_and_are_updated_one_at_a_time(site: Site) -> None:
     end = time.monotonic() + PATIENCE_S
     (site.folder / DESK / "site.yaml").write_text(block("# site.yaml"))
+    shutil.copytree(ROOT / "examples" / "maps", site.folder / DESK / "examples" / "maps")  # the robots lack it
     for commands in (block("swarm fleet make"), *(copying(robot) for robot in STARTS)):
         assert site.do(DESK, commands, "made") == 0, site.told()
     for robot, (x, y) in STARTS.items():
@@ -64,6 +66,7 @@ def test_four_robots_start_by_the_tutorial_pass_preflight_gather_and_are_updated
 
     while not ready():
         pass
+    assert not re.search("warning|differs", site.log("preflight").read_text()), site.told()
     while not gathered():
         assert ready(), site.told()
     for robot in STARTS:  # as `systemctl restart` after an update of the package

@@ -262,3 +262,12 @@ def test_a_record_of_format_1_opens() -> None:
     assert [(tick.input.tick, tick.status.reports[0].term >= 0) for tick in session.ticks()] == [
         (tick, True) for tick in range(5)
     ]
+
+
+@pytest.mark.parametrize(("version", "like"), [("0.2.0", "outdoor_rover"), ("0.4.0", None)])
+def test_a_record_of_an_earlier_release_has_the_vehicle_defaults_of_that_release(
+    segment: Path, tmp_path: Path, version: str, like: str | None
+) -> None:
+    world = read_sessions(segment)[0][0].header.world + "\nvehicles: {cart: {kind: rover}}\n"
+    changed = rewritten(segment, tmp_path / "a", with_header(software={"swarm_consensus": version}, world=world))
+    assert read_sessions(changed)[0][0].scenario().vehicles["cart"].like == like

@@ -1,25 +1,27 @@
-"""docs/vehicles.md matches the presets and the output of `swarm check`."""
+"""The pages about vehicles match the presets and the defaults."""
 
 from __future__ import annotations
 
 import math
-import re
 from pathlib import Path
 
-import pytest
+import yaml
+from experiments.default_vehicles import model
 
-from swarm_consensus.cli import main
 from swarm_consensus.robot.presets import presets
+from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.scenario.models import FIELDS
+from swarm_consensus.scenario.placement import separation
 
-PAGE = (Path(__file__).parents[2] / "docs" / "vehicles.md").read_text(encoding="utf-8")
+DOCS = Path(__file__).parents[2] / "docs"
+PAGE = "\n".join((DOCS / name).read_text(encoding="utf-8") for name in ("vehicles.md", "specification/vehicles.md"))
 
 
 def rows(part: str) -> list[list[str]]:
     """Return the cells of the first table after the given text."""
     lines = PAGE.split(part, 1)[1].splitlines()
-    start = next(index for index, line in enumerate(lines) if line.startswith("|"))
-    end = next(index for index in range(start, len(lines)) if not lines[index].startswith("|"))
+    start = next(index for index, line in enumerate(lines) if " | " in line)
+    end = next(index for index in range(start, len(lines)) if "|" not in lines[index])
     return [[cell.strip(" `") for cell in line.strip("|").split("|")] for line in lines[start:end] if "---" not in line]
 
 
@@ -30,9 +32,12 @@ def written(value: str | float | tuple[float, ...] | None) -> str:
 
 
 def test_the_table_has_the_numbers_of_all_presets() -> None:
-    (_, *names), *fields = rows("## Known vehicles")
+    (_, *names), *fields = rows("## Presets")
     assert set(names) == set(presets())
-    assert {field for field, *_ in fields} == {"kind", *FIELDS}
+    assert {field for field, *_ in fields} == FIELDS.keys() - {"creep_tracking_m", "localisation_m"}
+    assert {name for name, *_ in rows("## Known vehicles")[1:]} == {*presets(), "rover`, `multirotor"} - {*VEHICLES}
+    [(name, bound)] = [(name, each.localisation) for name, each in presets().items() if any(each.localisation)]
+    assert f"Only `{name}` has a `localisation_m`, of {written(bound)}" in PAGE
     for field, *cells in fields:
         for name, cell in zip(names, cells, strict=True):
             value = getattr(presets()[name], FIELDS.get(field, field))
@@ -45,16 +50,18 @@ def test_every_field_is_explained() -> None:
 
 
 def test_stopping_distances_follow_from_the_data_and_cover_what_was_measured() -> None:
-    (_, *speeds), (_, *measured), (_, *stated) = rows("choices |\n")
-    model = presets()["copter_450"]
+    (_, *speeds), (_, *measured), (_, *stated) = rows("- `jackal`:")
+    copter = presets()["copter_450"]
     for speed, rested, way in zip(speeds, measured, stated, strict=True):
         told = float(speed.removesuffix(" m/s"))
-        assert f"{model.stopping(told):.2f}" == way
-        assert told > model.speed or float(way) >= float(rested)
+        assert f"{copter.stopping(told):.2f}" == way
+        assert told > copter.speed or float(way) >= float(rested)
 
 
-def test_the_output_shown_is_the_real_output(capsys: pytest.CaptureFixture[str]) -> None:
-    shown = re.search(r"\$ swarm check swap --vehicle copter_450\n(.*?)```", PAGE, re.DOTALL)
-    assert shown is not None
-    assert main(["check", "swap", "--vehicle", "copter_450"]) == 0
-    assert capsys.readouterr().out == shown[1]
+def test_the_defaults_shown_are_the_real_ones() -> None:
+    models = [model({"kind": kind}) for kind in ("rover", "multirotor")]
+    shown = {key: cell for key, _, cell in rows("## What each number means")}
+    for key in ("lag_s", "braking_m_s2", "silence_s", "yaw_rate_rad_s", "height_m"):
+        assert shown[key].endswith(", ".join(written(getattr(each, FIELDS[key])) for each in models))
+    cart = model(yaml.safe_load(PAGE.split("```yaml")[1].split("```")[0])["vehicles"]["cart"])
+    assert f"keep their centres {separation(cart, cart):.2f} m apart" in PAGE

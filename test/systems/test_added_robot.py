@@ -159,6 +159,7 @@ CASES: dict[str, tuple[dict[str, Any], Callable[[Story], bool] | str]] = {
     "formation led": (world(**mission("formation", slots_m=SLOTS[:2], leader="r_1", goal_m=[3, 2])), has_set_off),
     "go_to informed": (world(**mission("go_to", goal_m=[3, 2], informed=["r_1"])), has_set_off),
     "patrol": (world(**mission("patrol", points_m=[[-4, 3], [4, 3], [4, -3], [-3, -3]])), has_set_off),
+    "wait": (world(**mission("wait")), lambda story: story.distance(NEW, -6, -4) < 0.05),
     "external": (world(**mission("external")), goes_to_a_goal),
     "routes right_of_way": (
         world(**mission("go_to", routes_m={"r_1": [[-3, 0], [-3, 2.5]], "r_4": [[-5, -4], [-5, -2]]})),

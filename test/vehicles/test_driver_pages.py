@@ -35,7 +35,7 @@ def test_crazyswarm2_is_started_with_the_gamepads_emergency_button() -> None:
 
 def test_the_table_of_bases_is_as_they_were_tried() -> None:
     page = (DOCS / "bases.md").read_text(encoding="utf-8")
-    rows = {row[0]: row[1:] for row in (line.strip("| ").split(" | ") for line in page.splitlines() if line[:1] == "|")}
+    rows = {row[0]: row[1:] for row in (line.strip("| ").split(" | ") for line in page.splitlines() if " | " in line)}
     names = [name.strip("`") for name in rows["`base:=`"]]
     assert names == list(KINDS)
     assert [cell.strip("`") for cell in rows["`odom`"]] == [kind.odom for kind in KINDS.values()]

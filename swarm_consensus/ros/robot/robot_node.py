@@ -118,6 +118,7 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.sortie import has_autopilot
 from swarm_consensus.scenario.limits import read_text
+from swarm_consensus.scenario.reading.find import is_deployed_earlier
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.station.preflight.checks import settings_digest
 from swarm_consensus.station.relay.packets import STATUS
@@ -560,7 +561,7 @@ def _serve(params: RobotParameters) -> None:
 def _recorded_agent(params: RobotParameters, scenario: Scenario) -> tuple[Agent, FlightRecorder]:
     recorder = FlightRecorder(RecordFolder(record_folder(params) / f"{params.robot}.flights", params.record_mb * 10**6))
     is_whole = params.scenario.is_file() and scenario.included_map is None  # a pipe can be read once
-    world = read_text(params.scenario) if is_whole else dump(scenario)
+    world = read_text(params.scenario) if is_whole and not is_deployed_earlier(params.scenario) else dump(scenario)
     make = partial(RecordedAgent, sink=recorder, world=world, signed=params.seal == "identity")
     return load_agent(params, scenario, make), recorder
 

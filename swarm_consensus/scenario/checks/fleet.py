@@ -1,4 +1,4 @@
-"""Checks of a fleet that changes: faults, added robots, parking areas and operators' notices."""
+"""Checks of a fleet that changes: faults, added robots, parking areas and notices; and warnings for real robots."""
 
 from __future__ import annotations
 
@@ -9,9 +9,10 @@ import shapely
 
 from swarm_consensus.plugins import PluginError, guarded
 from swarm_consensus.robot.admission.membership import LEAVE_S
+from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.scenario import Fault, Scenario
+from swarm_consensus.scenario import Fault, Scenario, Vehicle
 from swarm_consensus.scenario.checks.fields import (
     angle_problems,
     label_problems,
@@ -19,6 +20,8 @@ from swarm_consensus.scenario.checks.fields import (
     unknown_problems,
     until_problems,
 )
+from swarm_consensus.scenario.checks.missions import gathers, mission_summary
+from swarm_consensus.scenario.checks.vehicles import speed_warnings
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import each_sure
 from swarm_consensus.scenario.roster import is_listed, names_of, robot_names
@@ -26,8 +29,34 @@ from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.scenario.world import FAULT_STARTS, starts_of, stop_of
 
 _ANYWHERE = "control.starts is 'file'; set it to 'anywhere'"
+_MEASURES = "your robot's outer radius R in m and its top speed V in m/s"
+_IMPORTED = ("drone", Vehicle("multirotor", like=CAUTIOUS["multirotor"]))  # as `swarm import` writes it for a survey
 _POWER_KEYS = ("restart_s", "removed_s", "placed_s", "position_m", "heading_rad", "new_computer")
 _REPAIR = "list the robot without 'added', and restart all robots with that world file"
+
+
+def deployment_warnings(scenario: Scenario) -> Iterator[str]:
+    """Yield what is valid in a simulation, but probably not meant for real robots."""
+    yield from (*placeholders(scenario), *speed_warnings(scenario), *[mission_summary(scenario)] * gathers(scenario))
+
+
+def placeholders(scenario: Scenario) -> Iterator[str]:
+    """Yield the vehicles that describe no real robot, and the starts that are random."""
+    for name in dict.fromkeys(entry.vehicle for entry in scenario.robots):
+        vehicle, model = scenario.vehicles.get(name), model_of(scenario, name)
+        repair = f"write 'vehicles: {{{name}: {{kind: {model.kind}, radius_m: R, speed_m_s: V}}}}' with {_MEASURES}"
+        if not model.trails:
+            yield f"the vehicle '{name}' is a placeholder that stops at once, as no real one does; {repair}"
+        elif vehicle is not None and (
+            None in (vehicle.radius_m, vehicle.speed_m_s) if vehicle.like is None else (name, vehicle) == _IMPORTED
+        ):
+            yield f"the vehicle '{name}' is a placeholder of radius {model.radius:g} m at {model.speed:g} m/s; {repair}"
+    for index, entry in enumerate(scenario.robots):
+        if entry.spawn is not None and scenario.control.starts != "anywhere":
+            yield (
+                f"robots[{index}].spawn draws random starts, and a robot that stands elsewhere does not move; write "
+                "'control: {starts: anywhere}', or list each robot with its name and position_m"
+            )
 
 
 def fleet_problems(scenario: Scenario) -> Iterator[str]:

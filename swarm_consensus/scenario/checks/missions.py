@@ -41,6 +41,21 @@ READS = {  # fields that each behaviour reads; an unlisted behaviour accepts any
     "rendezvous": {"agreed_goal", "goal_m"},
     "seek": {"agreed_goal", "goal_m", "spread_s"},
     "tasks": set(),
+    "wait": set(),
+}
+_DOES = {
+    "coverage": "the robots spread over the site",
+    "explore": "the robots explore the site",
+    "external": "each robot moves only as your program on it commands",
+    "flocking": "the robots travel as a flock",
+    "follow": "the leader goes to the goal, and the others follow it",
+    "formation": "the robots take their slots and keep that shape",
+    "go_to": "each robot goes to its goal or along its route; a robot that has neither follows the others",
+    "patrol": "the robots visit the points in turn",
+    "rendezvous": "the robots gather",
+    "seek": "the robots map a field and gather at its peak",
+    "tasks": "the robots share out the tasks, and wait while there are none",
+    "wait": "each robot stays in place until it gets an order",
 }
 ANY = {"agreed_speed", "base", "relays"}  # fields that all behaviours read
 NEEDS = {  # required fields, with their meaning
@@ -55,6 +70,22 @@ NEEDS = {  # required fields, with their meaning
 }
 _TOLERANCE = 1e-9  # m, rounding tolerance
 _CENTRE = [0.0, 0.0, 0.0]
+
+
+def gathers(scenario: Scenario) -> bool:
+    """Return whether several robots gather at their centroid, as they do in a world without a mission."""
+    return scenario.mission == Mission() and len(robot_names(scenario)) > 1 and not scenario.decisions
+
+
+def mission_summary(scenario: Scenario) -> str:
+    """Say which behaviour runs, and what the robots do."""
+    name = scenario.mission.behaviour
+    if gathers(scenario):
+        return (
+            "the behaviour is rendezvous without a goal, the default: the robots gather, and follow any robot that "
+            "gets an order; write 'mission: {behaviour: wait}' to keep each in place until it gets an order"
+        )
+    return f"the behaviour is {name}: {_DOES.get(name, 'the robots run your own code')}"
 
 
 def role_problems(mission: Mission, names: Sequence[str]) -> Iterator[str]:

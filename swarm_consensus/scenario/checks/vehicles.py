@@ -15,15 +15,17 @@ from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.wall_margin import SPENT
 from swarm_consensus.scenario import Robot, Scenario, Vehicle
 from swarm_consensus.scenario.checks.paths import SiteConfig
-from swarm_consensus.scenario.models import ahead_at, fastest, model_of, speed_of_rest
+from swarm_consensus.scenario.models import FIELDS, ahead_at, fastest, model_of, speed_of_rest, tracking_for
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import link_length, separation, start_gap
 
 _MAX_YAW_RATE = 20.0  # rad/s, about three turns per second: no real vehicle is faster
 _TOLERANCE = 1e-9  # m, rounding tolerance
+_ASSUMED = ("lag_s", "braking_m_s2", "silence_s", "tracking_m")
 _ROVERS = {  # fields that mean nothing for a multirotor, and why
     "lookahead_m": "only a rover has a lookahead point",
     "creep_tracking_m": "a multirotor's bound covers wind, which does not shrink with speed",
@@ -114,6 +116,26 @@ def rounded_down(value: float) -> float:
     return math.floor(round(value * 100.0, 6)) / 100.0
 
 
+def _assumed(name: str, vehicle: Vehicle | None, model: VehicleModel) -> Iterator[str]:
+    """List the omitted values that a real vehicle may not meet, unless it is a preset of unchanged size and speed."""
+    if vehicle is not None and not (vehicle.like and vehicle.radius_m is None and vehicle.speed_m_s is None):
+        values = [f"{key} {getattr(model, FIELDS[key]):.3g}" for key in _ASSUMED if getattr(vehicle, key) is None]
+        yield from [f"{name}: assumes {', '.join(values)}; 'swarm calibrate' measures your vehicle"] * bool(values)
+
+
+def speed_warnings(scenario: Scenario) -> Iterator[str]:
+    """Warn of vehicles that take the tracking error bound from a preset with a shorter stopping distance."""
+    for name, speed in fastest(scenario).items():
+        vehicle, model = scenario.vehicles.get(name), model_of(scenario, name)
+        if vehicle is not None and vehicle.like is not None and vehicle.tracking_m is None:
+            needed = tracking_for(model, presets()[vehicle.like], speed)
+            if needed > model.tracking + _TOLERANCE:
+                yield (
+                    f"vehicles.{name} needs longer to stop than a {vehicle.like}, whose tracking_m of "
+                    f"{model.tracking:g} it may exceed; add 'tracking_m: {needed:g}', or run 'swarm calibrate'"
+                )
+
+
 def consequences(scenario: Scenario) -> Iterator[str]:
     """Yield the distances that follow from the models of vehicles with inertia or a scanner, for ``swarm check``."""
     control = scenario.control
@@ -131,13 +153,14 @@ def consequences(scenario: Scenario) -> Iterator[str]:
         head_on = apart + 2.0 * ahead_at(model, speed, control)
         # it trails by its stopping distance on a power failure, and keeps its last command if only the node fails
         overrun = model.reach + max(braking, (1.0 / control.rate_hz + model.silence) * speed)
+        yield from _assumed(name, scenario.vehicles.get(name), model)
         yield f"{name}: stopping distance from {speed:g} m/s is {braking:.2f} m"
         yield (
             f"{name}: minimum separation is {apart:.2f} m between centres at rest; two that approach head-on "
             f"at {speed:g} m/s need {head_on:.1f} m to stop in time"
         )
         if model.on_axle and model.lookahead:
-            yield f"{name}: lookahead_m: 0 saves {2.0 * model.lookahead:.2f} m of that, once all robots are updated"
+            yield f"{name}: with 'lookahead_m: 0' in its definition, they may be {2.0 * model.lookahead:.2f} m closer"
         yield passage
         if model.on_axle and model.creep_reach < model.tracking:
             wide = width + 2.0 * (model.tracking - model.creep_reach) / SPENT

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import os
 import sys
+from contextlib import suppress
 from pathlib import Path
 
 from msgspec import structs
@@ -12,6 +14,8 @@ from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.reading.loading import parse
+
+DERIVED_SINCE = 3  # version of a fleet folder from which a vehicle's omitted values follow from its size and speed
 
 
 def folders() -> list[Path]:
@@ -58,7 +62,7 @@ def load(path: str | Path, judged: bool = True) -> Scenario:
     if not _is_file(path):
         raise InputError([_unreadable(path)])
     folder = folder_of(path)
-    scenario = parse(read_text(path), str(path), judged, folder)
+    scenario = parse(read_text(path), str(path), judged, folder, is_deployed_earlier(path))
     if not scenario.floor_plan:
         return scenario
     return structs.replace(scenario, floor_plan=os.path.normpath(os.path.join(folder, scenario.floor_plan)))
@@ -67,6 +71,15 @@ def load(path: str | Path, judged: bool = True) -> Scenario:
 def folder_of(path: Path) -> Path:
     """Return the folder at which the paths in a world file start; for a pipe, the working directory."""
     return path.resolve().parent if path.is_file() else Path.cwd()
+
+
+def is_deployed_earlier(path: Path) -> bool:
+    """Return whether a world file is that of a fleet folder which a release before 0.4.0 has made."""
+    if path.name != "world.yaml" or not path.with_name("keys").is_dir():
+        return False
+    with suppress(OSError, ValueError, LookupError, TypeError):  # the first format has no such file
+        return bool(json.loads(path.with_name("fleet.json").read_bytes())["version"] < DERIVED_SINCE)
+    return True
 
 
 def _is_file(path: Path) -> bool:

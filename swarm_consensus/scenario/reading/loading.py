@@ -8,9 +8,11 @@ from typing import Any
 import msgspec
 import yaml
 from msgspec import inspect
+from msgspec.structs import replace
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.plugins import PluginError
+from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import staged
 from swarm_consensus.scenario.limits import PROBLEMS, shortened
@@ -56,7 +58,7 @@ def _declared_keys(entry: Any) -> dict[str, Any]:
         return {}
 
 
-def parse(text: str, source: str, judged: bool = True, folder: Path = Path()) -> Scenario:
+def parse(text: str, source: str, judged: bool = True, folder: Path = Path(), earlier: bool = False) -> Scenario:
     """Parse and validate a world file.
 
     Parameters
@@ -69,6 +71,8 @@ def parse(text: str, source: str, judged: bool = True, folder: Path = Path()) ->
         False ignores the section ``expect``, as on board a robot.
     folder
         Where the paths in ``map`` start.
+    earlier
+        A release before 0.4.0 stored the text. A vehicle without ``like`` then has the cautious preset of its kind.
 
     Raises
     ------
@@ -77,13 +81,15 @@ def parse(text: str, source: str, judged: bool = True, folder: Path = Path()) ->
         problems (geometry, names, relations) that do not depend on an invalid field. Their number and length are
         bounded by `limits`.
     """
-    scenario, problems = examine(text, source, judged, folder)
+    scenario, problems = examine(text, source, judged, folder, earlier)
     if problems:
         raise InputError(problems)
     return scenario
 
 
-def examine(text: str, source: str, judged: bool = True, folder: Path = Path()) -> tuple[Scenario, list[str]]:
+def examine(
+    text: str, source: str, judged: bool = True, folder: Path = Path(), earlier: bool = False
+) -> tuple[Scenario, list[str]]:
     """Return the valid part of a world file (see `partly`), and its problems. The arguments are those of `parse`."""
     content, node = read(text, source)
     if not judged and isinstance(content, dict):
@@ -104,6 +110,9 @@ def examine(text: str, source: str, judged: bool = True, folder: Path = Path()) 
     if len(problems) > PROBLEMS:
         raise InputError(_located(problems, source, node))
     scenario = valid_part(metres.content) if problems else msgspec.convert(metres.content, Scenario)
+    if earlier and not problems:
+        kept = {name: replace(each, like=each.like or CAUTIOUS[each.kind]) for name, each in scenario.vehicles.items()}
+        scenario = replace(scenario, vehicles=kept)
     for path in (*unread, *metres.unread):
         scenario = without(scenario, path_of(path))
     found, formed = staged(scenario)

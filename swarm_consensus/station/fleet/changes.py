@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -11,8 +12,8 @@ from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.network.key_files import PUBLIC
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.fleet import deployment_warnings
 from swarm_consensus.scenario.limits import read_text
-from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.station.fleet.folders import Made, with_robot, write_fleet
@@ -29,7 +30,7 @@ def open_fleet(fleet: Path) -> tuple[Record, Scenario]:
         raise InputError([f"{fleet}: has no {GROUND}/{RECORD}, so an earlier version made it; {again}"])
     if read_text(path) != record.world:
         raise InputError([f"{path}: differs from what 'swarm fleet' last wrote; {again}"])
-    scenario = parse(record.world, str(path))
+    scenario = record.scenario(str(path))
     if scenario.control.starts != "anywhere":
         raise InputError([f"{path}: control.starts is file, must be anywhere for the fleet to change; set it, {again}"])
     return record, scenario
@@ -53,10 +54,11 @@ def add(fleet: Path, name: str, vehicle: str, known: Path | None = None) -> Made
             raise InputError([f"{fleet}: has no {robot}/{KEYS}/{robot}{PUBLIC}; restore the folders of all robots"])
     vehicle, defined = _vehicle(vehicle, name, scenario, record.world)
     text = with_robot(record.world, {"name": name, "vehicle": vehicle, "added": True}, defined)
-    parse(text, f"with {name} added")
+    record = structs.replace(record, world=text)
+    warnings = {*deployment_warnings(record.scenario(f"with {name} added"))} - {*deployment_warnings(scenario)}
     if (fleet / name / WORLD).exists():
         raise InputError([f"{fleet / name}: exists; move it away, or choose another name"])
-    return write_fleet(fleet, structs.replace(record, world=text), known)
+    return replace(write_fleet(fleet, record, known), warnings=tuple(sorted(warnings)))
 
 
 def note_retired(fleet: Path, name: str) -> None:

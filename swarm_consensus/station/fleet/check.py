@@ -19,6 +19,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import is_deployed_earlier
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.station.fleet.additions import load_additions
 from swarm_consensus.station.fleet.folders import operators_of
@@ -53,9 +54,9 @@ def retired_in(fleet: Path) -> tuple[str, ...]:
 
 
 @lru_cache(maxsize=8)
-def _members(text: str) -> tuple[Scenario, list[str], tuple[str, ...], list[str]]:
+def _members(text: str, earlier: bool) -> tuple[Scenario, list[str], tuple[str, ...], list[str]]:
     """Return a world file with its robots, operators and devices, or raise `InputError`."""
-    scenario = parse(text, WORLD)
+    scenario = parse(text, WORLD, earlier=earlier)
     robots = [robot.name for robot in place(scenario, np.random.default_rng(0))]
     return scenario, robots, operators_of(scenario), devices_of(scenario)
 
@@ -64,7 +65,7 @@ def _check_folder(folder: Path, now: int) -> Iterator[str]:
     """Yield the problems of one folder, without comparing it to the others."""
     try:
         version_of(folder)
-        scenario, robots, operators, devices = _members(read_text(folder / WORLD))
+        scenario, robots, operators, devices = _members(read_text(folder / WORLD), is_deployed_earlier(folder / WORLD))
     except InputError as error:
         yield from error.problems
         return
@@ -156,6 +157,6 @@ def _absent(folders: Sequence[Path]) -> list[str]:
     there = {folder.name for folder in folders}
     for folder in folders:
         with suppress(InputError):
-            _, robots, _, devices = _members(read_text(folder / WORLD))
+            _, robots, _, devices = _members(read_text(folder / WORLD), is_deployed_earlier(folder / WORLD))
             return [name for name in (*robots, *devices, GROUND) if name not in there]
     return []

@@ -17,12 +17,14 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import ADDED, PRIVATE, PUBLIC
 from swarm_consensus.robot.admission.notices import FLEET, pack_notice
+from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.fleet import deployment_warnings
 from swarm_consensus.scenario.checks.sortie import takeoff_warnings
 from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
-from swarm_consensus.scenario.reading.find import find_world, load
+from swarm_consensus.scenario.reading.find import find_world, is_deployed_earlier, load
 from swarm_consensus.scenario.reading.inclusion import with_floor_plan
 from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.roster import robot_names
@@ -44,6 +46,10 @@ from swarm_consensus.station.fleet.starter import Starting, files
 from swarm_consensus.whole_file import write_durably
 
 __all__ = ["GROUND", "KEYS", "WORLD", "Made", "make", "operators_of", "write_fleet"]
+_REDERIVED = (
+    "vehicles.{} may get other margins than the deployed robots have: stop all robots, copy their folders, and only "
+    "then start them; 'like: {}' keeps the earlier margins"
+)
 
 
 def with_robot(text: str, entry: Mapping[str, Any], vehicles: Mapping[str, Any]) -> str:
@@ -142,10 +148,13 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     scenario, floor_plan = with_floor_plan(load(path))
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])
     whole = all(entry.group is None for entry in scenario.robots)
-    is_complete = whole and scenario.included_map is None
+    is_complete = whole and scenario.included_map is None and not is_deployed_earlier(path)
     text = read_text(path) if is_complete else dump(scenario if whole else as_placed(scenario, robots))
     _writable(out)
-    before, notes = read_record(out), list(takeoff_warnings(scenario, deployed=True))
+    before, notes = read_record(out), [*deployment_warnings(scenario), *takeoff_warnings(scenario, deployed=True)]
+    if is_deployed_earlier(out / GROUND / WORLD):
+        kept = {name: CAUTIOUS[each.kind] for name, each in scenario.vehicles.items() if each.like is None}
+        notes += [_REDERIVED.format(name, preset) for name, preset in kept.items()]
     if before is not None:
         text = _continued(text, world, before, notes)
     made = write_fleet(out, Record(VERSION, text, how, () if before is None else before.retired), known)
@@ -182,7 +191,7 @@ def _continued(text: str, source: str, before: Record, notes: list[str]) -> str:
 
 def write_fleet(out: Path, record: Record, known: Path | None = None) -> Made:
     """Write all folders of a fleet from its record, with the keys that are missing. `known` is as for `make`."""
-    scenario = parse(record.world, WORLD)
+    scenario = record.scenario()
     names, people, devices = robot_names(scenario), operators_of(scenario), tuple(devices_of(scenario))
     anywhere = scenario.control.starts == "anywhere"
     scripts = {name: files(name, record.starting) for name in names if name not in record.retired}
@@ -205,7 +214,7 @@ def write_fleet(out: Path, record: Record, known: Path | None = None) -> Made:
     for folder in (*names, *devices, GROUND):
         contents = shared | {file: text.encode() for file, text in scripts.get(folder, {}).items()}
         if folder != GROUND:
-            contents[RECORD] = encoded(Version(VERSION))
+            contents[RECORD] = encoded(Version(record.version))
         (out / folder).mkdir(mode=0o700, exist_ok=True)
         for file, data in contents.items():
             _write(out / folder / file, data)

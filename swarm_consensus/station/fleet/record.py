@@ -11,11 +11,14 @@ import msgspec
 from swarm_consensus.errors import UNREADABLE, InputError
 from swarm_consensus.network.key_files import replace_file
 from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings, launch_values, read_link
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.reading.find import DERIVED_SINCE
+from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.station.fleet.starter import Starting
 
 GROUND = "ground-station"  # the operators' folder; cannot clash with a robot, whose name has no '-'
 WORLD, KEYS, RECORD = "world.yaml", "keys", "fleet.json"
-VERSION = 2  # folders of version 1 have no record and no fleet key
+VERSION = 3  # folders of version 1 have no record and no fleet key; for version 2, see `Record.scenario`
 
 
 class Version(msgspec.Struct, frozen=True):
@@ -30,6 +33,10 @@ class Record(Version, frozen=True):
     world: str  # text of the world file, with the robots that were added
     starting: Starting
     retired: tuple[str, ...] = ()
+
+    def scenario(self, source: str = WORLD) -> Scenario:
+        """Return the world with the vehicle values that the fleet was made with, or raise `InputError`."""
+        return parse(self.world, source, earlier=self.version < DERIVED_SINCE)
 
 
 def version_of(folder: Path) -> int:
@@ -48,7 +55,7 @@ def version_of(folder: Path) -> int:
 
 def read_record(fleet: Path) -> Record | None:
     """Return the record of a fleet, or None if it has none. Raises `InputError` if it is unreadable."""
-    if version_of(fleet / GROUND) < VERSION:
+    if version_of(fleet / GROUND) <= 1:
         return None
     path = fleet / GROUND / RECORD
     try:

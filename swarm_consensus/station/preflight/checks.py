@@ -18,6 +18,7 @@ from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, astray
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.placement import as_placed, place
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.station.preflight.readiness import LinkStats, Readiness, ScanStats
 from swarm_consensus.vehicles.scanners import scan_topic
@@ -254,7 +255,9 @@ BLOCKING = ("odometry", "commands", "clock", "disk", "scanner")
 
 def settings_digest(scenario: Scenario) -> str:
     """Return a digest of all that robots read from a world file. Comments and added robots do not change it."""
-    founders = [entry for entry in scenario.robots if not entry.added]
+    # `swarm fleet make` lists the robots of a group one by one. The fingerprint covers starts that count.
+    listed = [each for each in as_placed(scenario, place(scenario, np.random.default_rng(0))).robots if not each.added]
+    founders = [structs.replace(each, position_m=(each.position_m or [])[2:], heading_rad=0.0) for each in listed]
     # the fingerprint covers the founders' vehicles, and the parameter `seal` overrides `security`
     compared = structs.replace(scenario, robots=founders, vehicles={}, security=None, floor_plan="", included_map=None)
     return digest(dump(compared).encode())

@@ -171,7 +171,7 @@ def test_bad_input_changes_nothing(fleet: Path, command: str, words: str, capsys
     ("file", "text", "words"),
     [
         ("world.yaml", WORLD + "# edited\n", "differs from what 'swarm fleet' last wrote"),
-        ("fleet.json", '{"version": 3}', "version is 3, this program reads up to 2"),
+        ("fleet.json", '{"version": 4}', "version is 4, this program reads up to 3"),
         ("fleet.json", '{"version": 2', "is damaged"),
         ("keys/fleet.key", None, "fleet.key is missing"),
     ],
@@ -306,3 +306,40 @@ def test_every_reply_is_explained(fleet: Path) -> None:
     shutil.rmtree(fleet)
     make("site.yaml", fleet, Starting())
     assert "have other keys" in robots.tell("b", ["away"])
+
+
+def made_by_an_earlier_release(version: int) -> Path:
+    """Return a fleet whose vehicle has no `like`, and whose added robot is signed with the cautious preset's values."""
+    like = "like: outdoor_rover, "
+    vehicles = CALIBRATED.replace("radius_m", like + "radius_m")
+    Path("old.yaml").write_text(WORLD.replace("vehicle: rover", "vehicle: wide") + vehicles)
+    make("old.yaml", fleet := Path("old"), Starting())
+    add(fleet, "d", "wide")
+    for path in (Path("old.yaml"), *fleet.glob("*/world.yaml"), *fleet.glob("*/fleet.json")):
+        path.write_text(path.read_text().replace(like, "").replace('"version": 3', f'"version": {version}'))
+        if version == 1 and path.suffix == ".json":
+            path.unlink()
+    return fleet
+
+
+@pytest.mark.usefixtures("fleet")
+@pytest.mark.parametrize("version", [1, 2])
+def test_a_fleet_of_an_earlier_release_starts_with_the_margins_that_it_was_made_with(
+    version: int, capsys: pytest.CaptureFixture[str]
+) -> None:
+    old = made_by_an_earlier_release(version)
+    assert main(["check", "old/d/world.yaml"]) == 0
+    assert "separation is 2.20 m" in capsys.readouterr().out
+    assert roster(old) == "abcd"
+    assert {peer.reach for peer in Robots(old, "d").agents["d"].config.roster} == {0.65}
+
+
+@pytest.mark.usefixtures("fleet")
+def test_a_fleet_of_an_earlier_release_gets_derived_margins_only_from_make_with_a_warning() -> None:
+    old = made_by_an_earlier_release(2)
+    add(old, "e", "wide")
+    assert roster(old) == "abcde"
+    assert {peer.reach for peer in Robots(old, "e").agents["e"].config.roster} == {0.65}
+    assert any("'like: outdoor_rover' keeps" in each for each in make("old.yaml", old, Starting()).warnings)
+    assert roster(old) == "abcde"
+    assert {peer.reach for peer in Robots(old, "a").agents["a"].config.roster} == {0.12}

@@ -46,4 +46,5 @@ def test_warning_names_the_file_the_field_and_the_repair(
     assert main(["check", str(world)]) == 0
     assert capsys.readouterr().err == (warning if check_warns else "")
     assert main(["fleet", "make", str(world), "--out", str(tmp_path / "fleet")]) == 0
-    assert capsys.readouterr().err == (warning if make_warns else "")
+    said = capsys.readouterr().err.splitlines(keepends=True)
+    assert [line for line in said if "placeholder" not in line] == [warning] * make_warns
