@@ -10,6 +10,7 @@ import pytest
 import yaml
 
 from swarm_consensus.cli.schema import schema
+from swarm_consensus.motion.behaviours import SHIPPED
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
@@ -112,6 +113,11 @@ def test_the_generator_restores_tables_and_keeps_notes() -> None:
 )
 def test_the_key_reference_gives_types_bounds_and_defaults(row: str) -> None:
     assert f"\n{row}" in REFERENCE
+
+
+def test_the_key_reference_lists_every_shipped_behaviour() -> None:
+    table = REFERENCE.split("\nBehaviour | ")[1].split("\n\n")[0]
+    assert set(re.findall(r"^`(\w+)`", table, flags=re.MULTILINE)) == SHIPPED
 
 
 def test_the_keys_on_the_page_exist_with_these_defaults() -> None:
