@@ -1,8 +1,9 @@
-"""MkDocs hooks: generate the command-line reference, and make the site work from ``file://``."""
+"""MkDocs hooks: generate the command-line reference and the list of benchmarks, and make the site work from ``file://``."""
 
 from __future__ import annotations
 
 import argparse
+import ast
 import html
 import json
 import re
@@ -13,6 +14,7 @@ from typing import Any
 from swarm_consensus.cli.program import build_parser
 
 DIRECTIVE = "<!-- subcommands -->"
+BENCHMARKS = "<!-- benchmarks -->"
 WORKER_SHIM = """if (location.protocol === "file:") {
   const url = URL.createObjectURL(new Blob([SOURCE], {type: "text/javascript"}));
   window.Worker = class extends Worker { constructor() { super(url); } };
@@ -56,13 +58,25 @@ def sections(command: str, parser: argparse.ArgumentParser, level: int = 2) -> I
         yield from sections(f"{command} {name}", inner, level + 1)
 
 
+def benchmark_rows() -> Iterator[str]:
+    """Yield a Markdown table of the programs in bench/, each with the first line of its docstring."""
+    yield "| Command | Folder | Purpose |\n|---|---|---|"
+    for path in sorted((Path(__file__).parents[1] / "bench").glob("*/*.py")):
+        tree = ast.parse(path.read_text(encoding="utf-8"))
+        if any(isinstance(node, ast.FunctionDef) and node.name == "main" for node in tree.body):
+            purpose = (ast.get_docstring(tree) or "").partition("\n")[0]
+            yield f"| `swarm bench {path.stem}` | `{path.parent.name}` | {escape(purpose)} |"
+
+
 def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
-    """Expand the directive, and reduce links to files outside docs/, which the site lacks, to their text."""
+    """Expand the directives, and reduce links to files outside docs/, which the site lacks, to their text."""
     depth = page.file.src_uri.count("/")
     markdown = OUTSIDE_LINK.sub(lambda link: link[1] if link[2].count("/") > depth else link[0], markdown)
     markdown = markdown.replace("|\n#", "|\n\n#")  # a heading ends a table, as on GitHub
     if DIRECTIVE in markdown:
         markdown = markdown.replace(DIRECTIVE, "\n".join(sections("swarm", build_parser())))
+    if BENCHMARKS in markdown:
+        markdown = markdown.replace(BENCHMARKS, "\n".join(benchmark_rows()))
     return markdown
 
 

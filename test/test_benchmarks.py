@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import ast
 import re
+import runpy
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from experiments import records, standstill
@@ -16,6 +18,7 @@ from swarm_consensus.run import benchmarks
 ROOT = Path(__file__).parents[1]
 # shared modules, which print nothing themselves
 SHARED = {"_support", "autopilots", "gazebo_follower", "gazebo_judge", "gazebo_ros", "gazebo_server", "stopwatch"}
+PAGE = (ROOT / "docs" / "benchmarks.md").read_text(encoding="utf-8")
 FAILS: dict[str, int] = {}  # exit statuses other than 0, by name
 FILES = sorted((ROOT / "bench").glob("*/*.py"))
 SCRIPTS = {path.stem: path for path in FILES if path.stem not in SHARED}
@@ -95,9 +98,18 @@ def test_invalid_argument_is_reported_without_a_traceback(name: str) -> None:
     assert "Traceback" not in done.stderr
 
 
-@pytest.mark.parametrize("name", SCRIPTS)
-def test_benchmarks_page_gives_the_command(name: str) -> None:
-    assert f"`swarm bench {name}`" in (ROOT / "docs" / "benchmarks.md").read_text(encoding="utf-8")
+def test_built_benchmarks_page_gives_the_command_and_purpose_of_every_benchmark() -> None:
+    hook = runpy.run_path(str(ROOT / "docs" / "hooks.py"))["on_page_markdown"]
+    built = hook(PAGE, SimpleNamespace(file=SimpleNamespace(src_uri="benchmarks.md")))
+    assert re.findall(r"^\| `swarm bench (\w+)` \| `\w+` \| \S.+ \|$", built, re.MULTILINE) == list(SCRIPTS)
+
+
+def test_benchmarks_page_names_programs_and_options_that_exist() -> None:
+    commands = re.findall(r"`(?:python bench/)?(\w+/\w+\.py)([^`]*)`", PAGE)
+    assert commands
+    for program, arguments in commands:
+        source = (ROOT / "bench" / program).read_text(encoding="utf-8")
+        assert all(option in source for option in re.findall(r"--[\w-]+", arguments)), program
 
 
 @pytest.mark.slow

@@ -3,6 +3,9 @@
 A person changes the fleet just before and during each partition, and keeps to assumption A11 of the specification.
 Each robot's program knows where all others truly are, heard or not, and drives at them. Ground truth decides whether
 robots touch, and whether two sides of a partition move. Mutants of the membership rules must fail.
+
+A run lasts 36 s, with 3 to 8 kinematic rovers, two partitions and up to 35 % packet loss. A third of the worlds have
+parking areas, and a third have scanners. Each of the six mutants fails within the first 34 seeds.
 """
 
 from __future__ import annotations

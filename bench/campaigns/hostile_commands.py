@@ -2,6 +2,8 @@
 
 Each robot switches at random between full speed at its nearest neighbour, at the nearest wall and away from the swarm,
 abrupt reversals, random numbers, NaN and silence. The radio loses and delays frames. Ground truth decides.
+
+A run lasts 15 s and has 3 to 6 external robots of six vehicle presets, with the radio of safety.py.
 """
 
 from __future__ import annotations

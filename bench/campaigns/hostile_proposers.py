@@ -4,6 +4,9 @@
 switches at random between attacks (ramming, fleeing and driving at walls, at up to 10^12 times the speed limit) and
 faults: NaN, wrong shapes and types, exceptions, forged messages, and writes to every array that it was handed. The same
 worlds then run without the shield. Exit status 1 if a run with the shield fails, or if its robots hardly move.
+
+Seeds 280 and 742 lose a link if a system can write to the clearances of links. The tests check that both keep their
+links; the published figures of the other 998 were measured without that protection.
 """
 
 from __future__ import annotations

@@ -1,4 +1,10 @@
-"""Line of sight past walls that are not on the map, judged by the true walls."""
+"""Line of sight past walls that are not on the map, judged by the true walls.
+
+With ``--corridor``, two or four stock Jackals with lidars of 270 degrees drive 8 m along an unmapped corridor of 1.7 m,
+with ``walls: pass`` and ``walls: block``. The time runs from rest until all are within 0.3 m of their goals, and is the
+mean of three seeds. Two Jackals lose their time at the start, where the front robot turns to scan the part of its link
+that lies in its blind sector.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,17 @@
 
 ``python bench/campaigns/long_survey.py [CASE ...] [--seed N]`` flies variants of the world ``long_survey`` on simulated
 autopilots, until all have landed. Exit status 1 if a verdict fails.
+
+The drones are ``copter_450``, and the field is 120 m by 60 m with a swath of 8 m. The radio reaches 30 m and loses 10 %
+of the packets. Times are simulated, from power-on. With seed 0, every drone lands within 1.5 m of its home:
+
+    Case                                         apart_s  Done   Landed  Covered  Twice  Apart for
+    Lanes along the field                        180      139 s  162 s   100.0 %  0.0 %  0 s
+    The same; one battery drops to 30 % at 50 s  180      275 s  298 s   100.0 %  0.4 %  82 s
+    Lanes across the field                       300      345 s  433 s   100.0 %  0.4 %  99 s
+
+With lanes along the field the drones fly abreast, and so stay in range of each other. With lanes across, an ``apart_s``
+of 180 leaves only seconds of work per round on the farthest lane.
 """
 
 from __future__ import annotations
@@ -33,7 +44,7 @@ def variant(case: str) -> dict[str, Any]:
 
 def main() -> None:
     """Fly the cases, and print a table."""
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("cases", nargs="*", default=CASES, help=f"any of {', '.join(CASES)} (all)")
     parser.add_argument("--seed", type=int, default=0, help="of the radio's losses and the sensors' noise (0)")
     chosen, failures = parser.parse_args(), 0

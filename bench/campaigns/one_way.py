@@ -6,6 +6,8 @@ first usually fails as it sets out. Further outages start and end at random, ove
 
 The table also counts the runs in which a lost robot moved (A4), and shows the mean distance travelled, since a swarm
 that never moves touches nothing. Exit status 1 if a run has a contact, or if the mean is below `LEAST_TRAVEL`.
+
+The check of A4 also counts a lost robot that moves within the growing region that the others keep clear of.
 """
 
 from __future__ import annotations

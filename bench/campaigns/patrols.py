@@ -1,6 +1,11 @@
 """How long the points of a loop wait for a patrol, before and after one robot leaves.
 
 `patrols.py N` runs N seeds for each number of robots and each way of leaving.
+
+Rovers start in a row on a loop of 30 m with a point every 3 m, at 10 % loss. After 2.5 laps, one crashes or leaves to
+charge. A point waits while no robot is within 0.6 m, by ground truth; points within 2 m of a crashed robot are left
+out. The unit is the lap time at full speed, divided by the number of robots that patrol. The first 1.5 laps do not
+count. The point just ahead of a robot that leaves waits about two such units, once.
 """
 
 from __future__ import annotations

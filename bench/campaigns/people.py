@@ -6,6 +6,21 @@ full speed. In every second attack, that robot's node also fails. The mutant tak
 free of people.
 
 Exit status 1 if a person touches a robot above the contact speed, or could have if the robot's node had failed.
+
+Jackals shuttle across a hall for 40 s. The hall is open, or has two shelves and two doors of 1.6 m, all on the map. The
+command timeout is 0.5 s unless stated. With one seed:
+
+    Site                    Robots  Scanner      Without, m/s  With, m/s  Share
+    open                    5       360 degrees  0.85          0.88       104 %
+    open                    10      360 degrees  0.84          0.84       101 %
+    open                    5       rplidar_a1   0.85          0.76       90 %
+    open                    5       270 degrees  0.81          0.45       55 %
+    shelves                 1       270 degrees  0.79          0.41       52 %
+    shelves, timeout 0.1 s  1       270 degrees  0.80          0.53       67 %
+    shelves                 5       270 degrees  0.73          0.32       44 %
+    shelves                 5       360 degrees  0.77          0.32       41 %
+
+None of 26 attacks ends in a contact above 0.3 m/s. The mutant hits the person at up to 0.9 m/s.
 """
 
 from __future__ import annotations
@@ -67,7 +82,7 @@ def tallied(code: str, first: int, last: int) -> Tally:
 
 def main() -> int:
     """Run the remaining jobs, and print both tables."""
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("attacks", nargs="?", type=int, default=100, help="number of attacks (100)")
     parser.add_argument("--seeds", type=int, default=3, help="runs of each fleet (3)")
     options(parser)

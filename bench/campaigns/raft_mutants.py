@@ -1,4 +1,7 @@
-"""Raft mutants: each rule of the log is removed in turn, and the first simulation seed that detects it is listed."""
+"""Raft mutants: each rule of the log is removed in turn, and the first simulation seed that detects it is listed.
+
+Random runs alone miss many mutants, especially those for leases and membership.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,11 @@
 """How much relays delay a worker, and how long the base is cut off after each of them fails.
 
 `relays.py N` runs N seeds for each site.
+
+A worker goes from its base to a goal with a chain of relays and one spare, at 20 % loss. Its travel time is divided by
+that with unlimited range and one relay. Each relay then crashes in a run of its own, and the time runs until the
+running robots form one radio network again, by ground truth. The target is twice the spare's travel time to the failed
+relay, plus ``lost_after_s`` (5 s). The site with walls was also used to develop the placement of relays.
 """
 
 from __future__ import annotations

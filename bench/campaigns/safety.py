@@ -12,6 +12,14 @@ family:
 Each baseline gets a tenth of the runs, at most `TAUGHT`. Exit status 1 if our controller fails a run. ``make campaign``
 runs 1,000 and 10,000, which takes hours. Runs listed in a record file are skipped while trajectories are unchanged.
 ``--first`` selects a part of a campaign.
+
+A run of the first family lasts 15 s with kinematic physics. It has 3 to 20 rovers or multirotors, up to 5 obstacles, up
+to 50 % packet loss, 0.3 s of latency and 0.1 s of jitter, and outages of up to 2 s for up to 4 robots. No robot fails,
+and no outage reaches ``lost_after_s``.
+
+The baselines are ``plain`` (control barrier functions on the last received positions), ``tense`` (links maintained by a
+potential; Ji and Egerstedt, 2007) and ``deaf`` (no filter). In their first 10 seeds, ``plain`` loses a link once and
+``tense`` never. That sample is too small to rank the controllers.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 In each world the robot drives to a goal twice: starting forwards, and starting with its back to the goal. In a third
 run, velocity commands drive it at the obstacles, forwards and then in reverse. Ground truth decides.
+
+Each of the eight presets gets 100 rooms. The one run that does not arrive has the ``realsense_d435``.
 """
 
 from __future__ import annotations

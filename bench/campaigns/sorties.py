@@ -10,6 +10,8 @@ ArduPilot or PX4, gets random orders, and ends with `disarm`. Three things are j
 
 A contact is counted apart, as ``excused``, if it lies outside the assumptions of the guarantees: a pilot or a
 failsafe has control of one drone, and what it touches cannot give way. Exit status 1 if anything else fails.
+
+Random sorties rarely place a failsafe landing above another drone; test/worlds/test_landings.py covers that case.
 """
 
 from __future__ import annotations

@@ -3,6 +3,11 @@
 ``python bench/campaigns/task_faults.py [RUNS] [--first SEED] [--mutant NAME]`` runs 100 seeds by default. A run ends
 when its faults are over and only stranded loads are open. Exit status 1 if a run has a contact, an empty battery, a
 duplicate, or a task that is lost, unfinished or failed without a wreck on the site.
+
+A run gives 3 or 4 rovers 3 or 4 tasks in a hall of 9 m by 6 m, with kinematic physics, at 5 Hz and with up to 20 %
+packet loss. Robots crash, shut down, become mute or deaf, or are cut off, for up to 24 s. In every tenth run the whole
+fleet loses power, in every second batteries are low, and in every twentieth a robot never returns. The mutants remove
+the lease, its expiry or the token; each fails in a world of test/systems/tasks/test_task_runs.py that is built for it.
 """
 
 from __future__ import annotations

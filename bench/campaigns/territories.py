@@ -2,6 +2,14 @@
 
 ``python bench/campaigns/territories.py [RUNS] [--first SEED] [--mutant NAME]`` runs 200 seeds by default. Exit status 1
 if a run has a contact, two robots hold the same space, or a body crosses the border of a territory.
+
+A run has 2 to 5 rovers and drones of four presets for 24 s in an open square, without walls, autopilots or a log.
+Robots drive straight at random places. In two runs of three they claim, narrow and release territories at random,
+without regard for the others. Up to 30 % of the packets are lost, and half of the runs have slow disks. A territory
+counts from when its holder has stored the grant, also while that robot is off.
+
+Of the first 30 seeds, the mutant that frees a territory on a timeout fails 3, the one that skips the grant fails 1, and
+the one that ignores other claims and robots fails 20.
 """
 
 from __future__ import annotations

@@ -4,6 +4,10 @@ Posts of 7.5 cm and boxes stand around three or four robots. A third of them abs
 fields of view, resolutions, mounts and latencies; they lose beams and scans, fall silent and send malformed scans. In
 every second run a hostile program drives at the nearest obstacle. Walls block the radio in every fourth. Ground truth
 decides.
+
+A run lasts 15 s, with the radio of safety.py. Scanners see 90 to 360 degrees in steps of 1 to 4 degrees. They lose up
+to 5 % of the beams and 30 % of the scans, fall silent for up to 4 s, and send 3 % malformed scans. Of 40 runs, 16 have
+a contact if NaN counts as free, and 5 if the last scan stays current.
 """
 
 from __future__ import annotations

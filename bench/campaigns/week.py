@@ -4,6 +4,10 @@ Each day the robots start in random order wherever they stand. One is retired an
 In the evening eight shut down, and one of these goes to repair and comes back with a blank disk. The last two work on
 and then shut down too. The clock jumps over the night, in which half of the robots are carried elsewhere. The log and
 the journal have small limits, so that they roll over. Everything is judged on the ground truth.
+
+The week has no crashes or partitions. The published figures are the largest of seeds 0 to 2, in which there is no
+contact, no job takes effect twice and no dock is overfull. Memory is what is reachable from a robot's agent, and disk
+space includes SQLite's write-ahead log.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 Seeds listed in a record file are skipped while the first seed's trajectories are unchanged. The first seed runs again
 after any change to the package.
+
+Bit-identical results need the same type of processor, so ``make worlds`` and ``make campaign`` disable AVX-512.
 """
 
 from __future__ import annotations

@@ -7,6 +7,11 @@ the length of its reference path in m, and 30 by 64 bits in hexadecimal. Bit (i,
 As in the challenge, the time runs from the first 0.1 m of travel until the robot is within 1 m of the goal, for at most
 100 s. The score of an arrival is T / clip(time, 2 T, 8 T), where T is the time of the reference path at 2 m/s, so the
 highest score is 0.5. A run has collided if a cylinder enters the circle around the body, by ground truth.
+
+The rover runs in MuJoCo, has the challenge's radius of 0.267 m, and drives at up to 2 m/s. Its scanner has 720 beams
+over 270 degrees at 20 Hz. We assume braking at 4 m/s², and 1 mm of noise in ranges and odometry, which allows
+``creep_tracking_m: 0.03`` and ``error_m: 0.01``. With the defaults, the narrow worlds are closed. The challenge itself
+runs in Gazebo with skidding wheels.
 """
 
 from __future__ import annotations

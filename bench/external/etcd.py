@@ -5,6 +5,9 @@ authenticate their messages; etcd has no TLS. A Python process drives etcd over 
 own process. etcd's lock is measured at its best: one transaction on a lease that was granted beforehand.
 
 The comparison needs the program etcd (``SWARM_ETCD``, or on the PATH) and ``pip install etcd-sdk-python protobuf``.
+
+The published figures are medians of the rounds, with etcd 3.4.16 and etcd-sdk-python 0.0.7. Lines have 100 bytes and
+come from 16 threads.
 """
 
 from __future__ import annotations

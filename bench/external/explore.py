@@ -5,6 +5,30 @@ The robots move at 1 m/s and scan 7 m all round. The radio reaches 8 m and loses
 With ``--apart PUBLIC`` the four may part for 120 s, on five public maps whose walls block the radio, with 10 % loss, at
 10 Hz. PUBLIC holds, at any depth, room_with_corner.pgm of Explore-Bench, and the Nav2 maps depot, warehouse, willow*
 and levine. A run ends once 95 % is seen and each robot has been back with the team.
+
+Connected robots explore floors of 20 m by 20 m, of which the first two are from Explore-Bench (Xu et al., 2022). Two of
+the three seeds were used for tuning. Mean time until 95 % is seen:
+
+    Floor                 One robot  Four connected robots  Speed-up, and its range
+    room                  69 s       32 s                   2.1 (2.0 to 2.3)
+    room_with_corner      133 s      77 s                   1.7 (1.3 to 2.2)
+    Two generated floors  88 s       44 s                   2.0 (1.7 to 2.3)
+
+Every run ends by itself with at least 99.8 % seen, without a contact or a lost link. A robot sends at most 933 B/s of
+map data, in 5.2 kB/s of frames. Where walls block the radio, four robots travel as a convoy. With a radio of 30 m and
+``wall_loss_db: 7``, they take 0.9 times as long as one robot on the first generated floor, instead of 1.3.
+
+For ``--apart``, each map is cut to what lies within 1 m of its passages of 1 m or more, which leaves 416 of Willow
+Garage's 1,087 m². The times are by seed from 0, and none of these starts was used for tuning:
+
+    Map                      Area      One robot, s   Four robots, s  Speed-up  Longest out of contact
+    Nav2's depot             424 m²    76, 91, 59     32, 36, 47      2.0       47 s
+    Levine's corridors       131 m²    59, 59, 58     34, 36, 34      1.7       57 s
+    Nav2's warehouse         1,279 m²  352            353             1.0       85 s
+    Office room_with_corner  365 m²    170, 133, 128  159, 123, 182   0.9       81 s
+    Willow Garage            416 m²    274            505             0.5       93 s
+
+The geometric mean of the speed-ups is 1.1. The office with seed 2 fails the expectation ``connected``.
 """
 
 from __future__ import annotations
@@ -199,7 +223,7 @@ def compare_apart(public: Path, names: list[str], seeds: range) -> None:
 
 def main() -> None:
     """Four connected robots explore unknown floors, against one robot."""
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", nargs="?", type=Path, help="Explore-Bench floor plans: *.pgm with cells of 0.1 m")
     parser.add_argument("--generated", type=int, default=2, help="number of generated floors (2)")
     parser.add_argument("--seeds", type=int, default=1, help="starts on each floor (1)")

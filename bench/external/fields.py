@@ -2,6 +2,17 @@
 
 `swarm import` makes each world. The drones are of the preset copter_450, but fly at 5 m/s. They start in the air near a
 corner of the first field, and survey at 20 m. The radio loses 10 % of the frames.
+
+The folder is the data folder of Fields2Cover. Physics is kinematic. A place counts as covered if it was inside a disc
+as wide as the swath, under a drone within 1 m of the altitude. With one seed:
+
+    Field                                Swath  One      Four   Speed-up  Covered  One lost  Flown twice
+    test.json, 3.6 ha                    12 m   899 s    253 s  3.56      100.0 %  99.7 %    1.8 %
+    envelope1.xml, 17 ha                 40 m   1,181 s  368 s  3.21      100.0 %  100.0 %   2.0 %
+    test_2_cell.json, two fields, 38 ha  40 m   2,990 s  974 s  3.07      100.0 %  100.0 %   1.1 %
+
+The last two columns are for the run in which a drone fails. The altitude error on a lane is at most 0.45 m. The times
+include the flights to the lanes, so the speed-up is lower where each drone has only a few lanes.
 """
 
 from __future__ import annotations
@@ -55,7 +66,7 @@ def surveyed(content: dict[str, Any], seed: int) -> tuple[float, str]:
 
 def main() -> None:
     """Drones survey real fields: coverage, speed-up, and the loss of a drone."""
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", nargs="?", type=Path, help="fields as *.json and *.xml, such as Fields2Cover's data")
     parser.add_argument("--swath", type=float, default=12.0, help="m (12)")
     parser.add_argument("--seed", type=int, default=0)

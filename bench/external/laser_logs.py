@@ -9,6 +9,14 @@ if it was outside the clearance at first, and the setpoint then comes closer tha
 *Held-out beams.* The robot gets every second beam. The table gives the share of the other returns within 2 m that lie
 in the space that it takes to be free: without memory, with its memory of the preceding scans, and after it has
 also seen the held-out beams once.
+
+The published figures are from three logs of the Radish repository. Without the constraints, 93,000 returns escape. The
+shares of held-out returns are:
+
+    Log           One scan  With the preceding scans  After those beams were seen once
+    Intel lab     0.36 %    0.26 %                    0.02 %
+    MIT CSAIL     0.57 %    0.52 %                    0.34 %
+    Freiburg 101  0.07 %    0.07 %                    0.01 %
 """
 
 from __future__ import annotations

@@ -5,6 +5,11 @@
 step is one cell at its speed limit, 1.5 s. The baselines are central and lossless, move in four directions, and
 need no time to turn or load. The rovers move in any direction, lose 10 % of their packets, and wait for the log and the
 executor at each stop. Exit status 1 after a contact, a duplicate or an unfinished task.
+
+FOLDER holds the warehouse of 35 by 21 cells that comes with pibt2 (https://github.com/Kei18/pibt2); 10 tasks are
+released per step. The rovers are kinematic, have a radius of 0.25 m and a tracking error bound of 0.2 m, tick at 10 Hz
+and are all in radio range. Their mean loaded path is 16.3 cells, against at least 17.8 on the grid. They get the task
+stream of Token Passing; PIBT had another.
 """
 
 from __future__ import annotations
@@ -77,7 +82,7 @@ def main() -> None:
     parser.add_argument("--tasks", type=int, default=500, help="use only the first ones, for a quick look (500)")
     chosen, console, held = parser.parse_args(), Console(highlight=False, markup=False), True
     if chosen.folder is None:
-        console.print("Nothing was measured: give the folder of the data set, as docs/benchmarks.md describes.")
+        console.print("Nothing was measured: give the folder of the data set, as --help describes.")
         return
     baselines = list(csv.DictReader((chosen.folder / "baseline.csv").read_text().splitlines()))
     for robots in chosen.robots:

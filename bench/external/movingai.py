@@ -5,6 +5,14 @@ folder. A cell is 1.2 m wide, so a passage of one cell fits one `rover` and not 
 times divided by the sum of the times that each robot needs alone, on its exact shortest path at full speed. The grid
 cost uses the benchmark's path lengths in eight directions instead. If pypibt can be imported, it solves the same
 instances, and its cost is relative to its own shortest paths in four directions.
+
+Each cell has our grid cost, our cost, and pypibt's. The first can be below 1, because rovers drive at any angle:
+
+    Map                     5 robots          10                20                40
+    maze-32-32-4            0.96, 1.02, 1.16  1.02, 1.09, 1.18  1.10, 1.18, 1.16  1.14, 1.21, 1.32
+    random-32-32-10         0.96, 1.02, 1.00  0.96, 1.03, 1.01  0.96, 1.03, 1.10  0.97, 1.04, 1.28
+    room-32-32-4            0.93, 1.04, 1.04  0.94, 1.05, 1.03  0.96, 1.08, 1.07  1.02, 1.14, 1.19
+    warehouse-10-20-10-2-1  0.98, 1.01, 1.00  0.98, 1.01, 1.00  0.97, 1.02, 1.04  0.98, 1.02, 1.20
 """
 
 from __future__ import annotations
@@ -126,7 +134,7 @@ def pibt_cost(path: Path, count: int) -> str:
 
 def main() -> None:
     """Run the benchmark and print its results."""
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=Path, nargs="?", help="with the .map and .scen files from movingai.com")
     parser.add_argument("--only", default="", help="maps whose names start like this (all)")
     parser.add_argument("--robots", type=int, nargs="+", default=[5, 10, 20, 40])

@@ -4,6 +4,15 @@ FOLDER holds the ETH and UCY scenes as `NAME.txt.gz`, with the columns time, per
 that do not react, so they also walk into a slow robot. A contact above the contact speed is within the assumptions
 unless, in the second before it, the person exceeded the walking speed, was not in the recording yet, or was outside the
 field of view.
+
+A Jackal crosses each scene 15 times, at up to 1 m/s. The recordings are by Pellegrini et al. (ETH, 2009) and Lerner et
+al. (UCY, 2007). Times are multiples of the empty crossing:
+
+    Robot                     Contacts  Above 0.3 m/s  eth  hotel  zara01  zara02  students03
+    No scanner                116       116            1.0  1.0    1.0     1.0     1.0
+    Scanner                   108       63             1.2  1.2    1.2     1.2     1.7
+    With people               190       1              1.7  1.7    1.6     2.5     3.8
+    The same, silence_s: 0.1  184       1              1.5  1.4    1.4     2.0     3.3
 """
 
 from __future__ import annotations
@@ -122,7 +131,7 @@ def crossings(tracks: list[Track], direction: complex, count: int) -> list[tuple
 
 def main() -> int:
     """Print contacts and crossing times. The exit status is 1 for a fast contact within the assumptions."""
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=Path, help="folder of the scenes")
     parser.add_argument("--crossings", type=int, default=15, help="per scene (15)")
     parser.add_argument("--scene", action="append", choices=SCENES, help="default: all")

@@ -5,6 +5,13 @@ paths cross. The same run is made with free airtime, and at 6 Mbit/s with the he
 guarantee fails, a robot's airtime share exceeds one half, or the mission takes over 1.2 times as long.
 
 ``--only capture`` compares the simulator's packet size with that of four real nodes. It needs root and iproute2.
+
+The grid has a spacing of 10 m and the range is 30 m, so a robot starts with up to 28 neighbours. The robots tick at 20
+Hz and send frames of 200 to 230 bytes. The busiest second is a burst about 4 s after the start. The share does not
+include DDS discovery. The runs have one seed, and take about 20 minutes.
+
+The capture has a mean IP packet of 318 bytes with DDS and 184 with UDP, where the simulator predicts 325 and 175. On an
+overloaded computer, real nodes can send larger frames.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""The console's page with 100 robots in headless Chromium without a GPU: pictures per second, load and memory."""
+"""The console's page with 100 robots in headless Chromium without a GPU: pictures per second, load and memory.
+
+The robots are scripted and have 300 links. The published figures are for the compiled package on two cores.
+"""
 
 from __future__ import annotations
 

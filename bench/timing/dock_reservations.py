@@ -4,6 +4,8 @@ Five robots are stationary. One repeatedly requests a dock, uses it, releases it
 radio traffic: requests and replies for a claim, and mesh packets beyond those of an idle log for a lease. Ticks run
 from the request until the robot may dock, which for a lease is when its first renewal is committed.
 `dock_reservations.py N` runs N cycles of each.
+
+The published ranges cover 0 and 30 % packet loss, and 1 to 4 hops for a lease. A signed reply has 64 bytes more.
 """
 
 from __future__ import annotations

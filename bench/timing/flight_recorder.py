@@ -3,6 +3,10 @@
 Eleven rovers with signed frames and a replicated log drive across a room, at 20 Hz. Every second node
 records, and in a second run the others do, so that both groups see the same load. CPU time is that of all threads.
 In the case with scanners, two robots have one and are compared: eleven would saturate two cores.
+
+The published figures are for the compiled package on two cores. The two robots with a scanner need 2.6 % more CPU time,
+but the cores are then saturated and these nodes miss a fifth of their ticks. ``--robots 4`` gives three neighbours. The
+scanner has 360 beams at 10 Hz.
 """
 
 from __future__ import annotations

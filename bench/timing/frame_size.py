@@ -2,6 +2,9 @@
 
 The robots drive side by side, 5 m apart: in a row with a radio range of 80 m, or in a square with one of 15 m. The
 first 6 s hold the start-up and the formation of the log, and have their own column.
+
+No packets are lost. Authentication takes 81 bytes of each frame. Only the fleets of 100 span several hops. Real nodes
+add a few bytes for their larger tick numbers, and ``starts: anywhere`` adds the note ``members``.
 """
 
 from __future__ import annotations

@@ -2,6 +2,21 @@
 
 Each robot is a signed Jackal with a replicated log: a node and a driver process. Every packet that a robot
 puts on the switch is counted, from its IP header on. Start-up lasts until 15 s after all robots move.
+
+The published traffic is that of ``--only traffic --rate 10``, with Fast DDS 2.14 on two cores of a 2 GHz Xeon under
+other load. A frame has 176 to 179 bytes of headers with DDS, and 28 with UDP. With ``on_board:=true``, the idle traffic
+per robot does not grow with the fleet, but the start-up traffic does.
+
+``--only recovery`` gives the time until two robots at 20 Hz have each used a new frame of the other. The longer of two
+runs:
+
+    Link                 Interface gets an address  Address changes  Return after 25 s out of range
+    dds                  1.4 s                      1.1 s            1.9 s
+    dds, on_board:=true  1.9 s                      1.8 s            2.0 s
+    udp                  0.26 s                     0.24 s           0.06 s
+
+With DDS, the first two times include the start of a Python process, which takes longer on a small computer. The third
+depends on when the robot returns within the 2 s between two announcements. Nothing was measured on real radios.
 """
 
 from __future__ import annotations
@@ -78,7 +93,7 @@ def recovery(link: str) -> bool:
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Print the traffic and the delays of each link. The exit status is 1 if one misses its target."""
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--robots", type=int, choices=range(2, 13), default=8, metavar="N", help="default: 8")
     parser.add_argument("--rate", type=int, choices=(10, 20), default=RATE, help="for the traffic, Hz (default: 20)")
     parser.add_argument("--links", nargs="+", choices=LINKS, default=list(LINKS), help="default: all")

@@ -7,6 +7,21 @@ column has the longest collection, which covers the objects of all robots and of
 Cases: each shipped world by its name; ``obstacles``, 20,000 posts; ``signed``, 50 signing robots in range of each
 other; ``furnished``, four explorers in a room; and, with ``--maps``, three rovers on each Nav2 map of that folder and
 ``explorers``, four in Willow Garage. Runs are deterministic, so ``--repeat`` removes the noise of a busy machine.
+
+The published figures are from single runs of 2 to 12 simulated seconds (``--duration``), on a shared virtual 2 GHz
+Xeon:
+
+    Case                                            s   Median, ms          Longest, ms           swap, ms
+    Nav2's depot                                    10  0.5                 7.5                   0.38
+    warehouse; levine; tb3_sandbox, with one rover  10  0.4; 0.3; 0.2       7.6; 1.8; 1.8         0.27
+    Willow Garage, three rovers                     10  0.7                 10.1                  0.27
+    maze; corridor; attrition; playground           12  1.3; 1.5; 0.9; 3.5  8.0; 5.8; 13.0; 13.6  0.40
+    50 signed robots in range                       2   7.3                 17.0                  0.46
+    pallet; crowd; unknown_office                   12  1.9; 8.1; 3.1       17.0; 20.0; 21.2      0.35
+    Four explorers in Willow Garage                 12  6.7                 23.0                  0.35
+
+With a scanner, mapping a scan, a path search and a frontier search can fall into one tick, and each has its own budget.
+An order that changes the behaviour constructs it within one tick, without a budget.
 """
 
 from __future__ import annotations

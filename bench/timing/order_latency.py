@@ -2,6 +2,9 @@
 
 The rovers share one log, lose 10 % of their packets, and hear about a third of a fleet of 100. Unlike `halt`, the order
 `land` also needs a read of the log by every robot. The exit status is 1 if a robot has not obeyed after 15 s.
+
+The rovers tick at 10 Hz. One order comes at 15 s, and one at 5 s, while a new log is being founded. The published
+figures are the worst of two orders and three seeds; with ``--seal identity``, of one seed.
 """
 
 from __future__ import annotations

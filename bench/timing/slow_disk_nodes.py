@@ -3,6 +3,8 @@
 Three rovers patrol at 20 Hz, report to the log every second, and record their flights. A preloaded library delays every
 fsync and fdatasync, also SQLite's, and notes which thread has called it. Gaps are measured between the times at which
 the nodes publish. Needs ROS 2, a C compiler and a quiet computer.
+
+The published figures are from 10 minutes with 200 ms per fsync, in which no fsync ran in a control thread.
 """
 
 from __future__ import annotations
