@@ -204,11 +204,15 @@ duration_s: 10
 
 
 def test_checks_that_depend_on_an_invalid_field_are_skipped() -> None:
-    # links cannot be checked without the range; a misspelt field counts as given, so its default is not used
+    # links cannot be checked without the range; a misspelt key is read as the key that is suggested for it
     text = changed("range_m: 4.0", "range_m: -1").replace("behaviour: rendezvous", "behavior: formation, base: scout")
     assert problems(text) == (
         "x.yaml: radio.range_m is -1, must be greater than 0 (line 5)",
         "x.yaml: mission.behavior is not a known key; did you mean 'behaviour'? (line 13)",
+        (
+            "x.yaml: mission.slots_m is missing: formation needs it (one offset from the formation's centre per robot) "
+            "(line 13)"
+        ),
     )
 
 

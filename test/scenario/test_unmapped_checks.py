@@ -41,7 +41,7 @@ def refusal(world: dict[str, Any]) -> str:
     [
         (site(True), "vehicles.mine.scanner is true, must be a mapping"),
         (site([]), "scanner lists 0 scanners, must list 1 to 8"),
-        (site([{}, {"beam": 9}]), "scanner[1].beam is not a known key; did you mean 'beams'?"),
+        (site([{}, {"beam": 360}]), "scanner[1].beam is not a known key; did you mean 'beams'?"),
         (site({"field_of_view_rad": 270}), "must be at most 6.29; if you meant degrees, write 4.7124"),
         (site([{}, {"heading_rad": 180}]), "scanner[1].heading_rad is 180, must be between"),
         (site({"mask_rad": [1]}), "mask_rad[0] is 1, must be a list"),
