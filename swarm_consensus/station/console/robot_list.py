@@ -6,8 +6,6 @@ import math
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any, Literal, TypeAlias
 
-import numpy as np
-
 from swarm_consensus.network.frame import unpack_ids
 from swarm_consensus.robot.messages import Fix, LifeState, Status
 from swarm_consensus.safety.reasons import Reason
@@ -126,13 +124,13 @@ class RobotList:
         checks, via = self._checks.get(name, ()), picture.via.get(robot, robot)
         if all(passed for passed, _ in checks):  # otherwise they explain the robot's own result
             checks = [*_own_checks(status), *checks]
-        fresh = picture.fresh_status(robot, now) or Status("", *np.zeros((3, 3)), (), (), (), 0)
-        is_directed = fresh.orders is not None and fresh.orders.goal is not None and fresh.behaviour == "rendezvous"
+        fresh = picture.fresh_status(robot, now)
+        behaviour, goal = ("", None) if fresh is None else (fresh.behaviour, fresh.orders and fresh.orders.goal)
         return {
             "name": name,
-            "halted": is_halted(fresh),
-            "behaviour": fresh.behaviour,  # '' without a recent status
-            "follows": not is_directed and follows_others(picture.mission, name, fresh.behaviour),
+            "halted": fresh is not None and is_halted(fresh),
+            "behaviour": behaviour,  # '' without a recent status
+            "follows": not (goal and behaviour == "rendezvous") and follows_others(picture.mission, name, behaviour),
             "activity": activity,
             "level": level,
             "gone": gone,
