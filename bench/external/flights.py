@@ -3,6 +3,12 @@
     python bench/external/flights.py [--keep DIR] [CASE ...]
 
 docs/specification/flight-tests.md has the requirements and results. Exit status 1 if a flight misses an expectation.
+
+Each flight prints one line of JSON, and ``--keep`` saves its world file and logs. The ``ros_`` cases need ``swarm`` and
+``ros2`` on the path, and read their world from docs/flying.md; four PX4 drones with their nodes use about 1.4 cores.
+A slow computer only makes the lockstep cases take longer. The time of a crossing counts from the end of the take-off
+until every estimate is within 1 m of its goal. In the survey with RTK, the height follows GNSS, the drivers run with
+``level:=false``, and the vehicle declares ``localisation_m: [0.05, 0.1]``.
 """
 
 from __future__ import annotations

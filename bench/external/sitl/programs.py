@@ -1,6 +1,25 @@
 """An autopilot in its own simulator (SITL), observed on a MAVLink link that the driver does not use.
 
-docs/specification/flight-tests.md describes the variables that name the programs, and the hook that lockstep needs.
+docs/specification/flight-tests.md describes the variables that name the programs.
+
+The published flights used ArduCopter master b1571a08d7 (surveys and corridors: 90700977c5) with the physics model
+``+`` and copter.parm, and PX4's airframe 10040. The ground truth is the position at 50 Hz and the armed state, on a
+second MAVLink link. PX4 uses the instance numbers 3 to 6, or starts at $SWARM_SITL_FIRST.
+
+The lockstep cases need a hook in each program's simulator, which does not touch the flight code. Whenever the simulated
+time reaches the allowed time, the simulator writes a report to a file descriptor and waits for the next allowed time:
+
+- ArduCopter, with ``LOCKSTEP=IN,OUT``, writes ten doubles: the first is the time in µs, and the ninth the wind speed in
+  m/s. It reads the time in µs as a double.
+- PX4, with ``SIH_GATE_FD=FD``, writes and reads the time in µs as a uint64.
+
+The fault cases and the PX4 surveys also need these additions to PX4's simulator modules:
+
+- ``SIH_SEED``, an environment variable, seeds the sensor noise. On 1.15 only, ``SIH_NOISE`` scales the IMU noise.
+- ``SIH_WIND_N`` is the wind to the north, and ``SIH_GUST`` the standard deviation of gusts with a correlation time of
+  2 s, both in m/s.
+- ``SIM_GPS_NOISE`` scales the position noise and the reported accuracy; below 0.1 the fix is RTK.
+- ``SIM_GPS_OFF_E``, ``SIM_GPS_OFF_N`` and ``SIM_GPS_OFF_U`` offset the reported position, in m.
 """
 
 from __future__ import annotations
