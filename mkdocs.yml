@@ -112,6 +112,7 @@ nav:
       - specification/ros-interface.md
       - specification/keys.md
       - specification/verdict.md
+      - specification/plugins.md
       - specification/frames.md
       - specification/agreement.md
       - specification/trust.md
