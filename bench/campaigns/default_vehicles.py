@@ -25,6 +25,7 @@ SIZES = {  # radius in m and speed in m/s
 
 
 def main() -> None:
+    """Run each vehicle with both sets of values, and print the table."""
     """Print each vehicle's distances and faults, with the derived values and with the preset's."""
     table, failed = Table("vehicle", "values", "at rest, m", "head-on, m", "door, m", "faults"), False
     for kind, sizes in SIZES.items():
