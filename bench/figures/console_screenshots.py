@@ -134,7 +134,6 @@ async def shoot_territories(session: Session) -> None:
     session.advance(2.0)
     async with Browser() as browser, visit(browser, ConsoleServer(station.picture.map, station, CODE)):
         await browser.size(1360, 850)
-        await browser.click("#legend summary")
         save("console-territories.png", [await browser.screenshot(dark=True)])
 
 
