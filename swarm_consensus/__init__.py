@@ -12,8 +12,8 @@ Steer four robots straight at each other; their safety filters keep them apart::
     print(sim.verdict())
     paths = sim.series()["path"]  # (ticks, n, 3) m
 
-`run_world` runs a world as ``swarm run`` does, and `load_run` reads its folder. `parallel_env` is a PettingZoo
-environment. `Situation`, `PreferredVelocity` and `law` are for your own behaviours, `System` is for your own systems,
+`run_world` runs a world as ``swarm run`` does, and `load_run` reads its folder. `parallel_env` and `vector_env` are
+for learning. `Situation`, `PreferredVelocity` and `law` are for your own behaviours, `System` is for your own systems,
 and `Member` gives your own robots locks, a replicated log and jobs. These names are imported on first use.
 """
 
@@ -39,6 +39,7 @@ _PUBLIC = {
     "load_run": "run.run_record.load_run",
     "parallel_env": "run.rl.factory.parallel_env",
     "run_world": "runner.run",
+    "vector_env": "run.rl.factory.vector_env",
 }
 
 

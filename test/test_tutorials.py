@@ -27,9 +27,9 @@ ROOT = Path(__file__).parents[1]
 TUTORIALS = sorted(page for page in (ROOT / "docs" / "tutorials").glob("*.md") if page.stem not in ("python", "radio"))
 JOBS = [
     ROOT / "docs" / "how-to" / f"{name}.md"
-    for name in ("deliveries", "survey", "explore", "patrol", "formation", "external")
+    for name in ("deliveries", "survey", "explore", "patrol", "formation", "external", "learning")
 ]
-PAGES = [*TUTORIALS, *JOBS, ROOT / "docs" / "how-to" / "learning.md"]  # test/run/api runs the Python tutorial
+PAGES = [*TUTORIALS, *JOBS]  # test/run/api runs the Python tutorial
 MANUAL = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 FILE = re.compile(r"# (\S+\.\w+)\n")

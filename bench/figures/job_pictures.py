@@ -7,6 +7,7 @@ Each picture stores the blocks that it was made from, so that a test notices whe
 from __future__ import annotations
 
 import argparse
+import contextlib
 import io
 import os
 import re
@@ -21,7 +22,7 @@ from PIL.PngImagePlugin import PngInfo
 from swarm_consensus.evaluation.report import map_png, read_run
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = ("deliveries", "survey", "explore", "patrol", "formation", "external")
+PAGES = ("deliveries", "survey", "explore", "patrol", "formation", "external", "learning")
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 COLOURS = 128
 GAP = 24  # pixels
@@ -56,7 +57,7 @@ def beside(paths: Image.Image, discovered: Image.Image) -> Image.Image:
 def draw(page: str) -> Path:
     """Write the picture of a page, and return its path."""
     blocks = BLOCK.findall((ROOT / "docs" / "how-to" / f"{page}.md").read_text(encoding="utf-8").split("\n## ")[0])
-    with tempfile.TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):  # a behaviour's module is there
         results = run(blocks, Path(folder))
         scenario, verdict, series = read_run(results)
         if not verdict.held:

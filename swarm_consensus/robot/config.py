@@ -65,6 +65,11 @@ class AgentConfig(SafetyConfig):
     apart: float = 0.0  # s for which it may work out of radio range, in a territory
 
     @property
+    def dims(self) -> int:
+        """Dimensions that the robot moves in."""
+        return self.vehicle.dims
+
+    @property
     def readings(self) -> int:
         """Number of sensor values in each tick input."""
         return sum([system.readings for system in self.systems])

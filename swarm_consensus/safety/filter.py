@@ -105,8 +105,8 @@ class SafetyFilter:
         self._altitude: tuple[float, float] = config.altitude
         self._headroom: float = vehicle.headroom
         silence = vehicle.silence  # s, for which the vehicle keeps its last command if the node dies
-        self._ahead = config.period + silence  # s, for which each velocity must be safe
-        self._gain = min(config.gain, 1.0 / self._ahead) if silence else config.gain
+        self._ahead: float = config.period + silence  # s, for which each velocity must be safe
+        self._gain: float = min(config.gain, 1.0 / self._ahead) if silence else config.gain
         self._horizon = self._speed / self._gain  # m, slack beyond which a constraint cannot be active
         self.outline: FreeOutline | None = None  # the space that scanners have shown to be free
         margin = self.margin
@@ -133,8 +133,8 @@ class SafetyFilter:
         if position is None or self._extra_error:  # a vehicle that has exceeded its largest bound keeps no smaller one
             self.margin.observe(math.inf)
             return
-        (x, y, _), (u, v, _) = position, setpoint if tail is None else tail
-        self.margin.observe(off_by((x, y, 0.0), (u, v, 0.0), (setpoint[0], setpoint[1], 0.0)))
+        u, v, _ = setpoint if tail is None else tail
+        self.margin.observe(off_by((position[0], position[1], 0.0), (u, v, 0.0), (setpoint[0], setpoint[1], 0.0)))
 
     def off_walls(self, velocity: Vector) -> Vector:
         """Turn a preferred velocity, m/s, away from walls that would slow the robot down. Call it after `limits`."""

@@ -80,7 +80,7 @@ class Lease:
         # ticks, by robot index; this robot's own are FOR_EVER
         self.last: vec[i64] = vec[i64]([NEVER] * count)  # of its last sign of life
         self.granted: vec[i64] = vec[i64]([0] * count)  # that it has granted this robot
-        self._direct: vec[i64] = vec[i64]([NEVER] * count)  # of the newest frame that it sent itself
+        self.direct: vec[i64] = vec[i64]([NEVER] * count)  # of the newest frame that it sent itself
         self._reported: vec[i64] = vec[i64]([NEVER] * count)  # at or after which it made its newest report
         self.last[self._own] = self._reported[self._own] = FOR_EVER
         self._reports = [0] * count  # those reports
@@ -94,7 +94,7 @@ class Lease:
 
     def grow(self) -> None:
         self.last, self._reported = append(self.last, NEVER), append(self._reported, NEVER)
-        self.granted, self._direct = append(self.granted, NEVER), append(self._direct, NEVER)
+        self.granted, self.direct = append(self.granted, NEVER), append(self.direct, NEVER)
         self._reports = [_UNKNOWN] * len(self.last)  # they say nothing of the new robot
 
     def hear(self, frame: DecodedFrame) -> None:
@@ -105,7 +105,7 @@ class Lease:
                 echo = remark.meaning = remark.meaning or Echo(remark.words)  # once for all receivers in this process
                 break
         self._echo, sender = echo if echo.count == len(self.last) else _NO_ECHO, frame.sender
-        self._direct[sender], self._newest = max(self._direct[sender], frame.tick), max(self._newest, frame.tick)
+        self.direct[sender], self._newest = max(self.direct[sender], frame.tick), max(self._newest, frame.tick)
         if echo.heard >> self._own & 1:
             self.granted[sender] = max(self.granted[sender], frame.tick - echo.age)
         for robot, age in echo.silent:
@@ -143,7 +143,7 @@ class Lease:
 
     def is_direct(self, robot: i64, tick: i64) -> bool:
         """Return whether a robot is not lost, and was last received without a relay, so that its echo can arrive."""
-        direct = self._direct[robot]
+        direct = self.direct[robot]
         return direct != NEVER and direct >= max(self.last[robot] - self._epoch, tick - self._length)
 
     def witnesses(self, robot: int, since: i64) -> int:

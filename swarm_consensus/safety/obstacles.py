@@ -6,6 +6,7 @@ guarantees the clearance from one prism, so one constraint per nearby prism is s
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import lru_cache
@@ -21,7 +22,7 @@ from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.walls import WallPiece, keep_clear
 
-_NEIGHBOURHOOD: Final = 1.0  # m, extra radius of a spatial query, so that its result can be reused
+_NEIGHBOURHOOD: Final = 1.0  # m, extra radius of a spatial query; it covers the rounding of its centre
 _RIM: Final = 1.0  # m, thickness of the wall that represents the geofence; more than a robot moves in a tick
 _ON_FENCE: Final = 1e-6  # m; from nearer, the direction away from the fence is not defined
 
@@ -68,15 +69,18 @@ def _decomposed(outlines: tuple[bytes, ...]) -> Decomposition:
     return Decomposition(polygons[1:], polygons[0])
 
 
+@lru_cache(maxsize=16384)
+def _pieces_near(site: Decomposition, cell: tuple[int, int, int]) -> list[int]:
+    return sorted(site.tree.query(shapely.Point(cell[:2]), predicate="dwithin", distance=cell[2]).tolist())
+
+
 class Enclosure:
     """Tells on which side of a fence, (m, 2) m, a segment is. An empty fence encloses everything."""
 
     def __init__(self, fence: Array) -> None:
         self._inside = Polygon(fence) if len(fence) else None
-        self._holds, self._around = (
-            True,
-            0.0 if len(fence) else np.inf,
-        )  # the last answer, and its radius of validity, m
+        self._holds = True  # the last answer
+        self._around: float = 0.0 if len(fence) else np.inf  # m, its radius of validity
         self._ends = (0.0, 0.0, 0.0, 0.0)  # m, of the segment that it was for
 
     def holds(self, x: float, y: float, u: float, v: float) -> bool:
@@ -139,9 +143,9 @@ class FreeSpace:
         """Cache the pieces that may be within `radius`, in file order, unless the last query still covers them."""
         at_x, at_y, queried = self._query
         if norm(x - at_x, y - at_y) + radius > queried:
-            self._query = (x, y, radius + _NEIGHBOURHOOD)
-            found = self._map.tree.query(shapely.Point(x, y), predicate="dwithin", distance=self._query[2])
-            pieces = [self._piece(index) for index in sorted(found.tolist())]
+            cell = (round(x), round(y), math.ceil(radius + _NEIGHBOURHOOD))  # whole metres, so that results are shared
+            self._query = (float(cell[0]), float(cell[1]), float(cell[2]))
+            pieces = [self._piece(index) for index in _pieces_near(self._map, cell)]
             self._near = [piece for piece in pieces if self._is_fenced or piece.limit.kind != "fence"]
 
     def _piece(self, index: int) -> WallPiece:

@@ -29,8 +29,8 @@ def pursue(tail: Vector, setpoint: Vector, lag: float, braking: float, period: f
     `tail` is m at the start of the period and `setpoint` is r at its end, m. `lag` is tau, s, and `braking`
     is a, m/s^2.
     """
-    (x, y, z), (u, v, w) = tail, setpoint
-    u, v, w = u - x, v - y, w - z
+    x, y, z = tail
+    u, v, w = setpoint[0] - x, setpoint[1] - y, setpoint[2] - z
     left = math.sqrt(u * u + v * v + w * w)
     if left <= _NEAR:
         return setpoint

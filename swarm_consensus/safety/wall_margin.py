@@ -28,10 +28,10 @@ class WallMargin:
         self._most: float = model.tracking
         self._slowest: float = model.creep_speed
         self._fastest: float = model.speed
-        self._decay = math.exp(-period / model.settling)
+        self._decay: float = math.exp(-period / model.settling)
         self._error = math.inf  # m, measured
         # m of spare distance within which walls matter
-        self.span = (self._most - self._least) / SPENT + (_MARGIN if model.localisation[0] else _WIDE_MARGIN)
+        self.span: float = (self._most - self._least) / SPENT + (_MARGIN if model.localisation[0] else _WIDE_MARGIN)
         self.widest: float = model.reach - self._least  # m, largest `extra`
         self.bound = self._least  # m, the tracking error bound that the controller keeps in this tick
         self.speed = self._slowest  # m/s, up to which it holds

@@ -58,7 +58,8 @@ class WallPiece:
         .. math:: -n \cdot v \le \gamma \max(0, n \cdot (r - c) - S)
         """
         distance = _size(self.offset)
-        (x, y, z), (u, v, w) = self.offset, self._foot
+        x, y, z = self.offset
+        u, v, w = self._foot
         if distance < _TOUCHING:
             into.add(0.0, 0.0, 0.0, 1.0, 0.0, self.limit)  # inside the piece: stop
             return

@@ -1,4 +1,4 @@
-"""Reinforcement learning: a PettingZoo environment, and the behaviour that runs its policies on a robot.
+"""Reinforcement learning: two environments, and the behaviour that runs their policies on a robot.
 
-Only `environment` imports PettingZoo and Gymnasium, so a robot needs neither.
+Only `environment` and `vector` import PettingZoo and Gymnasium, so a robot needs neither.
 """

@@ -1,16 +1,19 @@
-"""Creates the environment. This module can be imported without the extra ``rl``."""
+"""Creates the environments. This module can be imported without the extra ``rl``."""
 
 from __future__ import annotations
 
+from importlib.util import find_spec
 from typing import TYPE_CHECKING
 
 from swarm_consensus.errors import InputError, SwarmError
+from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.rl.policy import NEIGHBOURS, RAYS
 from swarm_consensus.run.rl.reward import Reward, default_reward
 
 if TYPE_CHECKING:
     from swarm_consensus.run.rl.environment import SwarmEnv
+    from swarm_consensus.run.rl.vector import SwarmVectorEnv
 
 
 def parallel_env(
@@ -51,15 +54,49 @@ def parallel_env(
     SwarmError
         If PettingZoo or Gymnasium is not installed.
     """
-    try:
-        from swarm_consensus.run.rl.environment import SwarmEnv  # noqa: PLC0415 - an extra
-    except ModuleNotFoundError as error:
-        if error.name not in ("pettingzoo", "gymnasium"):
-            raise
-        raise SwarmError(f"parallel_env needs {error.name}: pip install '.[rl]' in the source checkout") from None
+    _check("parallel_env", reward, "pettingzoo", "gymnasium")
+    from swarm_consensus.run.rl.environment import SwarmEnv  # noqa: PLC0415 - an extra
+
     if not isinstance(shield, bool):
         raise InputError([f"shield is {shield!r}, must be True or False"])
-    if not callable(reward):
-        raise InputError([f"reward is {reward!r}, must be a function from a Transition to the robots' rewards"])
     options = Options(world, physics=physics, robots=robots, duration=duration, vehicle=vehicle)
     return SwarmEnv(options, shield, reward, (neighbours, rays, beams))
+
+
+def vector_env(
+    world: WorldSource,
+    worlds: int = 256,
+    *,
+    reward: Reward = default_reward,
+    neighbours: int = NEIGHBOURS,
+    rays: int = RAYS,
+    robots: int | None = None,
+    duration: float | None = None,
+    vehicle: str | None = None,
+) -> SwarmVectorEnv:
+    """Return a Gymnasium vector environment that steps `worlds` copies of a world as arrays.
+
+    Observations, actions and the other arguments are those of `parallel_env`; `reward` returns an array (worlds,
+    agents). Each robot has a real robot's safety filter, links and tracking controller, and receives the others' states
+    with the world's delay and packet loss. Sensor errors, scanners, faults and systems are left out, and a warning
+    names the keys of the world that are ignored. After the world's duration, all episodes are truncated and restart.
+
+    Examples
+    --------
+    >>> envs = vector_env("swap", worlds=2)
+    >>> observations, infos = envs.reset(seed=0)
+    >>> envs.step(envs.action_space.sample())[1].shape
+    (2, 4)
+    """
+    _check("vector_env", reward, "gymnasium")
+    from swarm_consensus.run.rl.vector import SwarmVectorEnv  # noqa: PLC0415 - an extra
+
+    scenario = resolve(Options(world, robots=robots, duration=duration, vehicle=vehicle))
+    return SwarmVectorEnv(scenario, worlds, reward, neighbours, rays)
+
+
+def _check(function: str, reward: Reward, *packages: str) -> None:
+    if missing := [name for name in packages if find_spec(name) is None]:
+        raise SwarmError(f"{function} needs {missing[0]}: pip install '.[rl]' in the source checkout")
+    if not callable(reward):
+        raise InputError([f"reward is {reward!r}, must be a function from a Transition to the robots' rewards"])

@@ -18,7 +18,10 @@ LOST_LINK_COST = 10.0  # per second
 
 @dataclass(frozen=True, slots=True)
 class Transition:
-    """The ground truth of one step. Rows are the n robots in the order of ``possible_agents``."""
+    """The ground truth of one step. Rows are the n robots in the order of ``possible_agents``.
+
+    In `vector_env`, every array has a further first axis, for the worlds.
+    """
 
     period: float  # s
     previous: Array  # (n, 3) m, positions before the step

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import runpy
 import subprocess
 import sys
@@ -22,7 +21,6 @@ from swarm_consensus.run.rl.policy import split
 
 pettingzoo_tests = pytest.importorskip("pettingzoo.test")
 
-EXAMPLES = Path(__file__).parents[3] / "examples"
 EAST, WEST, NORTH, STILL = [1, 0, 0], [-1, 0, 0], [0, 1, 0], [0, 0, 0]
 WALL = {"polygon_m": [[3, -1], [4, -1], [4, 1], [3, 1]], "height_m": 3}
 FAULTS = [{"robot": "a", "crash_s": 1, "restart_s": 2}, {"robot": "b", "crash_s": 3}]
@@ -252,21 +250,3 @@ def test_swarm_run_without_pettingzoo_gives_the_trajectory_of_the_environment(tm
         assert np.array_equal(series["path"], np.array(path, dtype=series["path"].dtype))
     assert np.linalg.norm(path[-1] - path[0], axis=1).min() > 1.0
     assert total(results, "a", "intervention") > 0
-
-
-@pytest.mark.slow
-def test_the_example_learns(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.syspath_prepend(str(EXAMPLES))
-    learn = runpy.run_path(str(EXAMPLES / "learn.py"))
-    env, straight = sc.parallel_env(learn["WORLD"]), np.array([1.0, 0, 0, 0, 0, 0])
-    learned = learn["train"](generations=2, population=8)
-    assert learn["score"](env, learned, seed=99) > max(learn["score"](env, straight, seed=99), 0.0) + 1.0
-
-
-@pytest.mark.slow
-def test_the_code_of_the_manual_runs() -> None:
-    page = (EXAMPLES.parent / "docs" / "how-to" / "learning.md").read_text()
-    names: dict[str, Any] = {}
-    exec("\n".join(re.findall(r"```python\n(.*?)```", page, re.DOTALL)), names)
-    assert all(names["truncated"].values())
-    assert sum(names["rewards"].values()) != 0.0
