@@ -51,68 +51,91 @@ plugins:
             show_signature_annotations: true
             show_source: false
 
+# Released addresses, which docs/hooks.py turns into redirects.
+not_in_nav: |
+  /agreement.md
+  /averaging.md
+  /cluster.md
+  /design.md
+  /flight-tests.md
+  /frames.md
+  /graphs.md
+  /optimization.md
+  /traffic.md
+  /trust.md
+  /tutorials/radio.md
+
 nav:
   - Home: index.md
-  - Tutorials:
+  - Start:
+      - installation.md
       - tutorials/first-run.md
       - tutorials/your-world.md
-      - tutorials/your-behaviour.md
-      - tutorials/python.md
       - tutorials/your-robot.md
-      - tutorials/nav2.md
-      - tutorials/radio.md
-      - tutorials/gazebo.md
-  - How-to:
-      - fleet.md
-      - network.md
+      - guarantees.md
+  - Jobs:
       - how-to/deliveries.md
       - how-to/survey.md
-      - how-to/scanner.md
       - how-to/explore.md
-      - how-to/apart.md
-      - how-to/relays.md
+      - how-to/patrol.md
+      - how-to/formation.md
       - how-to/external.md
+      - tutorials/nav2.md
       - how-to/learning.md
-      - how-to/docks.md
-      - how-to/jobs.md
-      - how-to/operators.md
-      - how-to/member.md
-      - flying.md
-      - autopilots.md
-      - crazyflie.md
-      - bases.md
-      - calibration.md
-      - console.md
-      - how-to/flight-recorder.md
-      - behaviours.md
-  - Explanation:
-      - concepts.md
-      - design.md
-      - specification/guarantees.md
-      - specification/vehicles.md
-      - specification/tasks.md
-      - specification/traffic.md
-      - specification/airtime.md
-      - specification/averaging.md
-      - specification/graphs.md
-      - specification/optimization.md
-      - benchmarks.md
-      - specification/flight-tests.md
-  - Reference:
-      - installation.md
+  - Sites and robots:
       - worlds.md
       - maps.md
       - vehicles.md
+      - calibration.md
+      - bases.md
+      - how-to/scanner.md
+      - flying.md
+      - autopilots.md
+      - crazyflie.md
+  - Operation:
       - ros.md
+      - fleet.md
+      - network.md
+      - console.md
+      - how-to/operators.md
+      - how-to/docks.md
+      - how-to/apart.md
+      - how-to/relays.md
+      - how-to/flight-recorder.md
+  - Simulation:
+      - report.md
+      - tutorials/python.md
+      - tutorials/gazebo.md
+  - Extension:
+      - tutorials/your-behaviour.md
+      - behaviours.md
+      - how-to/jobs.md
+      - how-to/member.md
+  - Reference:
+      - concepts.md
+      - benchmarks.md
       - command-line.md
       - python.md
-      - report.md
       - glossary.md
-  - Protocols:
-      - specification/ros-interface.md
+  - Specification:
+      - specification/index.md
+      - specification/guarantees.md
+      - specification/design.md
+      - specification/vehicles.md
       - specification/keys.md
+      - specification/maps.md
       - specification/verdict.md
+      - specification/ros-interface.md
+      - specification/external-inputs.md
       - specification/plugins.md
       - specification/frames.md
+      - specification/airtime.md
       - specification/agreement.md
       - specification/trust.md
+      - specification/tasks.md
+      - specification/traffic.md
+      - specification/autopilots.md
+      - specification/flight-tests.md
+      - specification/averaging.md
+      - specification/graphs.md
+      - specification/optimization.md

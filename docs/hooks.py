@@ -1,4 +1,4 @@
-"""MkDocs hooks: generate the command-line reference and the list of benchmarks, and make the site work from ``file://``."""
+"""MkDocs hooks: generate reference pages and redirects, and make the site work from ``file://``."""
 
 from __future__ import annotations
 
@@ -20,6 +20,8 @@ WORKER_SHIM = """if (location.protocol === "file:") {
   window.Worker = class extends Worker { constructor() { super(url); } };
 }
 """
+MOVED = re.compile(r"Moved to \[.*\]\(([^)#]*)\.md(#.*)?\)\.\s*")
+REDIRECT = '<script>location.replace("{0}.html" + ("{1}" || location.hash))</script>'
 OUTSIDE_LINK = re.compile(r"\[([^]]*)\]\(((?:\.\./)+)[^)]*\)")
 
 
@@ -70,6 +72,9 @@ def benchmark_rows() -> Iterator[str]:
 
 def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
     """Expand the directives, and reduce links to files outside docs/, which the site lacks, to their text."""
+    if moved := MOVED.fullmatch(markdown):
+        page.meta["search"] = {"exclude": True}
+        return f"{markdown}\n{REDIRECT.format(moved[1], moved[2] or '')}\n"
     depth = page.file.src_uri.count("/")
     markdown = OUTSIDE_LINK.sub(lambda link: link[1] if link[2].count("/") > depth else link[0], markdown)
     markdown = markdown.replace("|\n#", "|\n\n#")  # a heading ends a table, as on GitHub

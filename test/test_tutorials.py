@@ -29,7 +29,7 @@ JOBS = [
     ROOT / "docs" / "how-to" / f"{name}.md"
     for name in ("deliveries", "survey", "explore", "patrol", "formation", "external", "learning")
 ]
-PAGES = [*TUTORIALS, *JOBS]  # test/run/api runs the Python tutorial
+PAGES = [ROOT / "README.md", *TUTORIALS, *JOBS]  # test/run/api runs the Python tutorial
 MANUAL = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 FILE = re.compile(r"# (\S+\.\w+)\n")
@@ -192,3 +192,27 @@ def test_the_site_hook_removes_only_links_that_leave_the_manual() -> None:
     hook = runpy.run_path(str(ROOT / "docs" / "hooks.py"))["on_page_markdown"]
     page = SimpleNamespace(file=SimpleNamespace(src_uri="tutorials/radio.md"))
     assert hook("[a](../worlds.md) [b](../../worlds/swap.yaml)", page) == "[a](../worlds.md) b"
+
+
+RELEASED = """
+agreement autopilots averaging bases behaviours benchmarks calibration cluster command-line concepts console crazyflie
+design fleet flight-tests flying frames glossary graphs guarantees how-to/docks how-to/explore how-to/external
+how-to/flight-recorder how-to/jobs how-to/learning how-to/member how-to/operators how-to/scanner index maps optimization
+python report ros traffic trust tutorials/first-run tutorials/gazebo tutorials/nav2 tutorials/python tutorials/radio
+tutorials/your-behaviour tutorials/your-robot tutorials/your-world vehicles worlds
+"""
+
+
+def test_every_released_page_remains_or_redirects_to_a_page_that_does() -> None:
+    hook = runpy.run_path(str(ROOT / "docs" / "hooks.py"))["on_page_markdown"]
+    for name in RELEASED.split():
+        path = ROOT / "docs" / f"{name}.md"
+        text = hook(path.read_text("utf-8"), SimpleNamespace(file=SimpleNamespace(src_uri=f"{name}.md"), meta={}))
+        if redirect := re.search(r'location.replace\("(.*).html"', text):
+            text = (path.parent / f"{redirect[1]}.md").read_text("utf-8")
+        assert text.startswith("# "), name
+
+
+def test_the_manual_has_at_most_30000_words() -> None:
+    pages = [page for page in MANUAL if page.parent.name != "specification"]
+    assert sum(len(page.read_text(encoding="utf-8").split()) for page in pages) <= 30_000

@@ -1,4 +1,4 @@
-"""The animation in the README: the world `corridor`, seed 0, in PyBullet. Writes docs/images/corridor.gif."""
+"""The animation in docs/concepts.md: the world `corridor`, seed 0, in PyBullet. Writes docs/images/corridor.gif."""
 
 from __future__ import annotations
 

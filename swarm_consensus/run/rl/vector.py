@@ -7,7 +7,6 @@ import reprlib
 import warnings
 from collections.abc import Sequence
 from dataclasses import replace
-from numbers import Integral
 from typing import Any
 
 import numpy as np
@@ -29,13 +28,14 @@ from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place, require_starts, start_links
 
 MOST_AGENTS = 50_000  # in all worlds
+_WHOLE = (int, np.integer)
 # Keys that the environment models, or that do not affect motion.
 _MODELLED = "description altitude_m origin floor_plan included_map obstacles vehicles mission control expect"
 _MODELLED_RADIO = "walls wall_loss_db loss delay_s header_bytes"
 _MODELLED_ROBOT = "name group count position_m spawn heading_rad speed_m_s"
 
 
-class SwarmVectorEnv(VectorEnv[Any, Any, Any]):
+class SwarmVectorEnv(VectorEnv):  # type: ignore[misc]
     """Copies of one world. Arrays have the worlds on their first axis, and the `agents` on their second."""
 
     metadata = {"autoreset_mode": AutoresetMode.SAME_STEP}
@@ -45,7 +45,7 @@ class SwarmVectorEnv(VectorEnv[Any, Any, Any]):
         self._scenario, self._reward, self._counts = scenario, reward, (neighbours, rays)
         configs = _configs(scenario)
         count, size = len(configs), observation_size(neighbours, rays)
-        if not isinstance(worlds, Integral) or not 1 <= worlds <= MOST_AGENTS // count:
+        if not isinstance(worlds, _WHOLE) or not 1 <= worlds <= MOST_AGENTS // count:
             most = f"from 1 to {MOST_AGENTS // count}, which makes {MOST_AGENTS:,} agents"
             raise InputError([f"worlds is {worlds!r}, must be a whole number {most}"])
         if unmodelled := ", ".join(_unmodelled(scenario)):
@@ -53,12 +53,14 @@ class SwarmVectorEnv(VectorEnv[Any, Any, Any]):
             warnings.warn(text, stacklevel=3)
         self.num_envs: int = int(worlds)
         self.agents: list[str] = list(configs[-1].names)
-        self.episode_steps = max(round(scenario.duration_s * scenario.control.rate_hz), 1)
+        self.episode_steps: int = max(round(scenario.duration_s * scenario.control.rate_hz), 1)
         self.single_observation_space = Box(-np.inf, np.inf, (count, size), np.float32)
         self.single_action_space = Box(-1.0, 1.0, (count, 3), np.float32)
         self.observation_space = batch_space(self.single_observation_space, self.num_envs)
         self.action_space = batch_space(self.single_action_space, self.num_envs)
-        self._goals = np.array([[math.nan] * 3 if each.task.goal is None else each.task.goal for each in configs])
+        self._goals: Array = np.array(
+            [[math.nan] * 3 if each.task.goal is None else each.task.goal for each in configs]
+        )
         self._generators: list[np.random.Generator] = []  # of each world's later seeds
         self.seeds: list[int] = []  # of the running episodes
         self._actions: list[NDArray[np.float32]] = []  # of the running episodes, from which a copy replays them
@@ -73,9 +75,9 @@ class SwarmVectorEnv(VectorEnv[Any, Any, Any]):
             self._generators = self._generators or np.random.default_rng().spawn(self.num_envs)
             self.seeds = [int(generator.integers(2**63)) for generator in self._generators]
         else:
-            seeds = [seed + world for world in range(self.num_envs)] if isinstance(seed, Integral) else seed
+            seeds = [seed + world for world in range(self.num_envs)] if isinstance(seed, _WHOLE) else seed
             is_listed = isinstance(seeds, Sequence | np.ndarray) and len(seeds) == self.num_envs
-            if not is_listed or not all(isinstance(each, Integral) and each >= 0 for each in seeds):
+            if not is_listed or not all(isinstance(each, _WHOLE) and each >= 0 for each in seeds):
                 must = f"must be a whole number of at least 0, or a list of {self.num_envs} such numbers"
                 raise InputError([f"seed is {reprlib.repr(seed)}, {must}"])
             self.seeds = [int(each) for each in seeds]
@@ -114,7 +116,7 @@ class SwarmVectorEnv(VectorEnv[Any, Any, Any]):
         return vars(self) | {"_worlds": [], "_buffers": None}  # compiled objects cannot be copied
 
     def __setstate__(self, state: dict[str, Any]) -> None:
-        vars(self).update(state)
+        self.__dict__.update(state)
         self._start()
         for actions in state["_actions"]:
             self._advance(actions)
