@@ -175,3 +175,17 @@ def test_an_order_for_one_robot_moves_no_robot_that_waits(behaviour: str, stays:
         state = sim.step()
     assert state.positions[0, 0] < -7.0
     assert (abs(state.positions[1, 0] - 3.0) < 0.1) == stays
+
+
+def test_starts_that_earlier_releases_accepted_keep_their_margins_with_a_warning() -> None:
+    def opened(apart: float) -> Any:
+        robots = [{"name": name, "vehicle": "v", "position_m": [x, 0, 10]} for name, x in (("a", 0), ("b", apart))]
+        site = {"file_version": 1, "name": "w", "bounds_m": [[-50, -50], [50, 50]], "altitude_m": [1, 20]}
+        rest = {"radio": {"range_m": 99}, "vehicles": {"v": DRONE}, "robots": robots, "duration_s": 1}
+        return parse_values(site | rest | {"control": {"margin_m": 0.2}})
+
+    # The separation is 2.2 m with the preset's tracking error bound, and 3.2 m with the derived one.
+    assert not list(speed_warnings(opened(3.5)))
+    assert "add 'tracking_m: 1'" in next(speed_warnings(opened(2.5)))
+    with pytest.raises(sc.InputError, match=r"3\.2"):
+        opened(2.0)

@@ -110,13 +110,19 @@ def examine(
     if len(problems) > PROBLEMS:
         raise InputError(_located(problems, source, node))
     scenario = valid_part(metres.content) if problems else msgspec.convert(metres.content, Scenario)
-    if earlier and not problems:
-        kept = {name: replace(each, like=each.like or CAUTIOUS[each.kind]) for name, each in scenario.vehicles.items()}
-        scenario = replace(scenario, vehicles=kept)
+    cautious = scenario if problems else _with_cautious_presets(scenario)
+    scenario = cautious if earlier else scenario
     for path in (*unread, *metres.unread):
         scenario = without(scenario, path_of(path))
     found, formed = staged(scenario)
+    if found and not (problems or metres.unread) and cautious != scenario and not staged(cautious)[0]:
+        return cautious, []  # a file that earlier releases accepted still opens, and `speed_warnings` names the risk
     return formed, _located([*problems, *map(metres.worded, found)], source, node)
+
+
+def _with_cautious_presets(scenario: Scenario) -> Scenario:
+    vehicles = {name: replace(each, like=each.like or CAUTIOUS[each.kind]) for name, each in scenario.vehicles.items()}
+    return replace(scenario, vehicles=vehicles)
 
 
 def _located(problems: list[str], source: str, node: yaml.Node | None) -> list[str]:
