@@ -197,8 +197,12 @@ def judge(
     breaches = tuple(
         breach for each in monitor.judges if isinstance(each, AssumptionJudge) for breach in each.breaches()
     )
-    if breaches and not all(each.held or each.open for each in found):
-        notes = (f"the first assumption that broke is {breaches[0]}", *notes)
+    if not all(each.held or each.open for each in found):
+        last = zip(monitor.names, monitor.status, strict=True)
+        stopped = [f"{name} ({status.text})" for name, status in last if status and status.is_stopped]
+        listed = f"stopped at the end: {', '.join(stopped[:3])}" + f" and {len(stopped) - 3} more" * (len(stopped) > 3)
+        causes = [f"the first assumption that broke is {breach}" for breach in breaches[:1]]
+        notes = (*causes, *notes, *[listed] * bool(stopped and complete))
     return Verdict(
         scenario=scenario.name,
         seed=seed,

@@ -222,7 +222,7 @@ class NoticeSpec(Strict, frozen=True):
 
 
 class Gust(Strict, frozen=True):
-    """A gust that accelerates all multirotors, before their autopilots compensate it."""
+    """A gust that accelerates all multirotors with inertia, before their autopilots compensate it."""
 
     from_s: NotNegative  # start time
     until_s: Positive  # end time

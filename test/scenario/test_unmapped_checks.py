@@ -9,6 +9,7 @@ import numpy as np
 import pytest
 from open_site import box, parsed, site
 
+from swarm_consensus import Simulation
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.weaker import weaker
 from swarm_consensus.scenario.checks.progress import progress_warnings
@@ -146,3 +147,28 @@ def test_another_vehicle_keeps_the_scanner_and_people_keep_their_size_and_speed(
     assert size > 1
     assert (walker.radius_m, walker.path_m[1], np.diff(walker.times_s)) == (0.2, [2 * size] * 2, [size])
     assert walker.times_s[0] == scenario.obstacles[0].from_s == refit.pace
+
+
+def hall(scanner: dict[str, Any], *more: dict[str, Any]) -> dict[str, Any]:
+    """A wall along the west side is the only thing to see, and the east side is 9 m from it."""
+    return site(scanner, bounds_m=[[-2, -2], [8, 2]], obstacles=[box(-2, -2, -1, 2), *more], duration_s=8)
+
+
+@pytest.mark.parametrize(
+    ("world", "warns"),
+    [
+        (hall({"like": "lds_01"}), True),  # 3.5 m
+        (hall({"range_m": 3.5, "no_return": "zero"}), True),
+        (hall({"like": "rplidar_a1"}), False),  # 12 m
+        (hall({"range_m": 3.5}), False),  # +inf shows that it is alive
+        (hall({"like": "lds_01"}, box(2.4, -2, 8, 2, keep_out=True)) | {"mission": {"behaviour": "wait"}}, False),
+    ],
+)
+def test_open_space_that_a_scanner_cannot_tell_from_being_covered_is_a_warning(world, warns) -> None:
+    assert ("covered scanner" in " ".join(progress_warnings(parsed(world), "w"))) == warns
+
+
+@pytest.mark.slow
+def test_a_failed_verdict_says_why_a_robot_has_stopped_in_open_space() -> None:
+    verdict = Simulation(hall({"like": "lds_01"}) | {"expect": {"arrived_within_m": 0.5}}).run()
+    assert re.search(r"stopped at the end: a \(.*has something within its range", str(verdict))

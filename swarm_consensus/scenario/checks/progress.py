@@ -31,6 +31,7 @@ from swarm_consensus.scenario.checks.paths import (
     start_of,
     start_regions,
 )
+from swarm_consensus.scenario.checks.scanners import open_space_warnings
 from swarm_consensus.scenario.checks.vehicles import speed_warnings
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.models import model_of
@@ -237,7 +238,7 @@ def progress_warnings(scenario: Scenario, source: str, simulated: bool = False) 
     if simulated and not scenario.armed and not any(command.order == "arm" for command in scenario.commands):
         stopped.append(Standstill("armed is false and commands has no arm order: no robot moves until you arm it"))
     found = chain([each.sentence for each in stopped], link_warnings(scenario), target_warnings(scenario))
-    warnings = [*islice(chain(found, speed_warnings(scenario)), PROBLEMS + 1)]
+    warnings = [*islice(chain(found, speed_warnings(scenario), open_space_warnings(scenario)), PROBLEMS + 1)]
     if len(warnings) > PROBLEMS:
         warnings[-1] = f"there are more warnings than the limit of {PROBLEMS} listed"
     return [f"{source}: {warning}" for warning in warnings]

@@ -8,7 +8,10 @@ from collections.abc import Iterator
 import numpy as np
 import shapely
 
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.behaviours.common.partition import free_samples
 from swarm_consensus.robot.presets import SCANNERS
+from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.sensing.scan import masked_beams
 from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
 from swarm_consensus.scenario import Robot, Scanner, Scenario
@@ -17,9 +20,10 @@ from swarm_consensus.scenario.checks.robots import LIKELY
 from swarm_consensus.scenario.checks.vehicles import rounded_down, rounded_up
 from swarm_consensus.scenario.models import blank_scan, model_of, pace_of, scanners_of
 from swarm_consensus.scenario.partly import sure
-from swarm_consensus.scenario.placement import start_gap
+from swarm_consensus.scenario.placement import prisms, solids, start_gap
 
 MOST_SCANNERS = 8
+_SAMPLES = 4000  # of the free space
 _STRIDE = 0.1  # m of free space beyond its clearance, without which a vehicle hardly moves
 
 
@@ -97,6 +101,26 @@ def _reach_problems(path: str, scanner: ScannerModel, needed: float) -> Iterator
             f"{rounded_up(needed / (1.0 - slit) + scanner.error):g}: less error_m, only {free:.2f} m count as free, "
             f"{why}"
         )
+
+
+def open_space_warnings(scenario: Scenario) -> Iterator[str]:
+    """Warn of places where a rover's scanner gets no return, if its driver then publishes what a dead one does."""
+    for name in dict.fromkeys(entry.vehicle for entry in scenario.robots):
+        for path, _, scanner in _scanners(scenario, name) if model_of(scenario, name).dims == 2 else ():
+            is_ambiguous = scanner.like != "hokuyo_ust" and (scanner.like or scanner.no_return != "inf")
+            for x, y in _open_places(scenario, scanner.range)[:1] if is_ambiguous else ():
+                yield (
+                    f"{path} reaches {scanner.range:g} m, and no obstacle is that near [{x:.1f}, {y:.1f}]: a robot "
+                    "there cannot tell open space from a covered scanner, so it stops until something comes into "
+                    "range; use a scanner with more range, or put a keep_out obstacle there"
+                )
+
+
+def _open_places(scenario: Scenario, reach: float) -> Array:
+    """Return sampled free points that are farther than `reach`, m, from every solid obstacle, (k, 2) m."""
+    points = free_samples(fence_corners(scenario.bounds_m), prisms(scenario), 0.0, _SAMPLES)
+    walls = shapely.STRtree([shapely.Polygon(wall.polygon) for wall in solids(scenario)])
+    return np.delete(points, walls.query_nearest(shapely.points(points), max_distance=reach)[0], axis=0)
 
 
 def scanner_notes(scenario: Scenario) -> Iterator[str]:
