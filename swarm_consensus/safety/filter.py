@@ -107,11 +107,11 @@ class SafetyFilter:
         silence = vehicle.silence  # s, for which the vehicle keeps its last command if the node dies
         self._ahead: float = config.period + silence  # s, for which each velocity must be safe
         self._gain: float = min(config.gain, 1.0 / self._ahead) if silence else config.gain
-        self._horizon = self._speed / self._gain  # m, slack beyond which a constraint cannot be active
+        self.horizon: float = self._speed / self._gain  # m, slack beyond which a constraint cannot be active
         self.outline: FreeOutline | None = None  # the space that scanners have shown to be free
         margin = self.margin
         # m beyond the clearance, within which a wall constrains or slows the robot
-        self.lookout = self._horizon if margin is None else max(margin.span, margin.widest + self._horizon)
+        self.lookout = self.horizon if margin is None else max(margin.span, margin.widest + self.horizon)
         self.perception = Perception(config, self.lookout)
         self._extra_error = 0.0  # m, extra tracking error
         self._error = 0.0  # m, of position error beyond the world file's bound
@@ -164,7 +164,7 @@ class SafetyFilter:
         return into
 
     def _keep_inside(self, into: Constraints, outline: FreeOutline, own: RobotPlace) -> None:
-        outline.measure(own, self.clearance + self._horizon)
+        outline.measure(own, self.clearance + self.horizon)
         outline.keep_clear(into, self.clearance, self._gain)
 
     def limits(self, peers: PeerTable, closed: Sequence[Closed] = (), territories: Any = None) -> Constraints:
@@ -173,9 +173,9 @@ class SafetyFilter:
         self.keep_on_site(into, own)
         step = self._speed * self._ahead
         if territories is not None:
-            territories.keep(into, peers.footprint(self._config.index) + CLEARANCE, self._horizon, step, self._gain)
+            territories.keep(into, peers.footprint(self._config.index) + CLEARANCE, self.horizon, step, self._gain)
         if territories is None or not territories.holds:
-            keep_others(into, peers, self._horizon, step, self._gain)
+            keep_others(into, peers, self.horizon, step, self._gain)
         if peers.walls is not None and peers.links.maintained:
             peers.walls.keep(into, self._gain, _SIGHT)
         if peers.sensed is not None:
@@ -196,9 +196,9 @@ class SafetyFilter:
         if self.margin is not None:
             self._keep_margin(into, own, self.margin)
         else:
-            self._space.keep_clear(into, own, self.clearance, self._horizon, self._gain)
+            self._space.keep_clear(into, own, self.clearance, self.horizon, self._gain)
             if self._ordered is not None:
-                self._ordered.keep_clear(into, own, self.clearance, self._horizon, self._gain)
+                self._ordered.keep_clear(into, own, self.clearance, self.horizon, self._gain)
             if self.outline is not None:
                 self._keep_inside(into, self.outline, own)
 
@@ -207,7 +207,7 @@ class SafetyFilter:
         own = peers.here
         if self._parking is not None and peers.parking_closed:
             clearance = parking_clearance(self._config) + self._extra_error + self._error
-            self._parking.keep_clear(into, own, clearance, self._horizon, self._gain)
+            self._parking.keep_clear(into, own, clearance, self.horizon, self._gain)
         for robot in peers.misplaced:  # it is at its start if its odometry is what is wrong
             home = self._config.roster[robot].home
             if home is not None:
@@ -237,7 +237,7 @@ class SafetyFilter:
             share = min(max(share, 0.0), 1.0)
             x, y = x + (1.0 - share) * u, y + (1.0 - share) * v
         distance = math.sqrt(x * x + y * y)
-        if 0.0 < distance < disc.radius + self._horizon:
+        if 0.0 < distance < disc.radius + self.horizon:
             bound = self._gain * max(distance - disc.radius, 0.0)
             into.add(x / distance, y / distance, 0.0, 0.0, bound, disc.limit)
 
@@ -245,7 +245,7 @@ class SafetyFilter:
         """Keep a multirotor within its altitude band."""
         headroom = self._headroom + self._extra_error
         low, high = z - self._altitude[0] - headroom, self._altitude[1] - headroom - z
-        if into.flies and low < self._horizon:
+        if into.flies and low < self.horizon:
             into.add(0.0, 0.0, -1.0, 0.0, self._gain * max(low, 0.0), _LOWEST)
-        if into.flies and high < self._horizon:
+        if into.flies and high < self.horizon:
             into.add(0.0, 0.0, 1.0, 0.0, self._gain * max(high, 0.0), _HIGHEST)

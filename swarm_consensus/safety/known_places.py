@@ -35,31 +35,31 @@ _FAR: Final = 1e6  # m, position of a robot without a state, so that it constrai
 
 
 class KnownPlaces:
-    """Columns by robot index. Each has `rows` rows, of which the first `count` are in use."""
+    """Columns by robot index. Each has `ROWS` rows, of which the first `count` are in use."""
 
-    def __init__(self, config: SafetyConfig, rows: int = ROWS) -> None:
+    def __init__(self, config: SafetyConfig) -> None:
         peers, own = config.roster, config.index
         self.count: i64 = 0
         self._silent: i64 = math.ceil(peers[own].silence * config.rate)  # ticks of this robot's command timeout
-        self.trails: vec[bool] = vec[bool]([False] * rows)  # whether each body has inertia
+        self.trails: vec[bool] = vec[bool]([False] * ROWS)  # whether each body has inertia
         self.trailing = False  # whether any has
         self.here = RobotPlace(0.0, 0.0, 0.0)
         self.here.trails = peers[own].trails
-        self.ticks: vec[i64] = vec[i64]([NEVER] * rows)  # tick of each state
+        self.ticks: vec[i64] = vec[i64]([NEVER] * ROWS)  # tick of each state
         self.ticks[own] = FOR_EVER  # no relayed state of this robot is newer
-        self.stays: vec[i64] = vec[i64]([0] * rows)  # tick until which each has announced a stop
+        self.stays: vec[i64] = vec[i64]([0] * ROWS)  # tick until which each has announced a stop
         # upper bound on the ticks for which each moved after its state; finite if it is known to have stopped
-        self.travel_ticks: vec[i64] = vec[i64]([FOR_EVER] * rows)
-        self.max_travel: vec[float] = vec[float]([math.inf] * rows)  # m, upper bound on that motion
-        self._steps: vec[float] = vec[float]([0.0] * rows)  # m, longest step per tick
-        self.x: vec[float] = vec[float]([_FAR] * rows)  # m, setpoints
-        self.y: vec[float] = vec[float]([_FAR] * rows)
-        self.z: vec[float] = vec[float]([_FAR] * rows)
+        self.travel_ticks: vec[i64] = vec[i64]([FOR_EVER] * ROWS)
+        self.max_travel: vec[float] = vec[float]([math.inf] * ROWS)  # m, upper bound on that motion
+        self._steps: vec[float] = vec[float]([0.0] * ROWS)  # m, longest step per tick
+        self.x: vec[float] = vec[float]([_FAR] * ROWS)  # m, setpoints
+        self.y: vec[float] = vec[float]([_FAR] * ROWS)
+        self.z: vec[float] = vec[float]([_FAR] * ROWS)
         self.u, self.v, self.w = self.x, self.y, self.z  # m, tails; equal to the setpoints without inertia
-        self.rounding: vec[float] = vec[float]([0.0] * rows)  # m, bound on the error of each state as it was sent
-        self.rho: vec[float] = vec[float]([0.0] * rows)  # m, position uncertainty during this tick
-        self.rho_running: vec[float] = vec[float]([0.0] * rows)  # m, the same without the command timeout
-        self.distance: vec[float] = vec[float]([0.0] * rows)  # m, between the setpoints
+        self.rounding: vec[float] = vec[float]([0.0] * ROWS)  # m, bound on the error of each state as it was sent
+        self.rho: vec[float] = vec[float]([0.0] * ROWS)  # m, position uncertainty during this tick
+        self.rho_running: vec[float] = vec[float]([0.0] * ROWS)  # m, the same without the command timeout
+        self.distance: vec[float] = vec[float]([0.0] * ROWS)  # m, between the setpoints
         self.gap = self.far = self.distance  # m, smallest and largest distance between the two segments
         self._span = Span(self.here, RobotPlace(_FAR, _FAR, _FAR))
         for peer in peers:
@@ -73,7 +73,7 @@ class KnownPlaces:
         if peer.trails and not self.trailing:  # tails and gaps have been the columns of setpoints and distances so far
             self.trailing = True
             self.u, self.v, self.w = vec[float](list(self.x)), vec[float](list(self.y)), vec[float](list(self.z))
-            self.gap, self.far = vec[float]([_FAR] * len(self.x)), vec[float]([_FAR] * len(self.x))
+            self.gap, self.far = vec[float]([_FAR] * ROWS), vec[float]([_FAR] * ROWS)
 
     def used(self, column: vec[float]) -> Array:
         """Return the rows of a column that are in use, (n,)."""

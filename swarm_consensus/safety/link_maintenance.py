@@ -34,7 +34,7 @@ class LinkMaintenance:
         self.maintained: tuple[int, ...] = ()  # robot indices
         self.holds: vec[bool] = vec[bool]([False] * ROWS)  # the same, by robot index
         self.names: tuple[str, ...] = ()
-        self.bitmap = b""
+        self.bitmap, self._marks = b"", self.topology.marks
         self._refresh(0)
 
     @property
@@ -93,6 +93,9 @@ class LinkMaintenance:
 
     def _refresh(self, unlisted_from: int) -> None:
         before, self.maintained = self.maintained, tuple(sorted(self.topology.maintained))
+        if before == self.maintained and self._marks == self.topology.marks:
+            return
+        self._marks = self.topology.marks
         self._parting.update({robot: unlisted_from + 1 for robot in before if robot not in self.maintained})
         for robot in before:
             self.holds[robot] = False

@@ -42,7 +42,7 @@ _PEEK: Final = 0.1  # m of extra wall clearance; a link with less is not formed,
 class PeerTable:
     """`boot` is the tick at which the robot was switched on, and `ledger` its membership, if any."""
 
-    def __init__(self, config: SafetyConfig, boot: int, ledger: Ledger | None = None, rows: int = ROWS) -> None:
+    def __init__(self, config: SafetyConfig, boot: int, ledger: Ledger | None = None) -> None:
         count = len(config.roster)
         self._config = config
         self._own: int = config.index
@@ -50,29 +50,29 @@ class PeerTable:
         self._lost_after: i64 = config.lost_after
         self.liveness = Liveness(config, boot, ledger)
         self.lease = self.liveness.lease
-        self.places = KnownPlaces(config, rows)
+        self.places = KnownPlaces(config)
         self.here = self.places.here
-        # One column per attribute, by robot index, because each tick reads all robots. The roster may grow to `rows`.
-        self._advertised = [b""] * rows  # the newest bitmap of its links
-        self._anchors: list[Anchor | None] = [None] * rows  # mm, sent with that bitmap
-        self._epochs: vec[i64] = vec[i64]([NEVER] * rows)  # epoch of that list
-        self._floors: vec[i64] = vec[i64]([0] * rows)  # older states are obsolete: the robot was taken elsewhere
+        # One column per attribute, by robot index, because each tick reads all robots. It has rows for any roster.
+        self._advertised = [b""] * ROWS  # the newest bitmap of its links
+        self._anchors: list[Anchor | None] = [None] * ROWS  # mm, sent with that bitmap
+        self._epochs: vec[i64] = vec[i64]([NEVER] * ROWS)  # epoch of that list
+        self._floors: vec[i64] = vec[i64]([0] * ROWS)  # older states are obsolete: the robot was taken elsewhere
         self._departed: dict[int, int] = {}  # robots that have left or are away, with a tick by which they had stopped
         self._accounted: set[int] = set()  # robots that need no state: they are in their territories, or off the site
         self.is_confined = False  # the others may take this robot to be in its territory, and then ignore its states
         self.is_apart = False  # it is there, and ignores theirs
         self.parking_closed = False  # a robot whose position is unknown may be in a parking area
-        self.extra_errors = [0.0] * rows  # m, extra tracking error that each robot reports
-        self.apart: vec[float] = vec[float]([0.0] * rows)  # m, minimum separation at equal altitude: contact + wide
-        self.contact: vec[float] = vec[float]([0.0] * rows)  # m, minimum separation without position errors
-        self.wide: vec[float] = vec[float]([0.0] * rows)  # m, sum of both robots' horizontal error bounds
-        self.high: vec[float] = vec[float]([0.0] * rows)  # m, sum of their vertical error bounds
+        self.extra_errors = [0.0] * ROWS  # m, extra tracking error that each robot reports
+        self.apart: vec[float] = vec[float]([0.0] * ROWS)  # m, minimum separation at equal altitude: contact + wide
+        self.contact: vec[float] = vec[float]([0.0] * ROWS)  # m, minimum separation without position errors
+        self.wide: vec[float] = vec[float]([0.0] * ROWS)  # m, sum of both robots' horizontal error bounds
+        self.high: vec[float] = vec[float]([0.0] * ROWS)  # m, sum of their vertical error bounds
         self.bounds = ErrorBounds(config.index, count)
         self._claim = 0.0  # m, the part of its own reported bound that only asks the others to make room
         self.misplaced: tuple[int, ...] = ()  # robots whose odometry contradicts their start pose
         self.uncertain: tuple[int, ...] = ()  # robots that have position errors, or may descend at any time
-        self.is_uncertain: vec[bool] = vec[bool]([False] * rows)
-        self.max_length: vec[float] = vec[float]([0.0] * rows)  # m, maximum length of a maintained link
+        self.is_uncertain: vec[bool] = vec[bool]([False] * ROWS)
+        self.max_length: vec[float] = vec[float]([0.0] * ROWS)  # m, maximum length of a maintained link
         self.adrift: tuple[int, ...] = ()  # robots whose vehicles are not under control
         self._measure()
         self.walls = _sight(config, self) if config.blocking else None
@@ -339,7 +339,8 @@ class PeerTable:
 
     def _turn_links(self, setpoint: Vector, tick: int) -> None:
         if self.links.topology.is_due(tick):
-            here, distances = np.array(setpoint), self.places.used(self.places.far) + self.places.used(self.places.rho)
+            far, rho = self.places.far, self.places.rho
+            here, distances = np.array(setpoint), np.array([far[i] + rho[i] for i in range(self.places.count)])
             tight = self._tight(distances)
             hidden = [] if self.walls is None else self.walls.hidden(_PEEK)
             excluded = {*self.lost, *hidden, *self.adrift, *tight}

@@ -31,7 +31,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import Final, TypeAlias
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.safety.known_places import ROWS
 from swarm_consensus.safety.link_obstruction import Anchor, LinkObstruction
 
@@ -81,7 +81,7 @@ class TopologyControl:
         self._witnesses, self._idle = witnesses, idle
         self._epoch = -1
         self._walls, self._walled = walls, walls.any
-        self._sizes: dict[tuple[int, int], _Size] = {}  # cached sort keys for the ending epoch
+        self._sizes: dict[int, _Size] = {}  # cached sort keys for the ending epoch, by pair
         self._label = [-1] * ROWS  # epoch of each robot's last advertisement
         self._claims: list[frozenset[int]] = [frozenset()] * ROWS  # the links in that advertisement
         self._anchors: list[Anchor] = [(0, 0, 0)] * ROWS
@@ -131,8 +131,8 @@ class TopologyControl:
             self._add_links(surely, {*barred, *self._prune()}, epoch)
         self._epoch = epoch
         self.marks = tuple([len(self._max_length) + robot for robot in self._since if robot in tight])
-        x, y, z = (1000.0 * setpoint).round().astype(int).tolist()
-        self.anchor = (x, y, z)
+        x, y, z = spatial(setpoint)
+        self.anchor = (round(1000.0 * x), round(1000.0 * y), round(1000.0 * z))
         return True
 
     def _prune(self) -> list[int]:
@@ -171,13 +171,10 @@ class TopologyControl:
 
     def _can_spare(self, robot: int, needed: int) -> bool:
         """Return whether a link is long or obstructed, and is the largest in enough triangles."""
-        if not self._is_current(robot):
+        if not (self._is_current(robot) and self._exceeds(robot, self._idle)):
             return False
         own, claims = self._own, self._claims
-        largest = self._size(own, robot)
-        if not self._exceeds(robot, self._idle):
-            return False
-        theirs = claims[robot]
+        largest, theirs = self._size(own, robot), claims[robot]
         for witness in self._since:
             if (
                 witness in theirs
@@ -195,8 +192,8 @@ class TopologyControl:
 
     def _exceeds(self, robot: int, share: float) -> bool:
         """Return whether a link is obstructed or longer than a fraction of its maximum length."""
-        hindered, length2, *_ = self._size(self._own, robot)
-        return hindered or length2 > (1000.0 * share * self._max_length[robot]) ** 2
+        size, limit = self._size(self._own, robot), 1000.0 * share * self._max_length[robot]
+        return size[0] or size[1] > limit * limit
 
     def _is_spanned(self, robot: int, paths: int) -> bool:
         """Return whether smaller links connect both ends; for `paths` = 2, also with any one robot removed."""
@@ -229,8 +226,8 @@ class TopologyControl:
 
     def _size(self, first: int, second: int) -> _Size:
         """Return the link's key in the order that all robots share."""
-        pair = (first, second) if first < second else (second, first)
-        size = self._sizes.get(pair)
+        low, high = min(first, second), max(first, second)
+        size = self._sizes.get(low * ROWS + high)
         if size is None:
             one: tuple[int, int, int] = self._anchors[first]
             other: tuple[int, int, int] = self._anchors[second]
@@ -239,5 +236,5 @@ class TopologyControl:
             count = len(self._max_length)
             marked = count + second in self._claims[first] or count + first in self._claims[second]
             obstructed = marked or (self._walled and self._walls.near(one, other))
-            size = self._sizes[pair] = obstructed, length2, pair[0], pair[1]
+            size = self._sizes[low * ROWS + high] = obstructed, length2, low, high
         return size

@@ -14,14 +14,13 @@ the lost robot has stopped (`farthest_travel`), and the fallback lets it back aw
 from __future__ import annotations
 
 import math
-from collections import deque
 from typing import Final
 
 from librt.vecs import vec
 from mypy_extensions import i64
 
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.known_places import KnownPlaces
+from swarm_consensus.safety.known_places import NEVER, KnownPlaces
 from swarm_consensus.safety.lease import Lease
 
 _BETA: Final = 0.866  # cos 30 deg: the fallback then allows 30 deg to either side
@@ -44,17 +43,20 @@ class Odometer:
         self._ahead: float = config.period + me.silence  # s, for which the vehicle may keep one command
         self._longest: float = me.speed * self._ahead  # m, on one command
         self._shortest: float = 2 * config.max_age * self._stride  # m, in the shortest lease that the others assume
-        self._steps: deque[tuple[int, float]] = deque(maxlen=int(self._window))  # tick and length, m; newest first
+        self._ticks = vec[i64]([NEVER for _ in range(self._window)])  # of the steps, as a ring
+        self._lengths = vec[float]([0.0 for _ in range(self._window)])  # m
+        self._newest: i64 = 0  # its index
 
-    def add(self, tick: int, length: float) -> None:
-        self._steps.appendleft((tick, length))
+    def add(self, tick: i64, length: float) -> None:
+        self._newest = self._newest + 1 if self._newest + 1 < self._window else 0
+        self._ticks[self._newest], self._lengths[self._newest] = tick, length
 
     def _since(self, tick: i64) -> float:
         total = 0.0
-        for at, length in self._steps:
-            if at < tick:
+        for back in range(self._window):  # a negative index counts from the end
+            if self._ticks[self._newest - back] < tick:
                 break
-            total += length
+            total += self._lengths[self._newest - back]
         return total
 
     def spare(self, tick: i64, lease: Lease, contact: vec[float]) -> float:

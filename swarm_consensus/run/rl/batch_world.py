@@ -2,6 +2,9 @@
 
 Each robot has the peer table, link maintenance, safety filter, tracking controller and observation of a real one.
 What is left out is the tick around them: robots exchange states instead of frames, and vehicles are ideal.
+
+Most robots are far from all others most of the time. A robot therefore only keeps the states that it has received, and
+loads them into a peer table if one of them could constrain it.
 """
 
 from __future__ import annotations
@@ -9,7 +12,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Final
+from typing import Any, Final
 
 from librt.random import Random
 from librt.vecs import vec
@@ -17,17 +20,21 @@ from mypy_extensions import i64, mypyc_attr
 
 from swarm_consensus.arrays import Vector, norm, spatial
 from swarm_consensus.motion.potential import shortened
-from swarm_consensus.network.frame import unpack_ids
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tracking.following import Traits, admitted_share, eased, tracking_command
 from swarm_consensus.run.rl.observation import NO_GOAL, ObservationBuilder, put, scaled
+from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.filter import SafetyFilter
+from swarm_consensus.safety.link_maintenance import LinkMaintenance
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.trail import pursue
 from swarm_consensus.safety.travel import Odometer
 from swarm_consensus.safety.wall_margin import WallMargin
 
 TRUTH: Final = 6  # numbers per robot: position, intervention, contacts that began, lost links
+_TRAVEL: Final = (
+    2.2  # above 1 + 1 / beta of `travel`: a robot farther than this many unacknowledged travels limits none
+)
 
 
 @mypyc_attr(acyclic=True)
@@ -35,79 +42,116 @@ class SentState:
     """What a robot broadcasts in one tick: its segment at `tick`, and the links of its epoch."""
 
     def __init__(self, robot: BatchRobot, tick: i64) -> None:
-        self.tick, self.setpoint, self.tail, self.velocity = tick, robot.setpoint, robot.tail, robot.velocity
-        self.sender = robot.index
-        self.links, self.anchor = robot.peers.links.bitmap, robot.peers.links.anchor
+        self.tick, self.length = tick, _distance(robot.setpoint, robot.tail)
+        self.setpoint: Vector = robot.setpoint
+        self.tail: Vector = robot.tail
+        self.velocity: Vector = robot.velocity
+        self.stride: float = robot.stride
+        self.advertised: tuple[frozenset[int], Any] = robot.advertised
 
 
 class BatchPeers(PeerTable):
-    """A peer table among robots that never fail, so that none is lost."""
+    """The peer table of one place in the roster, which the robots of all worlds use in turn. No robot is ever lost."""
 
     def __init__(self, config: AgentConfig) -> None:
-        super().__init__(config, 0, None, len(config.roster))  # small tables keep many worlds in the cache
-        self.velocities = vec[float]([0.0] * (3 * len(config.roster)))  # m/s, as last received
+        super().__init__(config, 0)
+        self.config = config
+        self.is_plain: bool = self.walls is None and not any(any(peer.localisation) for peer in config.roster)
 
-    def hear(self, state: SentState, delay: i64) -> None:
-        robot = state.sender
-        self._place(robot, state.tick, state.setpoint[0], state.setpoint[1], state.setpoint[2], 0.0)
-        self.places.trail(robot, state.tail[0], state.tail[1], state.tail[2])
-        put(self.velocities, 3 * robot, state.velocity[0], state.velocity[1], state.velocity[2])
-        self.lease.direct[robot] = state.tick
-        if state.tick & 1:  # as in `Lease.echo`, every second frame acknowledges the frames that have just arrived
-            self.lease.granted[robot] = state.tick - delay - 1
-        if state.tick > (self._epochs[robot] + 1) * self._max_age:  # the first state of a later epoch
-            self._epochs[robot] = (state.tick - 1) // self._max_age
-            self.links.topology.note_links(robot, state.tick - 1, unpack_ids(state.links), state.anchor)
+    def new_links(self, start: frozenset[int]) -> LinkMaintenance:
+        return LinkMaintenance(replace(self.config, start_links=start), self.places.used(self.max_length), self._widest)
 
-    def look(self, setpoint: Vector, tail: Vector, tick: i64) -> None:
-        self.here.move(setpoint[0], setpoint[1], setpoint[2])
-        self.here.u, self.here.v, self.here.w = tail[0], tail[1], tail[2]
+    def load(self, robot: BatchRobot, tick: i64, is_due: bool) -> None:
+        """Fill the table with what a robot has received, and update its links if the end of an epoch `is_due`."""
+        self.links = robot.links
+        for sender in range(self.places.count):
+            if sender != robot.index:
+                state = robot.received[sender]
+                self._place(sender, state.tick, state.setpoint[0], state.setpoint[1], state.setpoint[2], 0.0)
+                self.places.trail(sender, state.tail[0], state.tail[1], state.tail[2])
+                self.lease.direct[sender], self.lease.granted[sender] = state.tick, robot.granted[sender]
+                if is_due and state.tick:
+                    self.links.topology.note_links(sender, state.tick - 1, state.advertised[0], state.advertised[1])
+        self.here.move(robot.setpoint[0], robot.setpoint[1], robot.setpoint[2])
+        self.here.u, self.here.v, self.here.w = robot.tail[0], robot.tail[1], robot.tail[2]
         if not self._is_noted:
             self._note_known()
         self.places.measure(tick)
-        self._turn_links(setpoint, tick)
+        if is_due:
+            self._turn_links(robot.setpoint, tick)
+            robot.advertised = frozenset(self.links.maintained), self.links.anchor
 
 
 class BatchRobot:
     """One robot. Call `start` before each episode."""
 
-    def __init__(self, config: AgentConfig, neighbours: int, rays: int) -> None:
-        self._config, self._filter, self._traits = config, SafetyFilter(config), Traits(config.vehicle)
+    def __init__(self, peers: BatchPeers, neighbours: int, rays: int) -> None:
+        config = peers.config
+        self.peers, self._filter, self._traits = peers, SafetyFilter(config), Traits(config.vehicle)
         self.observer = ObservationBuilder(config, neighbours, rays)
         self.index: i64 = config.index
+        self._epoch: i64 = config.max_age
+        self._silent: i64 = math.ceil(config.vehicle.silence * config.rate)  # ticks of its command timeout
         self._period: float = config.period
         self._speed: float = config.roster[config.index].speed
+        self.stride: float = self._speed * self._period  # m, longest step
         self.radius: float = config.vehicle.radius
         self.goal: Vector = NO_GOAL if config.task.goal is None else spatial(config.task.goal)
 
     def start(self, position: Vector, heading: float, links: frozenset[int]) -> None:
         """Put the robot at rest at a position, m, with a heading, rad, and with links to these robots."""
-        self.peers, self._odometer = BatchPeers(replace(self._config, start_links=links)), Odometer(self._config)
+        config = self.peers.config
+        self.links: LinkMaintenance = self.peers.new_links(links)
+        self._odometer = Odometer(config)
+        self.advertised: tuple[frozenset[int], Any] = links, self.links.anchor  # for the present epoch
+        self.received: list[SentState] = []  # the newest state of each robot
+        self.granted: vec[i64] = vec[i64]([0] * len(config.roster))  # as in `Lease`
         if self._filter.margin is not None:
-            self._filter.margin = WallMargin(self._config.vehicle, self._period)
-        self.setpoint = self.tail = self.body = self._rest = position
+            self._filter.margin = WallMargin(config.vehicle, self._period)
+        self.setpoint: Vector = position
+        self.tail: Vector = position
+        self.body: Vector = position
+        self._rest = position
         self._heading = heading
         self._rest = self._ahead_of_tracked(self._traits.lookahead)  # where the tracked point would stop
         self.velocity: Vector = (0.0, 0.0, 0.0)  # m/s, of the setpoint
         self.intervention = 0.0  # m/s, by which the filter changed the last action
         self.touches = 0.0  # number of bodies and walls that it touches
+        self._is_free = False  # no other robot can constrain it in this tick
+
+    def look(self, out: vec[float], at: i64, tick: i64) -> None:
+        """Write the observation from `out[at]` on, and find whether the other robots are too far away to matter."""
+        observer, peers, here = self.observer, self.peers, self.setpoint
+        if tick % self._epoch == 0:
+            peers.load(self, tick, True)
+        observer.begin(out, at, here, self.velocity, self.goal)
+        holds, length, is_free = self.links.holds, _distance(here, self.tail), peers.is_plain
+        step = self.stride * float(1 + self._silent)  # m, on one command
+        horizon = self._filter.horizon
+        for sender in range(peers.places.count):
+            if sender != self.index:
+                state = self.received[sender]
+                distance, age = _distance(here, state.setpoint), tick - state.tick
+                observer.rank(sender, distance)
+                doubt = length + state.length + state.stride * float(1 + age + self._silent)
+                travel = self.stride * float(tick - self.granted[sender]) + step
+                is_near = distance - doubt < max(peers.apart[sender] + horizon, _TRAVEL * travel)
+                is_taut = holds[sender] and (
+                    distance + doubt + horizon + step > peers.max_length[sender] or age > self._epoch
+                )
+                is_free = is_free and not (is_near or is_taut)
+        self._is_free = is_free
+        for rank in range(observer.count):
+            sender = observer.nearest[rank]
+            state = self.received[sender]
+            offset = (state.setpoint[0] - here[0], state.setpoint[1] - here[1], state.setpoint[2] - here[2])
+            observer.describe(out, at, rank, offset, state.velocity, tick - state.tick, holds[sender])
 
     def move(self, action: Vector, tick: i64) -> None:
         """Filter an action, and move by one period."""
-        traits, links, period = self._traits, self.peers.links, self._period
+        traits, period = self._traits, self._period
         asked = scaled(action, self._speed, 3 if traits.flies else 2)
-        if not traits.flies:
-            self._filter.observe(self._ahead_of_tracked(0.0), self.setpoint, self.tail)
-        constraints = self._filter.limits(self.peers)
-        is_unlinked = links.enabled and not links.maintained and self.peers.places.count > 1
-        filtered, is_changed = (0.0, 0.0, 0.0), True
-        if constraints.blocked is None and not is_unlinked and links.stale(self.peers.places, tick) is None:
-            x, y, z = eased(traits, asked if traits.flies else self._filter.off_walls(asked), self.velocity, period)
-            limit = self._odometer.speed_limit(tick, self.peers.places, self.peers.lease, self.peers.contact)
-            x, y, z = shortened(x, y, z, limit)
-            result = constraints.nearest(x, y, z)
-            filtered, is_changed = (result.x, result.y, result.z), len(result.rows) > 0 or not result.feasible
-        self.intervention = _distance(asked, filtered) if is_changed else 0.0
+        filtered = self._filtered(asked, tick)
         share = 1.0 if traits.flies else self._drive(filtered)
         u, v, w = share * filtered[0], share * filtered[1], share * filtered[2]
         x, y, z = self.setpoint
@@ -116,7 +160,33 @@ class BatchRobot:
         tail = pursue(self.tail, ahead, traits.lag, traits.braking, period) if traits.trails else ahead
         self._odometer.add(tick, max(period * norm(u, v, w), _distance(self.tail, tail)))
         self.tail = tail
-        self.body = self.tail if traits.flies else self._ahead_of_tracked(-traits.lookahead)
+        self.body = tail if traits.flies else self._ahead_of_tracked(-traits.lookahead)
+
+    def _filtered(self, asked: Vector, tick: i64) -> Vector:
+        """Return the velocity that the shield allows, m/s, and note the `intervention`."""
+        traits, peers, links, limit = self._traits, self.peers, self.links, math.inf
+        if not traits.flies:
+            self._filter.observe(self._ahead_of_tracked(0.0), self.setpoint, self.tail)
+        stops = links.enabled and len(links.maintained) == 0 and peers.places.count > 1
+        if self._is_free:
+            constraints, here = Constraints(3 if traits.flies else 2, self._speed), peers.here
+            here.move(self.setpoint[0], self.setpoint[1], self.setpoint[2])
+            here.u, here.v, here.w = self.tail[0], self.tail[1], self.tail[2]
+            self._filter.keep_on_site(constraints, here)
+            self._filter.keep_in_band(constraints, here.z)
+        else:
+            peers.load(self, tick, False)
+            constraints, stops = self._filter.limits(peers), stops or links.stale(peers.places, tick) is not None
+            limit = self._odometer.speed_limit(tick, peers.places, peers.lease, peers.contact)
+        if stops or constraints.blocked is not None:
+            self.intervention = norm(asked[0], asked[1], asked[2])
+            return 0.0, 0.0, 0.0
+        x, y, z = eased(traits, asked if traits.flies else self._filter.off_walls(asked), self.velocity, self._period)
+        x, y, z = shortened(x, y, z, limit)
+        result = constraints.nearest(x, y, z)
+        filtered = (result.x, result.y, result.z)
+        self.intervention = _distance(asked, filtered) if len(result.rows) > 0 or not result.feasible else 0.0
+        return filtered
 
     def _drive(self, velocity: Vector) -> float:
         """Let a rover execute its tracking controller's command. Return the share of `velocity` that it can follow."""
@@ -148,46 +218,48 @@ class BatchWorld:
         self._random = Random(seed)
         self._tick: i64 = 0
         self._under_way: list[list[SentState]] = []  # oldest first
-        self._deliver([SentState(robot, 0) for robot in self.robots], 0.0)  # all start positions are known
-
-    def step(self, actions: vec[float], first: i64) -> None:
-        """Advance one period. `actions` has three numbers per row, and this world's rows begin at `first`."""
-        at = 3 * first
+        starts = [SentState(robot, 0) for robot in self.robots]
         for robot in self.robots:
-            robot.move((actions[at], actions[at + 1], actions[at + 2]), self._tick)
-            at += 3
-        self._tick += 1
-        self._under_way.append([SentState(robot, self._tick) for robot in self.robots])
-        self._deliver(self._under_way.pop(0) if len(self._under_way) >= self._delay else [], self._loss)
+            robot.received = list(starts)
 
-    def _deliver(self, states: list[SentState], loss: float) -> None:
+    def step(self, actions: vec[float], observations: vec[float], truth: vec[float], first: i64) -> None:
+        """Advance one period unless `actions` is empty, and write the results. This world's rows begin at `first`."""
+        if len(actions):
+            for robot in self.robots:
+                at = 3 * (first + robot.index)
+                robot.move((actions[at], actions[at + 1], actions[at + 2]), self._tick)
+            self._tick += 1
+            self._under_way.append([SentState(robot, self._tick) for robot in self.robots])
+            if len(self._under_way) >= self._delay:
+                self._deliver(self._under_way.pop(0))
         for robot in self.robots:
-            for state in states:
-                if state.sender != robot.index and self._random.random() >= loss:
-                    robot.peers.hear(state, self._delay)
-            robot.peers.look(robot.setpoint, robot.tail, self._tick)
+            robot.look(observations, robot.observer.size * (first + robot.index), self._tick)
+        for robot in self.robots:
+            self._judge(robot, truth, TRUTH * (first + robot.index))
 
-    def report(self, observations: vec[float], truth: vec[float], first: i64) -> None:
-        """Write the observations and the ground truth into the rows from `first` on."""
+    def _deliver(self, states: list[SentState]) -> None:
+        tick = states[0].tick
         for robot in self.robots:
-            row, observer, peers = first + robot.index, robot.observer, robot.peers
-            x, y, z = robot.body
-            at = observer.size * row
-            observer.write(
-                observations, at, peers, self._tick, robot.setpoint, robot.velocity, robot.goal, peers.velocities
-            )
-            touches, lost = 0.0, 0.0
-            for other in self.robots:
-                if other is not robot:
-                    apart = _distance(robot.body, other.body)
-                    touches += 1.0 if apart < robot.radius + other.radius else 0.0
-                    if apart > self._range and peers.links.holds[other.index] and other.peers.links.holds[robot.index]:
-                        lost += 1.0
-            for edge in observer.near:
-                touches += 1.0 if edge.distance(x, y) < robot.radius and z <= edge.height else 0.0
-            put(truth, TRUTH * row, x, y, z)
-            put(truth, TRUTH * row + 3, robot.intervention, max(touches - robot.touches, 0.0), lost)
-            robot.touches = touches
+            for sender in range(len(robot.granted)):
+                if sender != robot.index and self._random.random() >= self._loss:
+                    robot.received[sender] = states[sender]
+                    if tick & 1:  # as in `Lease.echo`, every second frame acknowledges those that have just arrived
+                        robot.granted[sender] = max(tick - self._delay - 1, 0)
+
+    def _judge(self, robot: BatchRobot, truth: vec[float], at: i64) -> None:
+        x, y, z = robot.body
+        touches, lost = 0.0, 0.0
+        for other in self.robots:
+            u, v, w, least = x - other.body[0], y - other.body[1], z - other.body[2], robot.radius + other.radius
+            apart2 = u * u + v * v + w * w
+            touches += 1.0 if apart2 < least * least and other is not robot else 0.0
+            if apart2 > self._range * self._range and robot.links.holds[other.index] and other.links.holds[robot.index]:
+                lost += 1.0
+        for edge in robot.observer.near:
+            touches += 1.0 if edge.distance(x, y) < robot.radius and z <= edge.height else 0.0
+        put(truth, at, x, y, z)
+        put(truth, at + 3, robot.intervention, max(touches - robot.touches, 0.0), lost)
+        robot.touches = touches
 
 
 def _distance(first: Vector, second: Vector) -> float:

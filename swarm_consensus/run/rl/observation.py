@@ -7,7 +7,7 @@ An observation is built from one robot's setpoint, its neighbour table and its m
 from __future__ import annotations
 
 import math
-from typing import Any, Final, cast
+from typing import Any, Final
 
 import numpy as np
 from librt.vecs import vec
@@ -17,7 +17,6 @@ from swarm_consensus.arrays import Array, Vector, norm, spatial
 from swarm_consensus.motion.behaviour import Briefing
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.planning.lazy_situation import LazySituation
-from swarm_consensus.safety.peer_table import PeerTable
 
 OWN: Final = 10  # numbers about the robot itself
 PER_NEIGHBOUR: Final = 9
@@ -39,22 +38,18 @@ class MapEdge:
         share = min(max((x * u + y * v) / (u * u + v * v), 0.0), 1.0)
         return norm(x - share * u, y - share * v)
 
-    def hit(self, x: float, y: float, east: float, north: float) -> float:
-        """Return the distance from a point along a unit vector to this edge, m; `RAY_RANGE` if the ray misses it."""
-        across = east * self.v - north * self.u
-        if across == 0.0:
-            return RAY_RANGE
-        x, y = self.x - x, self.y - y
-        ahead, share = (x * self.v - y * self.u) / across, (x * north - y * east) / across
-        return ahead if ahead >= 0.0 and -_CORNER <= share <= 1.0 + _CORNER else RAY_RANGE
-
 
 class ObservationBuilder:
-    """Builds one robot's observations, with its nearest `neighbours` and with `rays` distances to walls."""
+    """Builds one robot's observations, with its nearest `neighbours` and with `rays` distances to walls.
+
+    An observation is written over zeros: call `begin`, `rank` for every known robot, and then `describe`.
+    """
 
     def __init__(self, briefing: Briefing | AgentConfig, neighbours: int, rays: int) -> None:
         self.size: i64 = OWN + PER_NEIGHBOUR * neighbours + rays
-        self._nearest = vec[i64]([0] * (neighbours + 1))  # robot indices; the last entry takes the overflow
+        self.nearest = vec[i64]([0] * (neighbours + 1))  # robot indices; the last entry takes the overflow
+        self.count: i64 = 0  # of the entries in use
+        self._distances = vec[float]([0.0] * (neighbours + 1))  # m
         self._period = float(briefing.period)
         self._flies = bool(briefing.dims == 3)
         self._east = vec[float]([math.cos(math.tau * ray / rays) for ray in range(rays)])
@@ -67,64 +62,63 @@ class ObservationBuilder:
 
     def observe(self, situation: LazySituation) -> Any:
         """Return the observation, a new float32 array."""
-        context, goal, numbers = situation.context, situation.goal, vec[float]([0.0] * self.size)
-        table = context.neighbours
-        velocities = vec[float]([part for robot in range(table.places.count) for part in table.velocity(robot)])
-        aim = NO_GOAL if goal is None else spatial(goal)
-        self.write(numbers, 0, table, context.tick, context.here.numbers, context.moves, aim, velocities)
-        return np.array(numbers, dtype=np.float32)
+        context, goal, out = situation.context, situation.goal, vec[float]([0.0] * self.size)
+        table, here, places = context.neighbours, context.here.numbers, context.neighbours.places
+        self.begin(out, 0, here, context.moves, NO_GOAL if goal is None else spatial(goal))
+        for robot in table.heard:
+            self.rank(robot, places.distance[robot])
+        for rank in range(self.count):
+            robot = self.nearest[rank]
+            offset = (places.x[robot] - here[0], places.y[robot] - here[1], places.z[robot] - here[2])
+            age = context.tick - table.newest(robot)
+            self.describe(out, 0, rank, offset, table.velocity(robot), age, table.links.holds[robot])
+        return np.array(out, dtype=np.float32)
 
-    def write(
-        self,
-        out: vec[float],
-        at: i64,
-        table: PeerTable,
-        tick: i64,
-        here: Vector,
-        moves: Vector,
-        goal: Vector,
-        velocities: vec[float],
-    ) -> None:
-        """Write an observation over the zeros from `out[at]` on. `velocities` has three numbers per robot, m/s."""
-        x, y, z, places = here[0], here[1], here[2], table.places
+    def begin(self, out: vec[float], at: i64, here: Vector, moves: Vector, goal: Vector) -> None:
+        """Write the robot's own state and its rays into the observation that starts at `out[at]`."""
+        x, y, z = here
+        self.count = 0
         put(out, at, x, y, z)
         put(out, at + 3, moves[0], moves[1], moves[2])
         if not math.isnan(goal[0]):
             put(out, at + 6, goal[0] - x, goal[1] - y, goal[2] - z if self._flies else 0.0)
             out[at + 9] = 1.0
-        for rank in range(self._find_nearest(table)):
-            robot, row = self._nearest[rank], at + OWN + PER_NEIGHBOUR * rank
-            out[row] = 1.0
-            put(out, row + 1, places.x[robot] - x, places.y[robot] - y, places.z[robot] - z)
-            put(out, row + 4, velocities[3 * robot], velocities[3 * robot + 1], velocities[3 * robot + 2])
-            out[row + 7] = self._period * float(max(tick - places.ticks[robot], 0))
-            out[row + 8] = 1.0 if table.links.holds[robot] else 0.0
         self._write_rays(out, at + self.size - len(self._east), x, y, z if self._flies else -math.inf)
 
-    def _find_nearest(self, table: PeerTable) -> i64:
-        """List the nearest robots with a known state and return their number. Insertion is faster than sorting."""
-        distance, nearest, heard = table.places.distance, self._nearest, cast(list[int], table.heard)
-        count: i64 = 0
-        for index in range(len(heard)):
-            robot: i64 = heard[index]
-            rank = count
-            while rank and distance[robot] < distance[nearest[rank - 1]]:
-                nearest[rank] = nearest[rank - 1]
-                rank -= 1
-            nearest[rank], count = robot, min(count + 1, len(nearest) - 1)
-        return count
+    def rank(self, robot: i64, distance: float) -> None:
+        """Insert a robot among the `nearest`, which is faster than sorting all of them."""
+        nearest, distances, rank = self.nearest, self._distances, self.count
+        while rank and distance < distances[rank - 1]:
+            nearest[rank], distances[rank] = nearest[rank - 1], distances[rank - 1]
+            rank -= 1
+        nearest[rank], distances[rank], self.count = robot, distance, min(self.count + 1, len(nearest) - 1)
+
+    def describe(
+        self, out: vec[float], at: i64, rank: i64, offset: Vector, moves: Vector, age: i64, linked: bool
+    ) -> None:
+        """Write the state of one of the `nearest` robots, which is `age` ticks old."""
+        at += OWN + PER_NEIGHBOUR * rank
+        put(out, at, 1.0, offset[0], offset[1])
+        put(out, at + 3, offset[2], moves[0], moves[1])
+        put(out, at + 6, moves[2], self._period * float(max(age, 0)), 1.0 if linked else 0.0)
 
     def _write_rays(self, out: vec[float], at: i64, x: float, y: float, z: float) -> None:
         if norm(x - self._selected_at[0], y - self._selected_at[1]) > _REUSE:
             self._selected_at = (x, y)
             self.near = [edge for edge in self._edges if edge.distance(x, y) <= RAY_RANGE + _REUSE]
-        east, north = self._east, self._north
-        for ray in range(len(east)):
+        easts, norths = self._east, self._north
+        for ray in range(len(easts)):
             out[at + ray] = RAY_RANGE
         for edge in self.near:
-            if edge.height >= z:
-                for ray in range(len(east)):
-                    out[at + ray] = min(out[at + ray], edge.hit(x, y, east[ray], north[ray]))
+            p, q, u, v = edge.x - x, edge.y - y, edge.u, edge.v
+            area = p * v - q * u  # the distance from the edge's line, times the edge's length
+            is_seen = edge.height >= z and area * area <= RAY_RANGE * RAY_RANGE * (u * u + v * v)
+            for ray in range(len(easts) if is_seen else 0):
+                east, north = easts[ray], norths[ray]
+                across = east * v - north * u
+                ahead = area / across if across * area >= 0.0 and across else RAY_RANGE
+                if ahead < out[at + ray] and -_CORNER <= (p * north - q * east) / across <= 1.0 + _CORNER:
+                    out[at + ray] = ahead
 
 
 def put(out: vec[float], at: i64, x: float, y: float, z: float) -> None:

@@ -20,7 +20,7 @@ from numpy.typing import ArrayLike, NDArray
 from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.run.rl.batch_world import TRUTH, BatchRobot, BatchWorld
+from swarm_consensus.run.rl.batch_world import TRUTH, BatchPeers, BatchRobot, BatchWorld
 from swarm_consensus.run.rl.policy import Observation, observation_size
 from swarm_consensus.run.rl.reward import Reward, Transition
 from swarm_consensus.scenario import Scenario
@@ -83,7 +83,7 @@ class SwarmVectorEnv(VectorEnv):  # type: ignore[misc]
             self.seeds = [int(each) for each in seeds]
             self._generators = [np.random.default_rng(each) for each in self.seeds]
         self._start()
-        return self._report()
+        return self._advance(None)
 
     def step(self, actions: ArrayLike) -> tuple[Observation, Array, Any, Any, dict[str, Any]]:
         """Advance one control period with `actions`, shape (worlds, agents, 3). A refused call changes nothing."""
@@ -118,7 +118,7 @@ class SwarmVectorEnv(VectorEnv):  # type: ignore[misc]
     def __setstate__(self, state: dict[str, Any]) -> None:
         self.__dict__.update(state)
         self._start()
-        for actions in state["_actions"]:
+        for actions in [None, *state["_actions"]] if self.seeds else ():
             self._advance(actions)
 
     def _start(self) -> None:
@@ -126,8 +126,8 @@ class SwarmVectorEnv(VectorEnv):  # type: ignore[misc]
         scenario, radio = self._scenario, self._scenario.radio
         delay = max(math.ceil(round(radio.delay_s * scenario.control.rate_hz, 6)), 1)  # ticks
         if not (fleets := [world.robots for world in self._worlds]):
-            configs = _configs(scenario)
-            fleets = [[BatchRobot(config, *self._counts) for config in configs] for _ in self.seeds]
+            tables = [BatchPeers(config) for config in _configs(scenario)]
+            fleets = [[BatchRobot(peers, *self._counts) for peers in tables] for _ in self.seeds]
         self._worlds, self._actions, rows = [], [], self.num_envs * len(self.agents)
         self._buffers = vec[float](np.zeros(rows * observation_size(*self._counts))), vec[float](np.zeros(rows * TRUTH))
         for seed, robots in zip(self.seeds, fleets, strict=True):
@@ -162,18 +162,13 @@ class SwarmVectorEnv(VectorEnv):  # type: ignore[misc]
                 return f"world {world}, {self.agents[agent]}: the action is missing or is not 3 numbers"
         return "there are actions for too many worlds or agents"
 
-    def _advance(self, actions: NDArray[np.float32]) -> tuple[Observation, dict[str, Any]]:
-        numbers = vec[float](actions.ravel().astype(float))
+    def _advance(self, actions: NDArray[np.float32] | None) -> tuple[Observation, dict[str, Any]]:
+        """Step all worlds, unless `actions` is None, and return the observations and infos."""
+        shape, (observations, truth) = (self.num_envs, len(self.agents), -1), self._buffers
+        numbers = vec[float]([] if actions is None else actions.ravel().astype(float))
         for index, world in enumerate(self._worlds):
-            world.step(numbers, index * len(self.agents))
-        self._actions.append(actions)
-        return self._report()
-
-    def _report(self) -> tuple[Observation, dict[str, Any]]:
-        shape = (self.num_envs, len(self.agents), -1)
-        observations, truth = self._buffers
-        for index, world in enumerate(self._worlds):
-            world.report(observations, truth, index * len(self.agents))
+            world.step(numbers, observations, truth, index * len(self.agents))
+        self._actions += [] if actions is None else [actions]
         found = self._truth = np.array(truth).reshape(shape)
         infos = {
             "intervention": found[..., 3],

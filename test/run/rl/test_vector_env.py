@@ -13,7 +13,6 @@ import swarm_consensus as sc
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.run.rl.policy import split
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.scenario.models import model_of
 
 pytest.importorskip("gymnasium")
@@ -37,10 +36,10 @@ def world(vehicle="multirotor", count=4, **changes):
 
 
 def hostile(observations, step, rng):
-    """Take turns: at the nearest robot, away from it, through the pillar, and anywhere."""
+    """Take turns: away from the others, at the nearest one, through the pillar, and anywhere."""
     seen = split(observations)
     nearest = seen.offsets[..., 0, :]
-    return 10 * [nearest, -nearest, seen.goal, rng.normal(size=nearest.shape)][step // 100]
+    return 10 * [-seen.offsets.sum(axis=-2), nearest, seen.goal, rng.normal(size=nearest.shape)][step // 100]
 
 
 def extremes(description, worlds):
@@ -75,7 +74,7 @@ def test_hostile_actions_cause_no_contact_and_no_split(vehicle):
 @pytest.mark.slow
 @pytest.mark.source
 def test_without_the_constraints_the_same_actions_fail_and_the_infos_say_so(monkeypatch):
-    monkeypatch.setattr(SafetyFilter, "limits", lambda *_: Constraints(3, 1.0))
+    monkeypatch.setattr(Constraints, "add", lambda *_: None)
     gap, clearance, hop, counted = extremes(world(), 2)
     assert max(gap, clearance) < 0
     assert hop > 7
@@ -103,6 +102,23 @@ def test_observations_and_rewards_match_those_of_the_whole_robot(vehicle):
         assert getattr(ours, name) == pytest.approx(getattr(theirs, name)), name
     assert returns[0] == pytest.approx(returns[1], rel=0.05)
     assert abs(returns[1]) > 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("vehicle", ["multirotor", "crazyflie", "turtlebot", "jackal"])
+def test_skipping_distant_robots_changes_nothing(vehicle):
+    description = world(vehicle, radio={"range_m": 7, "loss": 0.5, "delay_s": 0.1})
+    quick, thorough, rng = sc.vector_env(description, 4), sc.vector_env(description, 4), np.random.default_rng(0)
+    thorough.reset(seed=1)
+    for robot in thorough._worlds[0].robots:
+        robot.peers.is_plain = False  # the tables of all worlds
+    observations = quick.reset(seed=0)[0]
+    thorough.reset(seed=0)
+    for step in range(quick.episode_steps - 1):
+        actions = hostile(observations, step, rng)
+        observations, rewards, *_ = quick.step(actions)
+        assert np.array_equal(thorough.step(actions)[1], rewards)
+        assert np.array_equal(thorough.positions, quick.positions)
 
 
 def run(envs, steps):
