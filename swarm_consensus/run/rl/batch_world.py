@@ -32,9 +32,8 @@ from swarm_consensus.safety.travel import Odometer
 from swarm_consensus.safety.wall_margin import WallMargin
 
 TRUTH: Final = 6  # numbers per robot: position, intervention, contacts that began, lost links
-_TRAVEL: Final = (
-    2.2  # above 1 + 1 / beta of `travel`: a robot farther than this many unacknowledged travels limits none
-)
+# `Odometer` limits no speed for a robot that is farther away than this many times the unacknowledged travel.
+_TRAVEL: Final = 2.2  # above 1 + 1 / beta
 
 
 @mypyc_attr(acyclic=True)
