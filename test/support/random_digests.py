@@ -26,6 +26,7 @@ MISSIONS: dict[str, dict[str, Any]] = {
     "rendezvous": {"goal_m": [5, 0]},
     "seek": {"agreed_goal": "gas", "spread_s": 2},
     "external": {},
+    "wait": {},
     "tasks": {},
 }
 TASKS = [
@@ -80,5 +81,6 @@ if __name__ == "__main__":
                 Noted.notes = blake2b(digest_size=16)
                 scenario = parse(world(behaviour, obstacles, np.random.default_rng([index, seed])), behaviour)
                 metrics = judged_run(scenario, seed, make_agent=Commanded).metrics
-                assert max(metrics["path_length_m"].values()) > 0.1, f"no robot moved in {behaviour}"
+                has_moved = max(metrics["path_length_m"].values()) > 0.1
+                assert has_moved or behaviour == "wait", f"no robot moved in {behaviour}"
                 print(behaviour, obstacles, seed, metrics["trajectory_sha256"], Noted.notes.hexdigest())
