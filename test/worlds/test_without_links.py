@@ -34,7 +34,7 @@ def test_maintained_link_keeps_two_robots_in_range_despite_their_goals() -> None
         "contacts": True,
         "arrived_within_m": False,
     }
-    assert verdict.notes == ()
+    assert verdict.notes == ("stopped at the end: a (blocked by link b), b (blocked by link a)",)
     assert "blocked by: link " in verdict.expectations[-1].detail
 
 
@@ -46,7 +46,10 @@ def test_without_links_robots_reach_their_goals_and_the_verdict_notes_the_missin
         "contacts": True,
         "arrived_within_m": True,
     }
-    assert verdict.notes == ("control.redundancy is 0: no links are maintained, so connectivity is not guaranteed",)
+    assert verdict.notes == (
+        "control.redundancy is 0: no links are maintained, so connectivity is not guaranteed",
+        "stopped at the end: b (no quorum: in contact with 1 of 2 robots)",
+    )
 
 
 @pytest.mark.parametrize("redundancy", [1, 2])
