@@ -23,6 +23,7 @@ from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.walls import WallPiece, keep_clear
 
 _NEIGHBOURHOOD: Final = 1.0  # m, extra radius of a spatial query; it covers the rounding of its centre
+_CACHED: Final = 4096  # most query results per map
 _RIM: Final = 1.0  # m, thickness of the wall that represents the geofence; more than a robot moves in a tick
 _ON_FENCE: Final = 1e-6  # m; from nearer, the direction away from the fence is not defined
 
@@ -55,6 +56,16 @@ class Decomposition:
         self.pieces: list[Polygon] = [piece for piece, _ in parts]
         self.sources: list[int] = [source for _, source in parts]
         self.tree = STRtree(self.pieces)
+        self._near: dict[tuple[int, int, int], list[int]] = {}
+
+    def near(self, cell: tuple[int, int, int]) -> list[int]:
+        """Return the indices of the pieces within a disc (x, y, radius), m, in order."""
+        if cell not in self._near:
+            if len(self._near) >= _CACHED:
+                self._near.clear()
+            found = self.tree.query(shapely.Point(cell[:2]), predicate="dwithin", distance=cell[2])
+            self._near[cell] = sorted(found.tolist())
+        return self._near[cell]
 
 
 def decomposed(walls: Sequence[Prism], fence: Array) -> Decomposition:
@@ -67,11 +78,6 @@ def decomposed(walls: Sequence[Prism], fence: Array) -> Decomposition:
 def _decomposed(outlines: tuple[bytes, ...]) -> Decomposition:
     polygons = [np.frombuffer(corners).reshape(-1, 2) for corners in outlines]
     return Decomposition(polygons[1:], polygons[0])
-
-
-@lru_cache(maxsize=16384)
-def _pieces_near(site: Decomposition, cell: tuple[int, int, int]) -> list[int]:
-    return sorted(site.tree.query(shapely.Point(cell[:2]), predicate="dwithin", distance=cell[2]).tolist())
 
 
 class Enclosure:
@@ -145,7 +151,7 @@ class FreeSpace:
         if norm(x - at_x, y - at_y) + radius > queried:
             cell = (round(x), round(y), math.ceil(radius + _NEIGHBOURHOOD))  # whole metres, so that results are shared
             self._query = (float(cell[0]), float(cell[1]), float(cell[2]))
-            pieces = [self._piece(index) for index in _pieces_near(self._map, cell)]
+            pieces = [self._piece(index) for index in self._map.near(cell)]
             self._near = [piece for piece in pieces if self._is_fenced or piece.limit.kind != "fence"]
 
     def _piece(self, index: int) -> WallPiece:
