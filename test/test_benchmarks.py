@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import re
 import runpy
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -18,6 +19,7 @@ from swarm_consensus.run import benchmarks
 ROOT = Path(__file__).parents[1]
 # shared modules, which print nothing themselves
 SHARED = {"_support", "autopilots", "gazebo_follower", "gazebo_judge", "gazebo_ros", "gazebo_server", "stopwatch"}
+SHARED |= {"compare_builds", "compare_worker"}
 PAGE = (ROOT / "docs" / "benchmarks.md").read_text(encoding="utf-8")
 FAILS: dict[str, int] = {}  # exit statuses other than 0, by name
 FILES = sorted((ROOT / "bench").glob("*/*.py"))
@@ -142,3 +144,46 @@ def test_run_without_arrival_misses_the_target_even_if_the_baseline_does_not_arr
     records.add(tmp_path / "record.jsonl", run)
     assert records.read(tmp_path / "record.jsonl", records.Crossed) == [run]
     assert not standstill.row("swap, 2 robots", [run])[1]
+
+
+def compare(*arguments) -> subprocess.CompletedProcess[str]:
+    command = [sys.executable, str(SCRIPTS["compare"]), *map(str, arguments)]
+    return subprocess.run(command, capture_output=True, text=True, check=False)
+
+
+def package_that_claims(folder: Path, build: str) -> Path:
+    """Return a folder with a package that only says which form of it runs."""
+    (folder / "swarm_consensus").mkdir(parents=True)
+    text = f"class compiled:\n    RUNS = {build != 'source'}\n    BUILD = 'compiled, {build} build'\n"
+    (folder / "swarm_consensus" / "__init__.py").write_text(text)
+    return folder
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("builds", [("default", "source"), ("source", "default"), ("full", "default")])
+def test_comparison_refuses_different_builds(builds: tuple[str, str], tmp_path: Path) -> None:
+    done = compare(*(package_that_claims(tmp_path / build, build) for build in builds), "--cost")
+    assert done.returncode == 2
+    assert f"is '{builds[1]}', must be '{builds[0]}'" in done.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.release
+def test_comparison_finds_a_change_in_only_the_world_that_it_affects(tmp_path: Path) -> None:
+    unwanted = shutil.ignore_patterns("*.so", "__pycache__")
+    package = shutil.copytree(ROOT / "swarm_consensus", tmp_path / "swarm_consensus", ignore=unwanted)
+    with (package / "run" / "memory.py").open("a") as file:
+        file.write(
+            "\n_finish = TickLoop.finish\n"
+            "def _without_outputs(self, outputs):\n"
+            "    is_changed = self.engine.scenario.name == 'swap' and self.engine.time > 1.2\n"
+            "    _finish(self, [None] * len(outputs) if is_changed else outputs)\n"
+            "TickLoop.finish = _without_outputs\n"
+        )
+    worlds = ("--world", "swap", "--world", "alone", "--physics", "kinematic", "--duration", 3)
+    done = compare(tmp_path, ROOT, "--build", "source", *worlds)
+    assert done.returncode == 1, done.stderr
+    assert done.stdout.splitlines()[1:] == [
+        "swap, kinematic: differs between 1 and 2 s",
+        "2 runs: 1 identical, 1 different, 0 not compared",
+    ]

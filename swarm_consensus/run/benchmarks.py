@@ -31,6 +31,7 @@ RENAMED = {  # the names in earlier releases
     "sensing": "unmapped_obstacles",
     "sharing": "log_load",
     "sight": "line_of_sight",
+    "trajectories": "compare",
     "ways": "path_planning",
 }
 
