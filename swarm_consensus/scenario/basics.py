@@ -8,13 +8,15 @@ from typing import Annotated, Any, ClassVar
 import msgspec
 from msgspec import Meta
 
-LARGEST = 1e6  # bound on every number in the file: far beyond use, and no sum overflows
+LARGEST = 1e6  # bound on lengths, times, powers and counts: 1,000 km, 11 days and 1 MW; no sum overflows
+LARGEST_ENERGY = 1e10  # J, 2.8 MWh; a million joules are only 278 Wh
 MESH_DELAY_S = 0.3  # default one-way latency of the mesh
 CLOCK_DRIFT = 0.01  # default bound on the rate error of any clock
 Number = Annotated[float, Meta(ge=-LARGEST, le=LARGEST)]
 Point = list[Number]  # [x, y] or [x, y, z], m
 Positive = Annotated[float, Meta(gt=0, le=LARGEST)]
 NotNegative = Annotated[float, Meta(ge=0, le=LARGEST)]
+Energy = Annotated[float, Meta(gt=0, le=LARGEST_ENERGY)]  # J
 Commits = Annotated[int, Meta(ge=0, le=1_000_000)]
 Share = Annotated[float, Meta(ge=0, le=1)]
 

@@ -8,7 +8,17 @@ from msgspec import Meta, convert
 from msgspec.structs import force_setattr
 
 from swarm_consensus.scenario import declared
-from swarm_consensus.scenario.basics import LARGEST, Commits, NotNegative, Number, Point, Positive, Share, Strict
+from swarm_consensus.scenario.basics import (
+    LARGEST,
+    Commits,
+    Energy,
+    NotNegative,
+    Number,
+    Point,
+    Positive,
+    Share,
+    Strict,
+)
 from swarm_consensus.scenario.registry import owner_of
 from swarm_consensus.scenario.vehicles import FASTEST, ErrorBound, Origin, Vehicle
 
@@ -249,7 +259,7 @@ class Control(Strict, frozen=True):
 class Battery(Strict, frozen=True):
     """The battery of every robot. A robot with an empty battery stays off."""
 
-    capacity_j: Positive  # energy when full
+    capacity_j: Energy  # energy when full; 1 Wh is 3,600 J
     idle_w: NotNegative = 2.0  # power drawn while the robot is on
     motion_j_m: NotNegative = 5.0  # additional energy per metre travelled
     charge_w: Positive = 50.0  # maximum charging power

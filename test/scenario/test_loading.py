@@ -334,3 +334,18 @@ def test_any_value_in_any_field_parses_or_raises_input_error(data: st.DataObject
             holder = holder[step]
         holder[path[-1]] = data.draw(_anything)
     judged(yaml.safe_dump(content, allow_unicode=True))
+
+
+@pytest.mark.parametrize("watt_hours", [0.9, 480, 300_000], ids=["Crazyflie", "24 V and 20 Ah", "container carrier"])
+def test_real_batteries_fit_the_bound_on_energy(watt_hours):
+    battery = parse(f"{VALID}battery: {{capacity_j: {3600 * watt_hours}}}\n", "small").battery
+    assert battery.capacity_j == 3600 * watt_hours
+
+
+@pytest.mark.parametrize(
+    ("value", "repair"), [("1e11", "must be at most 10000000000 "), ("480 Wh", "in J (1 Wh is 3,600 J)")]
+)
+def test_a_wrong_energy_is_refused_with_its_bound_or_unit(value, repair):
+    with pytest.raises(InputError) as caught:
+        parse(f"{VALID}battery: {{capacity_j: {value}}}\n", "small")
+    assert repair in str(caught.value)

@@ -29,7 +29,17 @@ _AMOUNT = re.compile(r"\s*([-+]?(?:\d+[.,]?\d*|[.,]\d+))\s*([^\d\s.,:_][^\d]*\d?
 _LONGEST = 100  # characters of a number with its unit; `_AMOUNT` takes quadratic time
 _ALIKE = 0.8  # similarity from which an unknown key is a misspelling, and no other word
 _GRID = "; is it a UTM coordinate? Measure in metres from a point on the site, and give that point as origin"
-_UNITS = {"_m_s2": "m/s²", "_rad_s": "rad/s", "_m_s": "m/s", "_rad": "rad", "_deg": "degrees", "_m": "m", "_s": "s"}
+_UNITS = {
+    "_m_s2": "m/s²",
+    "_rad_s": "rad/s",
+    "_m_s": "m/s",
+    "_j_m": "J/m",
+    "_rad": "rad",
+    "_deg": "degrees",
+    "_m": "m",
+    "_s": "s",
+    "_j": "J (1 Wh is 3,600 J)",
+}
 
 
 def form_of(content: Any) -> type[Scenario]:
@@ -158,7 +168,7 @@ def _number_problems(value: Any, kind: inspect.IntType | inspect.FloatType, name
             hint = _GRID if "_m[" in name and abs(value) > LARGEST else ""
             if name.endswith("_rad") and math.tau < value <= 360:
                 hint = f"; if you meant degrees, write {math.radians(value):.5g}"
-            yield f"{name} is {spell(value)}, must be {relation} {bound:.7g}{hint}"
+            yield f"{name} is {spell(value)}, must be {relation} {bound:.12g}{hint}"
 
 
 def _typed_otherwise(value: Any, name: str) -> str:
