@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -189,3 +190,12 @@ def test_starts_that_earlier_releases_accepted_keep_their_margins_with_a_warning
     assert "add 'tracking_m: 1'" in next(speed_warnings(opened(2.5)))
     with pytest.raises(sc.InputError, match=r"3\.2"):
         opened(2.0)
+
+
+def test_the_manual_has_one_bound_for_plain_gps_and_it_covers_the_flight_tests() -> None:
+    docs = Path(__file__).parents[2] / "docs"
+    manual = "\n".join(page.read_text() for page in docs.rglob("*.md") if "specification" not in page.parts)
+    (vertical,) = re.findall(r"localisation_m.*?\[2\.5, ([\d.]+)\]", manual)
+    flights = (docs / "specification" / "flight-tests.md").read_text()
+    (measured,) = re.findall(r"height estimate strays by up to about ([\d.]+) m", flights)
+    assert float(vertical) > float(measured)
