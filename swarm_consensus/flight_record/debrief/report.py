@@ -37,6 +37,7 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.system import SYSTEM as OPERATORS
 
@@ -247,11 +248,17 @@ def _world(sortie: RecordedSortie, plugins: Collection[str]) -> tuple[Scenario, 
     by_text = {each.header.world: each for each in sorted(sessions, key=lambda each: each.header.started)}
     worlds = [(each, each.scenario(plugins)) for each in by_text.values()]
     session, scenario = max(reversed(worlds), key=lambda pair: len(place(pair[1], np.random.default_rng(0))))
-    remarks = [f"The robots' world files differ; this report uses that of {session.header.robot}."] * (len(worlds) > 1)
+    differ = any(_settings(text) != _settings(session.header.world) for text in by_text if text != session.header.world)
+    remarks = [f"The robots' world files differ; this report uses that of {session.header.robot}."] * differ
     try:
         return session.scenario(plugins, judged=True), remarks
     except InputError as error:  # robots do not read that section
         return scenario, [*remarks, f"The section expect is ignored: {error.problems[0]}"]
+
+
+def _settings(world: str) -> dict[str, Any]:
+    """Return the keys of a recorded world, except those that say where a robot keeps its copy of the map."""
+    return {key: value for key, value in read(world, "")[0].items() if key not in ("floor_plan", "included_map")}
 
 
 def _unused(name: str, start: str) -> Path:

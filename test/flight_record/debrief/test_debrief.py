@@ -320,3 +320,19 @@ def test_a_robot_that_is_apart_by_agreement_is_no_split_and_is_due_on_the_clock_
     assert run.verdict.metrics["out_of_contact_max_s"] > 0.0
     ((left, what),) = [each for each in events(run) if each[1].startswith("c leaves by agreement")]
     assert left < float(what.split()[-2]) <= left + 20.0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("changes", "differ"),
+    [({"floor_plan": "/opt/fleet/b/floor_plan.yaml"}, False), ({"expect": {"contacts": 1}}, True)],
+    ids=["the folder", "a setting"],
+)
+def test_world_files_differ_by_their_settings_and_not_by_their_folders(
+    tmp_path: Path, debrief: Callable[..., Run], changes: dict[str, Any], differ: bool
+) -> None:
+    usual = {"floor_plan": "/opt/fleet/a/floor_plan.yaml"}
+    fly(tmp_path / "one", 3, **usual)
+    fly(tmp_path / "other", 3, **usual | changes)
+    debrief(tmp_path / "one" / "a.flights", tmp_path / "other" / "b.flights")
+    assert ("world files differ" in (tmp_path / "out" / "verdict.json").read_text()) == differ
