@@ -34,7 +34,8 @@ def shown(monkeypatch: pytest.MonkeyPatch, *, terminal: bool, pace: float, width
     wall, drawn = [100.0], []
     monkeypatch.setattr(progress.time, "monotonic", lambda: wall[0])
     out = io.StringIO()
-    console = Console(file=out, force_terminal=terminal, width=width)
+    # rich reads TERM, NO_COLOR and others, and draws no bar on a dumb terminal
+    console = Console(file=out, force_terminal=terminal, width=width, _environ={"TERM": "xterm"})
     robots = place(PAIR, np.random.default_rng(0))
     position = np.array([robot.position for robot in robots])
     truth = Truth(position, np.tile([0.0, 0.0, 0.0, 1.0], (2, 1)), np.zeros((2, 3)), np.zeros((2, 3)))
