@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import ast
+import json
+import os
 import re
 import runpy
 import shutil
@@ -21,6 +23,8 @@ ROOT = Path(__file__).parents[1]
 SHARED = {"_support", "autopilots", "gazebo_follower", "gazebo_judge", "gazebo_ros", "gazebo_server", "stopwatch"}
 SHARED |= {"compare_builds", "compare_worker"}
 PAGE = (ROOT / "docs" / "benchmarks.md").read_text(encoding="utf-8")
+TOOLS = {"measure", "stored", "tables"}  # the files in bench/ itself, which store results and show them
+RESULTS = sorted((ROOT / "bench" / "results").glob("*.json"))
 FAILS: dict[str, int] = {}  # exit statuses other than 0, by name
 FILES = sorted((ROOT / "bench").glob("*/*.py"))
 SCRIPTS = {path.stem: path for path in FILES if path.stem not in SHARED}
@@ -66,7 +70,7 @@ def test_released_names_still_run(started: list[str]) -> None:
 
 
 def test_every_benchmark_is_in_one_of_the_four_folders_and_has_a_name_of_its_own() -> None:
-    assert not list((ROOT / "bench").glob("*.py"))
+    assert {path.stem for path in (ROOT / "bench").glob("*.py")} == TOOLS
     assert {path.parent.name for path in FILES} == {"campaigns", "external", "figures", "timing"}
     assert len(SCRIPTS) == sum(path.stem not in SHARED for path in FILES)
 
@@ -106,12 +110,89 @@ def test_built_benchmarks_page_gives_the_command_and_purpose_of_every_benchmark(
     assert re.findall(r"^\| `swarm bench (\w+)` \| `\w+` \| \S.+ \|$", built, re.MULTILINE) == list(SCRIPTS)
 
 
-def test_benchmarks_page_names_programs_and_options_that_exist() -> None:
-    commands = re.findall(r"`(?:python bench/)?(\w+/\w+\.py)([^`]*)`", PAGE)
-    assert commands
-    for program, arguments in commands:
+def run_tool(root: Path, name: str, *arguments) -> subprocess.CompletedProcess[str]:
+    command = [sys.executable, str(root / "bench" / f"{name}.py"), *map(str, arguments)]
+    variables = os.environ | {"PYTHONPATH": str(root)}
+    return subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
+
+
+def test_benchmarks_page_shows_the_stored_results_and_their_programs_exist() -> None:
+    done = run_tool(ROOT, "tables", "--check")
+    assert done.returncode == 0, done.stderr
+
+
+def test_stored_commands_have_options_that_exist() -> None:
+    assert RESULTS
+    for path in RESULTS:
+        program, _, arguments = json.loads(path.read_text(encoding="utf-8"))["command"].partition(" ")
         source = (ROOT / "bench" / program).read_text(encoding="utf-8")
-        assert all(option in source for option in re.findall(r"--[\w-]+", arguments)), program
+        assert all(option in source for option in re.findall(r"--[\w-]+", arguments)), path.name
+
+
+COUNTING = """
+import sys
+from pathlib import Path
+sys.path.append(str(Path(__file__).parents[1]))
+from stored import store
+if sys.argv[1] != "nothing":
+    store({"Runs": int(sys.argv[1]), "Failed": 0})
+"""
+
+
+def git(root: Path, *arguments: str) -> str:
+    settings = ("-c", "user.name=Test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false")
+    return subprocess.check_output(["git", "-C", str(root), *settings, *arguments], text=True).strip()
+
+
+@pytest.fixture
+def checkout(tmp_path: Path) -> Path:
+    """A repository with the real tools, one small benchmark, and its result on the page."""
+    if shutil.which("git") is None:
+        pytest.skip("needs git")
+    package_that_claims(tmp_path, "default")
+    for folder in ("bench/timing", "docs"):
+        (tmp_path / folder).mkdir(parents=True)
+    for name in TOOLS:
+        shutil.copy(ROOT / "bench" / f"{name}.py", tmp_path / "bench")
+    (tmp_path / "bench" / "timing" / "count.py").write_text(COUNTING)
+    (tmp_path / "docs" / "benchmarks.md").write_text("Text.\n\n<!--result:count-->\n<!--end-->\n")
+    (tmp_path / ".gitignore").write_text("__pycache__/\n")
+    git(tmp_path, "init", "-q")
+    git(tmp_path, "add", ".")
+    git(tmp_path, "commit", "-qm", "First")
+    done = run_tool(tmp_path, "measure", "count", "--command", "timing/count.py 1200")
+    assert done.returncode == 0, done.stderr
+    return tmp_path
+
+
+@pytest.mark.slow
+def test_result_is_shown_with_its_provenance_and_measured_again_only_after_the_code_changes(checkout: Path) -> None:
+    page, commit = checkout / "docs" / "benchmarks.md", git(checkout, "rev-parse", "HEAD")[:8]
+    assert f"1,200 | 0\n\n`timing/count.py 1200`: commit `{commit}`, default build, " in page.read_text()
+    git(checkout, "add", ".")
+    git(checkout, "commit", "-qm", "Store the result")
+    assert run_tool(checkout, "measure").stdout == ""
+    (checkout / "swarm_consensus" / "new.py").touch()
+    assert run_tool(checkout, "measure").stdout == "== count: timing/count.py 1200\n"
+    assert f"commit `{git(checkout, 'rev-parse', 'HEAD')[:8]}` with uncommitted changes" in page.read_text()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("argument", ["nothing", "DATA/absent"])
+def test_benchmark_that_measures_nothing_keeps_its_result(checkout: Path, argument: str) -> None:
+    stored = (checkout / "bench" / "results" / "count.json").read_text()
+    done = run_tool(checkout, "measure", "count", "--command", f"timing/count.py {argument}")
+    assert (done.returncode, done.stdout.splitlines()[-1]) == (1, "Not measured: count")
+    assert (checkout / "bench" / "results" / "count.json").read_text() == stored
+
+
+@pytest.mark.slow
+def test_check_finds_an_edited_figure_and_a_missing_program(checkout: Path) -> None:
+    page = checkout / "docs" / "benchmarks.md"
+    page.write_text(page.read_text().replace("1,200", "1,300"))
+    assert "outdated" in run_tool(checkout, "tables", "--check").stderr
+    (checkout / "bench" / "timing" / "count.py").unlink()
+    assert "count.py is missing" in run_tool(checkout, "tables", "--check").stderr
 
 
 @pytest.mark.slow

@@ -9,7 +9,7 @@ import sys
 import time
 from collections import Counter
 
-import _support  # noqa: F401
+from _support import store
 from experiments.arguments import number
 from experiments.byzantine_agreement import (
     BROADCASTS,
@@ -40,6 +40,7 @@ def costs(console: Console) -> None:
     """Print the cost of one broadcast and one decision with Ed25519 signatures."""
     table = Table("n", "f", "broadcast", "n + 2n^2", "bytes", "ms", "decision", "2n(n-1)", "bytes", "steps", "ms")
     table.title = "Messages when nobody fails; time of all members together in one process"
+    rows = []
     for members in SIZES:
         keys = [PrivateKey(bytes((number + 1,)) * 32) for number in range(members)]
         ring = KeyRing(tuple(key.public for key in keys))
@@ -54,7 +55,9 @@ def costs(console: Console) -> None:
             *map(str, (other[0], 2 * members * (members - 1), other[1], other[2])),
             f"{times[1]:.1f}",
         )
+        rows.append({"Members": members, "Signed messages": other[0], "Bytes": other[1]})
     console.print(table)
+    store(*rows)
 
 
 def campaign(console: Console, seeds: int) -> list[str]:

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import sys
 
-import _support  # noqa: F401
+from _support import store
 from experiments.default_vehicles import door_width, faults, head_on, model, swerving, through_a_door
 from rich.console import Console
 from rich.table import Table
@@ -25,21 +25,21 @@ SIZES = {  # radius in m and speed in m/s
 
 
 def main() -> None:
-    """Run each vehicle with both sets of values, and print the table."""
     """Print each vehicle's distances and faults, with the derived values and with the preset's."""
-    table, failed = Table("vehicle", "values", "at rest, m", "head-on, m", "door, m", "faults"), False
+    table, failed = Table("vehicle", "values", "at rest, m", "head-on, m", "door, m", "faults"), 0
     for kind, sizes in SIZES.items():
         for radius, speed in sizes:
             for like in (None, CAUTIOUS[kind]):
                 vehicle = {"kind": kind, "radius_m": radius, "speed_m_s": speed, "like": like}
                 met, mine = head_on(vehicle), model(vehicle)
                 found = [fault for run in (met, through_a_door(vehicle), swerving(vehicle)) for fault in faults(run)]
-                failed |= bool(found) and like is None
+                failed += bool(found) and like is None
                 distances = separation(mine, mine), met.metrics["min_separation_m"], door_width(vehicle)
                 name = f"{kind} {radius:g} m {speed:g} m/s"
                 table.add_row(name, like or "derived", *(f"{each:.2f}" for each in distances), " ".join(found))
     Console().print(table)
-    sys.exit(failed)
+    store({"Vehicles": sum(map(len, SIZES.values())), "With a contact or a broken assumption": failed})
+    sys.exit(failed > 0)
 
 
 if __name__ == "__main__":

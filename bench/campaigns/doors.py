@@ -12,7 +12,7 @@ from __future__ import annotations
 import argparse
 import sys
 
-import _support  # noqa: F401
+from _support import store
 from experiments.doors import drawn, outcome
 
 
@@ -28,6 +28,7 @@ def main() -> int:
             wrong += 1
             print(f"case {seed}: {found}, expected {door.expected}: {door}", flush=True)
     print(f"{chosen.count - wrong} of {chosen.count} runs agree with swarm check")
+    store({"Runs": chosen.count, "As predicted": chosen.count - wrong})
     return int(wrong > 0)
 
 

@@ -12,9 +12,9 @@ import argparse
 import math
 from typing import Any
 
-import _support  # noqa: F401
 import numpy as np
 import shapely
+from _support import store
 from experiments.line_of_sight import START, Judge, Outcome, chain, corridor, crossing_time, office, world
 
 
@@ -50,6 +50,7 @@ def pulled_apart(seed: int, seconds: float = 30.0) -> Outcome:
 
 def compare_corridors() -> None:
     """Print how long Jackals take along a corridor whose walls pass or block the radio; means of three seeds."""
+    rows = []
     for count, loss in ((2, 0.0), (2, 0.3), (4, 0.1)):
         passing, blocking = (
             np.mean([crossing_time(corridor(walls, False, count, loss), seed) for seed in range(3)])
@@ -57,6 +58,10 @@ def compare_corridors() -> None:
         )
         times = f"pass {passing:.1f} s, block {blocking:.1f} s"
         print(f"corridor, {count} Jackals, {loss:.0%} loss: {times}, {passing / blocking:.0%} of the speed", flush=True)
+        rows.append(
+            {"Jackals": count, "Loss, %": f"{100 * loss:.0f}", "Speed kept, %": f"{100 * passing / blocking:.0f}"}
+        )
+    store(*rows)
 
 
 def main() -> None:

@@ -4,12 +4,8 @@
 autopilots, until all have landed. Exit status 1 if a verdict fails.
 
 The drones are ``copter_450``, and the field is 120 m by 60 m with a swath of 8 m. The radio reaches 30 m and loses 10 %
-of the packets. Times are simulated, from power-on. With seed 0, every drone lands within 1.5 m of its home:
-
-    Case                                         apart_s  Done   Landed  Covered  Twice  Apart for
-    Lanes along the field                        180      139 s  162 s   100.0 %  0.0 %  0 s
-    The same; one battery drops to 30 % at 50 s  180      275 s  298 s   100.0 %  0.4 %  82 s
-    Lanes across the field                       300      345 s  433 s   100.0 %  0.4 %  99 s
+of the packets. Times are simulated, from power-on. The lanes run `along` the field, with an ``apart_s`` of 180, or
+`across` it, with 300. In `battery` they run along it, and one battery drops to 30 % at 50 s.
 
 With lanes along the field the drones fly abreast, and so stay in range of each other. With lanes across, an ``apart_s``
 of 180 leaves only seconds of work per round on the farthest lane.
@@ -22,8 +18,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
-import _support  # noqa: F401
 import yaml
+from _support import store
 from experiments.task_runs import unrecorded
 
 WORLD = Path(__file__).parents[2] / "worlds" / "long_survey.yaml"
@@ -47,10 +43,10 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("cases", nargs="*", default=CASES, help=f"any of {', '.join(CASES)} (all)")
     parser.add_argument("--seed", type=int, default=0, help="of the radio's losses and the sensors' noise (0)")
-    chosen, failures = parser.parse_args(), 0
+    chosen, failures, rows = parser.parse_args(), 0, []
     if unknown := set(chosen.cases) - set(CASES):
         parser.error(f"there is no case {min(unknown)!r}; choose from {', '.join(CASES)}")
-    print("| Case | Done after | All landed | Covered | Flown twice | Longest out of contact | Verdict |")
+    print("case | done, s | all landed, s | covered, % | flown twice, % | longest out of contact, s | verdict")
     for case in chosen.cases:
         sim = unrecorded(variant(case), chosen.seed)
         while not sim.done:
@@ -60,12 +56,17 @@ def main() -> None:
         verdict = sim.verdict()
         found, failed = verdict.metrics, [f"{each.name} {each.value}" for each in verdict.expectations if not each.held]
         failures += bool(failed)
-        print(
-            f"| {case} | {found['makespan_s']:.0f} s | {sim.state.time:.0f} s | {found['covered_share']:.1%} "
-            f"| {found['repeated_share']:.1%} | {found['out_of_contact_max_s']:.0f} s "
-            f"| {', '.join(failed) or 'held'} |",
-            flush=True,
-        )
+        row = {
+            "Case": case,
+            "Done, s": f"{found['makespan_s']:.0f}",
+            "Landed, s": f"{sim.state.time:.0f}",
+            "Covered, %": f"{100 * found['covered_share']:.1f}",
+            "Twice, %": f"{100 * found['repeated_share']:.1f}",
+            "Out of contact, s": f"{found['out_of_contact_max_s']:.0f}",
+        }
+        print(*row.values(), ", ".join(failed) or "held", sep=" | ", flush=True)
+        rows.append(row | ({"Failed": ", ".join(failed)} if failed else {}))
+    store(*rows)
     sys.exit(bool(failures))
 
 

@@ -12,8 +12,8 @@ from __future__ import annotations
 
 import sys
 
-import _support  # noqa: F401
 import numpy as np
+from _support import store
 from experiments.arguments import number
 from experiments.patrols import patrol
 from rich.console import Console
@@ -25,13 +25,17 @@ TARGET = 1.25  # lap times over the number of robots
 def main() -> None:
     """Print the worst seed of each case; fail if a settled patrol misses the target."""
     seeds, held = number(__doc__, "seeds", 3), True
+    ratios = []
     table = Table("robots", "one leaves by", "spread", "closing the gap", "afterwards")
     for count in (3, 4, 6):
         for leaves in ("crash", "charging"):
             spread, leaving, after = np.max([patrol(count, leaves, seed) for seed in range(seeds)], axis=0)
             table.add_row(str(count), leaves, f"{spread:.2f}", f"{leaving:.2f}", f"{after:.2f}")
+            ratios.append((spread, leaving, after))
             held = held and max(spread, after) <= TARGET
     Console().print(table)
+    ranges = [f"{each.min():.2f} to {each.max():.2f}" for each in np.transpose(ratios)]
+    store(dict(zip(("Settled", "After one leaves", "1.5 laps later"), ranges, strict=True)))
     sys.exit(not held)
 
 

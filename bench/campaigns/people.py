@@ -8,19 +8,10 @@ free of people.
 Exit status 1 if a person touches a robot above the contact speed, or could have if the robot's node had failed.
 
 Jackals shuttle across a hall for 40 s. The hall is open, or has two shelves and two doors of 1.6 m, all on the map. The
-command timeout is 0.5 s unless stated. With one seed:
+command timeout is 0.5 s unless stated.
 
-    Site                    Robots  Scanner      Without, m/s  With, m/s  Share
-    open                    5       360 degrees  0.85          0.88       104 %
-    open                    10      360 degrees  0.84          0.84       101 %
-    open                    5       rplidar_a1   0.85          0.76       90 %
-    open                    5       270 degrees  0.81          0.45       55 %
-    shelves                 1       270 degrees  0.79          0.41       52 %
-    shelves, timeout 0.1 s  1       270 degrees  0.80          0.53       67 %
-    shelves                 5       270 degrees  0.73          0.32       44 %
-    shelves                 5       360 degrees  0.77          0.32       41 %
-
-None of 26 attacks ends in a contact above 0.3 m/s. The mutant hits the person at up to 0.9 m/s.
+Published with 0.4.0, and not stored: none of 26 attacks ends in a contact above 0.3 m/s. The mutant hits the person at
+up to 0.9 m/s.
 """
 
 from __future__ import annotations
@@ -31,8 +22,8 @@ import time
 from collections import Counter
 from pathlib import Path
 
-import _support  # noqa: F401
-import experiments.people
+from _support import store
+from experiments import people as scenes
 from experiments.campaign import carried_on, options
 from experiments.people import (
     TOUCH,
@@ -87,9 +78,7 @@ def main() -> int:
     parser.add_argument("--seeds", type=int, default=3, help="runs of each fleet (3)")
     options(parser)
     chosen = parser.parse_args()
-    code = fingerprint(
-        [Path(__file__), Path(experiments.people.__file__), *sorted(Path(sc.__file__).parent.rglob("*.py"))]
-    )
+    code = fingerprint([Path(__file__), Path(scenes.__file__), *sorted(Path(sc.__file__).parent.rglob("*.py"))])
     asked = [(first, min(first + TOGETHER, chosen.attacks)) for first in range(0, chosen.attacks, TOGETHER)]
     asked += [(~fleet, ~seed) for seed in range(chosen.seeds) for fleet in range(len(FLEETS))]
     known = {(each.first, each.last): each for each in read(chosen.record, Tally) if each.code == code}
@@ -97,10 +86,15 @@ def main() -> int:
     tallies += carried_on((delayed(tallied)(code, *each) for each in asked if each not in known), chosen)
     counts, runs = sum((Counter(each.counts) for each in tallies), Counter[str]()), Counter(~t.first for t in tallies)
     speeds = Table(*Fleet._fields, "without, m/s", "with people, m/s", "share")
+    rows = []
     for row, fleet in enumerate(FLEETS):
         if runs[row]:
             free, limited = (counts[f"{row} {people}"] / runs[row] / 1000 for people in (False, True))
             speeds.add_row(*map(str, fleet), f"{free:.2f}", f"{limited:.2f}", f"{limited / free:.0%}")
+            site, robots, scanner, timeout = fleet
+            setting = {"Site": site, "Robots": robots, "Scanner": scanner, "Timeout, s": timeout}
+            rows.append(setting | {"Without, m/s": f"{free:.2f}", "Share kept, %": f"{100 * limited / free:.0f}"})
+    store(*rows)
     columns = ("was fast", "contacts", "fast contacts", "too near")
     attacks = Table("", *columns, title=f"{sum(each.last - each.first for each in tallies if each.first >= 0)} attacks")
     for name in ("shield", "mutant"):

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import sys
 
-import _support  # noqa: F401
+from _support import store
 from experiments.arguments import number
 from experiments.relays import SITES, outbound, repairs
 from rich.console import Console
@@ -23,14 +23,22 @@ def main() -> None:
     """Print every run; fail if a repair takes longer than twice the spare's travel time plus `lost_after_s`."""
     seeds, held = number(__doc__, "seeds", 1), True
     table = Table("site", "seed", "travel time ratio", "cut off (allowed), s, for each relay from the base on")
+    rows = []
     for name, site in SITES.items():
+        ratios, cuts_s = [], []
         for seed in range(seeds):
             ratio, settled = outbound(site, seed)
             found = list(repairs(site, seed, settled))
             cuts = ", ".join(f"{each.cut_s:.1f} ({each.allowed_s:.1f})" for each in found)
             table.add_row(name, str(seed), f"{ratio:.2f}", cuts)
             held = held and all(each.held and each.cut_s <= each.allowed_s for each in found)
+            ratios.append(ratio)
+            cuts_s += [each.cut_s for each in found]
+        rows.append(
+            {"Site": name, "Travel time ratio": f"{max(ratios):.2f}", "Longest repair, s": f"{max(cuts_s):.0f}"}
+        )
     Console().print(table)
+    store(*rows)
     sys.exit(not held)
 
 

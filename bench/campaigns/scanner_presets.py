@@ -3,7 +3,7 @@
 In each world the robot drives to a goal twice: starting forwards, and starting with its back to the goal. In a third
 run, velocity commands drive it at the obstacles, forwards and then in reverse. Ground truth decides.
 
-Each of the eight presets gets 100 rooms. The one run that does not arrive has the ``realsense_d435``.
+Each of the eight presets gets 100 rooms.
 """
 
 from __future__ import annotations
@@ -13,8 +13,8 @@ import json
 import sys
 from pathlib import Path
 
-import _support  # noqa: F401
 import numpy as np
+from _support import store
 from experiments.scanner_presets import preset_run
 from joblib import Parallel, delayed
 from rich.console import Console
@@ -47,7 +47,7 @@ def main() -> int:
             with chosen.results.open("a") as file:
                 print(json.dumps(run), file=file)
     table = Table("preset", "worlds", "contacts", "least gap, m", "arrived forwards", "in reverse", "failed seeds")
-    is_wrong = False
+    is_wrong, contacts, late = False, 0, []
     for like in chosen.like:
         own = [runs[like, seed, mode] for seed in seeds for mode in MODES]
         gaps = np.array([run["gap"] for run in own])
@@ -55,8 +55,13 @@ def main() -> int:
         failed = {run["seed"] for run in own if run["gap"] <= 0.0 or not (run["arrived"] or run["mode"] == "commands")}
         cells = (len(seeds), np.count_nonzero(gaps <= 0.0), f"{gaps.min():.3f}", *arrived, sorted(failed)[:8])
         table.add_row(like, *map(str, cells))
+        contacts += int(np.count_nonzero(gaps <= 0.0))
+        late += [like] * (2 * len(seeds) - sum(arrived))
         is_wrong |= gaps.min() <= 0.0 or min(arrived) < 0.95 * len(seeds)
     Console(width=120).print(table)
+    each_mode = len(chosen.like) * len(seeds)
+    arrivals = {"With a goal": 2 * each_mode, "Not arrived": len(late), "Their presets": ", ".join(sorted(set(late)))}
+    store({"Runs": len(MODES) * each_mode, "Contacts": contacts} | arrivals)
     return int(is_wrong)
 
 

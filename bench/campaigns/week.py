@@ -5,9 +5,8 @@ In the evening eight shut down, and one of these goes to repair and comes back w
 and then shut down too. The clock jumps over the night, in which half of the robots are carried elsewhere. The log and
 the journal have small limits, so that they roll over. Everything is judged on the ground truth.
 
-The week has no crashes or partitions. The published figures are the largest of seeds 0 to 2, in which there is no
-contact, no job takes effect twice and no dock is overfull. Memory is what is reachable from a robot's agent, and disk
-space includes SQLite's write-ahead log.
+The week has no crashes or partitions. Memory is what is reachable from a robot's agent, and disk space includes
+SQLite's write-ahead log.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from __future__ import annotations
 import argparse
 import sys
 
-import _support  # noqa: F401
+from _support import store
 from experiments.week import (
     live,
 )
@@ -40,6 +39,9 @@ def main() -> None:
     console.print(table)
     for problem in week.problems or ["no contact, no job twice, no dock overfull, and work on every day"]:
         console.print(problem, markup=False, highlight=False, soft_wrap=True)
+    memory, disk = max(day.memory for day in week.days), max(max(day.disk, day.running) for day in week.days)
+    sizes = {"Memory, kB": f"{memory / 1e3:.0f}", "Disk, MB": f"{disk / 1e6:.1f}"}
+    store({"Seed": chosen.seed} | sizes | {"Failed checks": len(week.problems)})
     sys.exit(bool(week.problems))
 
 

@@ -24,6 +24,7 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+from _support import store
 from joblib import Parallel, delayed
 
 from swarm_consensus.arrays import Array
@@ -134,6 +135,8 @@ def main() -> None:
     print(f"score {np.mean([run.score for run in results]):.3f}, mean time {np.mean(times or 0.0):.1f} s")
     print(f"least gap to a cylinder {min(run.gap for run in results):.3f} m")
     print(f"largest tracking error {max(run.error for run in results):.0%} of its bound")
+    score = np.mean([run.score for run in results])
+    store({"Worlds": len(cases), "Arrived": len(times), "Collided": sum(collided), "Score, of 0.5": f"{score:.3f}"})
 
 
 if __name__ == "__main__":

@@ -30,6 +30,7 @@ from importlib.util import find_spec
 from typing import Any
 
 import numpy as np
+from _support import store
 from rich.console import Console
 from rich.table import Table
 
@@ -131,6 +132,7 @@ def main() -> None:
     title = f"Agent steps per CPU second, {'compiled' if compiled.RUNS else 'NOT compiled'}"
     table = Table("agents", "environment", "median", "range", "ratio to first", title=title)
     missing = {name for rows in GROUPS.values() for _, needs, _ in rows for name in needs if not find_spec(name)}
+    stored: dict[str, dict[str, str]] = {}
     for count in COUNTS:
         for reference, rows in GROUPS.items():
             ways = {name: way for name, needs, way in rows if missing.isdisjoint(needs)}
@@ -142,10 +144,15 @@ def main() -> None:
                 table.add_row(
                     str(count), name, f"{statistics.median(rates):,.0f}", extent, f"{ratio:.1f}" * bool(ratios)
                 )
+                if name.startswith("ours"):
+                    row = stored.setdefault(name, {"Ours": name.removeprefix("ours, "), "Compared with": reference})
+                    row[f"{count} agents"] = f"{ratio:.1f}"
             table.add_section()
     console.print(table)
     if missing:
         console.print(f"Not installed, so skipped: {', '.join(sorted(missing))}. The top of {__file__} says how.")
+    else:
+        store(*stored.values())
 
 
 if __name__ == "__main__":

@@ -6,8 +6,8 @@ own process. etcd's lock is measured at its best: one transaction on a lease tha
 
 The comparison needs the program etcd (``SWARM_ETCD``, or on the PATH) and ``pip install etcd-sdk-python protobuf``.
 
-The published figures are medians of the rounds, with etcd 3.4.16 and etcd-sdk-python 0.0.7. Lines have 100 bytes and
-come from 16 threads.
+The figures are medians of the rounds. Lines have 100 bytes and come from 16 threads. The benchmark is known to work
+with etcd 3.4.16 and etcd-sdk-python 0.0.7.
 """
 
 from __future__ import annotations
@@ -28,6 +28,8 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
+
+from _support import store
 
 NAMES = ("digger", "hauler", "scout")
 ALONE = ["unshare", "-rn", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
@@ -192,6 +194,16 @@ def measure(clusters: dict[str, Cluster], rounds: int, seconds: float) -> dict[s
     return {name: {system: statistics.median(each) for system, each in row.items()} for name, row in samples.items()}
 
 
+def speeds_beside_etcd(figures: dict[str, dict[str, float]]) -> dict[str, str]:
+    """Return how many times as fast as etcd a `Member` is."""
+    speeds = {}
+    for role in ("leader", "follower"):
+        lock, appended = figures[f"free lock at the {role}, ms"], figures[f"appends at the {role}, 1/s"]
+        speeds[f"Lock at the {role}"] = f"{lock[ETCD] / lock[MEMBER]:.2f}"
+        speeds[f"Appends at the {role}"] = f"{appended[MEMBER] / appended[ETCD]:.1f}"
+    return speeds
+
+
 def report(figures: dict[str, dict[str, float]]) -> bool:
     """Print the figures, and return whether all targets are met."""
     targets = {("free", ETCD): 1.0, ("free", OLD): 15.0, ("appends", ETCD): 0.5, ("appends", OLD): 20.0}
@@ -246,6 +258,8 @@ def main() -> None:
             for index, (system, program) in enumerate(programs.items())
         }
         figures = measure(clusters, given.rounds, given.seconds)
+    if ETCD in programs:
+        store(speeds_beside_etcd(figures))
     sys.exit(not report(figures))
 
 

@@ -7,28 +7,14 @@ With ``--apart PUBLIC`` the four may part for 120 s, on five public maps whose w
 and levine. A run ends once 95 % is seen and each robot has been back with the team.
 
 Connected robots explore floors of 20 m by 20 m, of which the first two are from Explore-Bench (Xu et al., 2022). Two of
-the three seeds were used for tuning. Mean time until 95 % is seen:
-
-    Floor                 One robot  Four connected robots  Speed-up, and its range
-    room                  69 s       32 s                   2.1 (2.0 to 2.3)
-    room_with_corner      133 s      77 s                   1.7 (1.3 to 2.2)
-    Two generated floors  88 s       44 s                   2.0 (1.7 to 2.3)
-
-Every run ends by itself with at least 99.8 % seen, without a contact or a lost link. A robot sends at most 933 B/s of
-map data, in 5.2 kB/s of frames. Where walls block the radio, four robots travel as a convoy. With a radio of 30 m and
-``wall_loss_db: 7``, they take 0.9 times as long as one robot on the first generated floor, instead of 1.3.
+the first three seeds were used for tuning. Where walls block the radio, four robots travel as a convoy.
 
 For ``--apart``, each map is cut to what lies within 1 m of its passages of 1 m or more, which leaves 416 of Willow
-Garage's 1,087 m². The times are by seed from 0, and none of these starts was used for tuning:
+Garage's 1,087 m². None of these starts was used for tuning.
 
-    Map                      Area      One robot, s   Four robots, s  Speed-up  Longest out of contact
-    Nav2's depot             424 m²    76, 91, 59     32, 36, 47      2.0       47 s
-    Levine's corridors       131 m²    59, 59, 58     34, 36, 34      1.7       57 s
-    Nav2's warehouse         1,279 m²  352            353             1.0       85 s
-    Office room_with_corner  365 m²    170, 133, 128  159, 123, 182   0.9       81 s
-    Willow Garage            416 m²    274            505             0.5       93 s
-
-The geometric mean of the speed-ups is 1.1. The office with seed 2 fails the expectation ``connected``.
+Published with 0.4.0, and not stored: every connected run ends by itself with at least 99.8 % seen, without a contact or
+a lost link. A robot sends at most 933 B/s of map data, in 5.2 kB/s of frames. With a radio of 30 m and
+``wall_loss_db: 7``, four robots take 0.9 times as long as one on the first generated floor, instead of 1.3.
 """
 
 from __future__ import annotations
@@ -45,6 +31,7 @@ from typing import Any
 import numpy as np
 import shapely
 import yaml
+from _support import store
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.exploration import MOST, ScannedArea
@@ -214,11 +201,26 @@ def seen_apart(content: dict[str, Any], seed: int) -> tuple[float, str]:
 def compare_apart(public: Path, names: list[str], seeds: range) -> None:
     print("map | seed | one robot, s | four, s | speed-up | longest out of contact, s | share seen | failed")
     gains, sites = [], {name: site(public, name) for name in names}
+    runs: dict[str, list[tuple[float, float, str]]] = {name: [] for name in names}
     for seed, name in product(seeds, names):
         (one, _), (four, rest) = [seen_apart(world_apart(sites[name], count, seed), seed) for count in (1, 4)]
         gains.append(one / four)
+        runs[name].append((one, four, rest))
         print(f"{name} | {seed} | {one:.0f} | {four:.0f} | {gains[-1]:.2f} | {rest}", flush=True)
     print(f"geometric mean of the speed-up: {math.prod(gains) ** (1.0 / len(gains)):.2f}")
+    store(*(apart_row(name, found) for name, found in runs.items()))
+
+
+def apart_row(name: str, runs: list[tuple[float, float, str]]) -> dict[str, object]:
+    """Summarise a map's runs: the times of one robot and of four, and the other columns of `seen_apart`."""
+    apart, _, failed = zip(*(rest.split(" | ") for _, _, rest in runs), strict=True)
+    return {
+        "Map": name,
+        "Seeds": len(runs),
+        "Speed-up": f"{math.prod(one / four for one, four, _ in runs) ** (1.0 / len(runs)):.1f}",
+        "Out of contact, s": max(map(int, apart)),
+        "Failed": ", ".join(each for each in failed if each != "none"),
+    }
 
 
 def main() -> None:
@@ -236,12 +238,16 @@ def main() -> None:
         compare_apart(options.apart, options.maps, range(options.first_seed, options.first_seed + options.seeds))
         return
     print(HEADING)
+    ratios: dict[str, list[float]] = {walls: [] for walls in options.walls}
     for (name, free), seed in product(floors(options.folder, options.generated), range(options.seeds)):
         alone = math.nan
         for count, walls in [(1, "pass"), *[(4, walls) for walls in options.walls]]:
             seen, rest = explored(world(free, starts_of(free, seed)[:count], walls), seed)
             alone = seen if count == 1 else alone
             print(f"{name} | {seed} | {count} | {walls} | {seen:.0f} | {alone / seen:.1f} | {rest}", flush=True)
+            if count > 1:
+                ratios[walls].append(alone / seen)
+    store({f"Speed-up, walls {walls}": f"{min(each):.2f} to {max(each):.2f}" for walls, each in ratios.items() if each})
 
 
 if __name__ == "__main__":

@@ -4,15 +4,12 @@
 corner of the first field, and survey at 20 m. The radio loses 10 % of the frames.
 
 The folder is the data folder of Fields2Cover. Physics is kinematic. A place counts as covered if it was inside a disc
-as wide as the swath, under a drone within 1 m of the altitude. With one seed:
+as wide as the swath, under a drone within 1 m of the altitude. Without ``--swath``, only the fields in `SWATHS` are
+surveyed.
 
-    Field                                Swath  One      Four   Speed-up  Covered  One lost  Flown twice
-    test.json, 3.6 ha                    12 m   899 s    253 s  3.56      100.0 %  99.7 %    1.8 %
-    envelope1.xml, 17 ha                 40 m   1,181 s  368 s  3.21      100.0 %  100.0 %   2.0 %
-    test_2_cell.json, two fields, 38 ha  40 m   2,990 s  974 s  3.07      100.0 %  100.0 %   1.1 %
+The times include the flights to the lanes, so the speed-up is lower where each drone has only a few lanes.
 
-The last two columns are for the run in which a drone fails. The altitude error on a lane is at most 0.45 m. The times
-include the flights to the lanes, so the speed-up is lower where each drone has only a few lanes.
+Published with 0.4.0, and not stored: the altitude error on a lane is at most 0.45 m.
 """
 
 from __future__ import annotations
@@ -24,6 +21,7 @@ from typing import Any
 
 import shapely
 import yaml
+from _support import store
 
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import judge
@@ -33,6 +31,7 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.scenario.maps.worlds import imported
 from swarm_consensus.systems.tasks.status import TaskStatus
 
+SWATHS = {"test.json": 12.0, "envelope1.xml": 40.0, "test_2_cell.json": 40.0}  # m
 HEADING = "file | area, ha | drones | time, s | speed-up | covered | flown twice | altitude error, m | failed"
 
 
@@ -47,8 +46,8 @@ def world(path: Path, swath: float, count: int, crash: float | None) -> dict[str
     return content
 
 
-def surveyed(content: dict[str, Any], seed: int) -> tuple[float, str]:
-    """Run until all tasks have ended. Return the time until then, s, and the last columns."""
+def surveyed(content: dict[str, Any], seed: int) -> tuple[float, dict[str, Any], str]:
+    """Run until all tasks have ended. Return the time until then, s, the metrics and the last columns."""
     options = Options(content, seed=seed)
     engine = make_engine(options, resolve(options))
     monitor = Monitor(engine.scenario, engine.robots, engine.world.substeps)
@@ -61,14 +60,14 @@ def surveyed(content: dict[str, Any], seed: int) -> tuple[float, str]:
     metrics, failed = verdict.metrics, [each.name for each in verdict.expectations if not each.held]
     shares = f"{metrics['covered_share']:.2%} | {metrics['repeated_share']:.2%}"
     time = metrics["makespan_s"] if metrics["tasks_done"] == len(content["tasks"]) else math.inf
-    return time, f"{shares} | {metrics['survey_altitude_error_m']:.2f} | {', '.join(failed) or 'none'}"
+    return time, metrics, f"{shares} | {metrics['survey_altitude_error_m']:.2f} | {', '.join(failed) or 'none'}"
 
 
 def main() -> None:
     """Drones survey real fields: coverage, speed-up, and the loss of a drone."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", nargs="?", type=Path, help="fields as *.json and *.xml, such as Fields2Cover's data")
-    parser.add_argument("--swath", type=float, default=12.0, help="m (12)")
+    parser.add_argument("--swath", type=float, help="m, for all fields of the folder")
     parser.add_argument("--seed", type=int, default=0)
     parser.add_argument("--only", default="*", help="pattern for the files' names")
     options = parser.parse_args()
@@ -76,14 +75,33 @@ def main() -> None:
         print("no folder of fields is given, so there is nothing to measure")
         return
     print(HEADING)
+    rows = []
     for path in sorted(each for each in options.folder.glob(options.only) if each.suffix in (".json", ".xml")):
+        swath = options.swath or SWATHS.get(path.name)
+        if swath is None:
+            print(f"{path.name} | skipped without --swath")
+            continue
         times: list[float] = []
+        found = []
         for label, count in (("1", 1), ("4", 4), ("4, one lost", 4)):
-            content = world(path, options.swath, count, round(0.5 * times[1]) if len(times) == 2 else None)
+            content = world(path, swath, count, round(0.5 * times[1]) if len(times) == 2 else None)
             area = sum(shapely.Polygon(task["survey"]["polygon_m"]).area for task in content["tasks"]) / 1e4
-            time, rest = surveyed(content, options.seed)
+            time, metrics, rest = surveyed(content, options.seed)
+            found.append(metrics)
             times.append(time)
             print(f"{path.name} | {area:.1f} | {label} | {time:.0f} | {times[0] / time:.2f} | {rest}", flush=True)
+        rows.append(
+            {
+                "Area, ha": f"{area:.1f}",
+                "Swath, m": f"{swath:g}",
+                "Four drones, s": f"{times[1]:,.0f}",
+                "Speed-up": f"{times[0] / times[1]:.2f}",
+                "Covered, %": f"{100 * found[1]['covered_share']:.1f}",
+                "With one lost, %": f"{100 * found[2]['covered_share']:.1f}",
+                "Then twice, %": f"{100 * found[2]['repeated_share']:.1f}",
+            }
+        )
+    store(*rows)
 
 
 if __name__ == "__main__":

@@ -10,6 +10,8 @@ The cases swap, passthrough, joystick, goal and lidar (gazebo_ros.py) run the re
 as odometry. They need ``ros2 launch`` and ``unshare``; goal needs nav2_msgs, and lidar EGL. In swap, the command
 $SWARM_FOLLOWER replaces the pure-pursuit follower; it gets the arguments WORLD ROBOT X Y.
 
+The figures below were published with 0.4.0, and are not stored.
+
 Each mission has ten seeds. ``localisation_m`` is twice the RMS error, so the jumps exceed it. In the one run that does
 not finish, all four are through the door, but the last has not joined the others:
 
@@ -56,6 +58,7 @@ from typing import Any
 
 import numpy as np
 import shapely
+from _support import store
 from joblib import Parallel, delayed
 
 import swarm_consensus
@@ -360,6 +363,7 @@ def main() -> int:
         print(f"skipped: {error}")
         return 0
     options = {"factor": 1.0 / given.slower, "unfiltered": given.unfiltered, "blind": given.blind}
+    rows = []
     for name in given.case or [*CASES, *TRIALS]:
         case: Any = CASES.get(name) or replace(TRIALS[name], **options)
         if name in TRIALS and (reason := missing(case)):
@@ -367,16 +371,22 @@ def main() -> int:
             continue
         run, chosen = (mission, given.seeds or range(10)) if name in CASES else (launch, given.seeds or range(3))
         case, passed = replace(case, door=case.door and (given.door or case.door)), 0
+        texts = []
         calls = (delayed(run)(case, seed, given.traces and given.traces / f"{name}-{seed}") for seed in chosen)
         try:
             for seed, (met, text) in zip(chosen, Parallel(given.jobs, return_as="generator")(calls), strict=True):
                 passed += met
+                texts.append(text)
                 print(f"{name}, seed {seed}: {text}", flush=True)
         except SwarmError as error:
             print(f"{name}: {error}")
         door = f", door {case.door:.2f} m" if case.door else ""
         print(f"{name}{door}: {passed} of {len(chosen)} passed", flush=True)
         missed |= passed < len(chosen)
+        counts = {"Case": name, "Runs": len(texts), "On target, without contact": passed}
+        rows.append({"Case": name, "Outcome": " ".join(texts[0].split())} if len(chosen) == len(texts) == 1 else counts)
+    if len(rows) == len(given.case or [*CASES, *TRIALS]):
+        store(*rows)
     return int(missed)
 
 

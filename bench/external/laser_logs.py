@@ -10,13 +10,7 @@ if it was outside the clearance at first, and the setpoint then comes closer tha
 in the space that it takes to be free: without memory, with its memory of the preceding scans, and after it has
 also seen the held-out beams once.
 
-The published figures are from three logs of the Radish repository. Without the constraints, 93,000 returns escape. The
-shares of held-out returns are:
-
-    Log           One scan  With the preceding scans  After those beams were seen once
-    Intel lab     0.36 %    0.26 %                    0.02 %
-    MIT CSAIL     0.57 %    0.52 %                    0.34 %
-    Freiburg 101  0.07 %    0.07 %                    0.01 %
+Published with 0.4.0, and not stored: once the held-out beams have been seen, 0.01 to 0.34 % lie in free space.
 """
 
 from __future__ import annotations
@@ -33,6 +27,7 @@ from typing import Any
 
 import numpy as np
 import shapely
+from _support import store
 from rich.console import Console
 from rich.table import Table
 
@@ -206,10 +201,17 @@ def main() -> None:
     first = Table("log", "scans", "returns checked", "escaped", "without constraints", "travel")
     second = Table("log", "held-out returns", "free without memory", "with memory", "seen once")
     results = {name: escapes(log[: chosen.scans]) for name, log in logs.items()}
+    rows = []
     for name, log in logs.items():
+        shares = held_out(log[: chosen.scans])
+        cells = (name, *results[name][:3], *shares[1:3])
+        rows.append(
+            dict(zip(("Log", "Returns", "Escaped", "Unfiltered", "Free, one scan", "With memory"), cells, strict=True))
+        )
         first.add_row(name, str(len(log[: chosen.scans])), *results[name])
-        second.add_row(name, *held_out(log[: chosen.scans]))
+        second.add_row(name, *shares)
     Console().print(first, second)
+    store(*rows)
     if any(row[1] != "0" for row in results.values()):
         raise SystemExit(1)
 

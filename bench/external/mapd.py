@@ -21,6 +21,7 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
+from _support import store
 from rich.console import Console
 
 from swarm_consensus import Simulation
@@ -85,6 +86,7 @@ def main() -> None:
         console.print("Nothing was measured: give the folder of the data set, as --help describes.")
         return
     baselines = list(csv.DictReader((chosen.folder / "baseline.csv").read_text().splitlines()))
+    table = []
     for robots in chosen.robots:
         rival = {
             row["solver"]: int(row["makespan_steps"])
@@ -102,6 +104,11 @@ def main() -> None:
             f"(TP {rival['TP']}, PIBT {rival['PIBT']}); {metrics['contacts']} contacts, "
             f"{metrics['task_duplicates']} duplicates, {metrics['tasks_failed']} failed"
         )
+        ours = round(metrics["makespan_s"] / STEP)
+        if metrics["tasks_done"] < chosen.tasks:
+            ours = f"only {metrics['tasks_done']} tasks done"
+        table.append({"Robots": robots, "Ours": ours, "Token Passing": rival["TP"], "PIBT": rival["PIBT"]})
+    store(*table)
     sys.exit(not held)
 
 

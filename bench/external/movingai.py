@@ -6,13 +6,7 @@ times divided by the sum of the times that each robot needs alone, on its exact 
 cost uses the benchmark's path lengths in eight directions instead. If pypibt can be imported, it solves the same
 instances, and its cost is relative to its own shortest paths in four directions.
 
-Each cell has our grid cost, our cost, and pypibt's. The first can be below 1, because rovers drive at any angle:
-
-    Map                     5 robots          10                20                40
-    maze-32-32-4            0.96, 1.02, 1.16  1.02, 1.09, 1.18  1.10, 1.18, 1.16  1.14, 1.21, 1.32
-    random-32-32-10         0.96, 1.02, 1.00  0.96, 1.03, 1.01  0.96, 1.03, 1.10  0.97, 1.04, 1.28
-    room-32-32-4            0.93, 1.04, 1.04  0.94, 1.05, 1.03  0.96, 1.08, 1.07  1.02, 1.14, 1.19
-    warehouse-10-20-10-2-1  0.98, 1.01, 1.00  0.98, 1.01, 1.00  0.97, 1.02, 1.04  0.98, 1.02, 1.20
+The grid cost can be below 1, because rovers drive at any angle.
 """
 
 from __future__ import annotations
@@ -25,8 +19,8 @@ from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
 
-import _support  # noqa: F401
 import numpy as np
+from _support import store
 from experiments.buildings import box
 from experiments.standstill import Watch
 from joblib import Parallel, delayed
@@ -129,7 +123,7 @@ def pibt_cost(path: Path, count: int) -> str:
     away = np.array([[step[agent] != goals[agent] for agent in range(count)] for step in steps])
     arrivals = (len(away) - away[::-1].argmax(axis=0)) * away.any(axis=0)
     alone = sum(solver.dist_tables[agent].get(starts[agent]) for agent in range(count))
-    return f"{'>' if away[-1].any() else ''}{arrivals.sum() / alone:.3f}"
+    return f"{'>' if away[-1].any() else ''}{arrivals.sum() / alone:.2f}"
 
 
 def main() -> None:
@@ -146,11 +140,17 @@ def main() -> None:
     cases = [(path, count) for path in sorted(chosen.folder.glob(f"{chosen.only}*.map")) for count in chosen.robots]
     results = Parallel(n_jobs=chosen.jobs)(delayed(driven)(*case) for case in cases)
     table = Table("map", "arrived", "contacts", "cost", "grid cost", "pypibt", "CPU s per s")
+    rows: dict[Path, dict[str, str]] = {}
     for (path, count), run in zip(cases, results, strict=True):
         theirs = pibt_cost(path, count) if importlib.util.find_spec("pypibt") else ""
         costs, processor = (f"{run.cost:.3f}", f"{run.grid_cost:.3f}", theirs), f"{run.processor:.2f}"
         table.add_row(path.stem, f"{run.arrived} of {count}", str(run.contacts), *costs, processor)
+        cell = f"{run.cost:.2f}" + (f" ({theirs})" if theirs else "")
+        if run.contacts or run.arrived < count:
+            cell += f", {run.arrived} arrived, {run.contacts} contacts"
+        rows.setdefault(path, {"Map": path.stem})[f"{count} rovers"] = cell
     Console().print(table)
+    store(*rows.values())
 
 
 if __name__ == "__main__":

@@ -6,13 +6,10 @@ unless, in the second before it, the person exceeded the walking speed, was not 
 field of view.
 
 A Jackal crosses each scene 15 times, at up to 1 m/s. The recordings are by Pellegrini et al. (ETH, 2009) and Lerner et
-al. (UCY, 2007). Times are multiples of the empty crossing:
+al. (UCY, 2007). Times are multiples of the empty crossing.
 
-    Robot                     Contacts  Above 0.3 m/s  eth  hotel  zara01  zara02  students03
-    No scanner                116       116            1.0  1.0    1.0     1.0     1.0
-    Scanner                   108       63             1.2  1.2    1.2     1.2     1.7
-    With people               190       1              1.7  1.7    1.6     2.5     3.8
-    The same, silence_s: 0.1  184       1              1.5  1.4    1.4     2.0     3.3
+Published with 0.4.0, and not stored: with ``--silence 0.1``, a robot with `people` has 184 contacts, one of them above
+0.3 m/s, and its crossings take 1.4 to 3.3 times as long.
 """
 
 from __future__ import annotations
@@ -25,6 +22,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import numpy as np
+from _support import store
 from joblib import Parallel, delayed
 from rich.console import Console
 from rich.table import Table
@@ -142,17 +140,24 @@ def main() -> int:
     chosen = parser.parse_args()
     kinds, broken = ("contacts", "fast", "within", "ran", "appeared", "unseen", "late"), 0
     table = Table("robot", "scene", "time", *kinds, caption="time: mean, as a multiple of the empty crossing")
+    rows = []
     for robot in chosen.robot or ("blind", "scanner", "people"):
         rig = Rig(robot, math.radians(chosen.view), chosen.silence)
         empty, _ = cross([], 0j, 10 + 0j, rig)
+        ratios, totals = [], Counter()
         for scene in chosen.scene or SCENES:
             drawn = crossings(read_tracks(chosen.folder / f"{scene}.txt.gz"), SCENES[scene], chosen.crossings)
             times, counts = zip(*Parallel(chosen.jobs)(delayed(cross)(*each, rig) for each in drawn), strict=True)
             total = sum(counts, Counter())
             table.add_row(robot, scene, f"{np.mean(times) / empty:.2f}", *[str(total[kind]) for kind in kinds])
+            ratios.append(np.mean(times) / empty)
+            totals += total
             broken += total["within"] if robot == "people" else 0
         table.add_row(robot, "empty", f"{empty:.1f} s", end_section=True)
+        contacts = {"Contacts": int(totals["contacts"]), "Above 0.3 m/s": int(totals["fast"])}
+        rows.append({"Robot": robot} | contacts | {"Crossing time": f"{min(ratios):.1f} to {max(ratios):.1f}"})
     Console(width=120).print(table)
+    store(*rows)
     return int(broken > 0)
 
 

@@ -20,6 +20,7 @@ from importlib.util import find_spec
 from typing import Any
 
 import numpy as np
+from _support import store
 
 import swarm_consensus as sc
 from swarm_consensus.run.rl.policy import split
@@ -147,10 +148,15 @@ def main() -> None:
     print(f"vector_env: return {trained:.1f}; the baseline has {baseline:.1f}")
     print("Simulation:")
     held = True
+    rows = [{"Policy": "straight to the goal", "Runs in": "vector_env", "Return": f"{baseline:.1f}"}]
+    rows.append({"Policy": "trained", "Runs in": "vector_env", "Return": f"{trained:.1f}"})
     for physics in ("kinematic", "pybullet") if find_spec("pybullet") else ("kinematic",):
         returns, contacts = np.array([simulated(options.vehicle, physics, seed) for seed in SEEDS]).T
         print(f"{physics}: {returns.mean():.1f} ({returns.mean() / trained:.0%}), {contacts.sum():.0f} contacts")
         held &= returns.mean() >= 0.9 * trained and not contacts.any()
+        outcome = {"Return": f"{100 * returns.mean() / trained:.0f} % of that", "Contacts": f"{contacts.sum():.0f}"}
+        rows.append({"Policy": "trained", "Runs in": f"Simulation, {physics}"} | outcome)
+    store(*rows)
     sys.exit(not held)
 
 

@@ -22,6 +22,7 @@ from importlib.util import find_spec
 from typing import Any
 
 import numpy as np
+from _support import store
 from environment import HOLD, world
 from rich.console import Console
 from rich.table import Table
@@ -109,6 +110,21 @@ def main() -> None:
         extent, ratio = f"{min(rates):,.0f} to {max(rates):,.0f}", statistics.median(turns[:, 0] / rates)
         table.add_row(name, str(worlds), f"{statistics.median(rates):,.0f}", extent, f"{ratio:.2f}")
     console.print(table, "Ours: {contacts} contacts and {lost_links} lost links in {steps:,} steps".format(**incidents))
+    if not missing:
+        medians: dict[str, dict[int, str]] = {}
+        for (name, worlds, *_), rates in zip(rows, turns.T, strict=True):
+            medians.setdefault(name, {})[worlds] = f"{round(statistics.median(rates), -3):,.0f}"
+        store(
+            *(
+                {"Environment": name, "Worlds": "; ".join(map(str, each)), "Steps per second": "; ".join(each.values())}
+                | (
+                    {"Contacts of ours": "{contacts} in {steps:,} steps of both".format(**incidents)}
+                    if name.startswith("ours")
+                    else {}
+                )
+                for name, each in medians.items()
+            )
+        )
 
 
 if __name__ == "__main__":

@@ -26,8 +26,8 @@ from statistics import mean
 from tempfile import TemporaryDirectory
 from typing import Any
 
-import _support  # noqa: F401
 import nacl.bindings
+from _support import store
 from rich.console import Console
 from rich.table import Table
 
@@ -84,7 +84,7 @@ def mission(content: dict[str, Any], seed: int) -> tuple[Verdict, float]:
 def site(args: argparse.Namespace) -> bool:
     title = f"{args.robots} robots {args.spacing:g} m apart, range {args.range:g} m, {args.rate_hz} Hz, 6 Mbit/s"
     table = Table("seed", "link", "share", "peak", "collided", "guarantees", "mission, s", "ratio", title=title)
-    holds = True
+    holds, rows = True, []
     for seed in range(args.seeds):
         free = math.nan
         for link, headers in {"free": None, **LINKS}.items():
@@ -99,7 +99,15 @@ def site(args: argparse.Namespace) -> bool:
             figures = f"{share:.3f}", f"{peak:.3f}", f"{collided:.1%}", ", ".join(failed) or "held"
             print(f"seed {seed}, {link}: done", file=sys.stderr)  # a run takes minutes
             table.add_row(str(seed), link, *figures, f"{seconds:.1f}", f"{seconds / free:.2f}")
+            if headers is not None:
+                load = {
+                    "Share": f"{share:.2f}",
+                    "Busiest second": f"{peak:.2f}",
+                    "Collided, %": f"{100 * collided:.0f}",
+                }
+                rows.append({"Link": link} | load | {"Guarantees": figures[3], "Time ratio": f"{seconds / free:.2f}"})
     Console().print(table)
+    store(*rows)
     return holds
 
 

@@ -1,6 +1,6 @@
 """The console's page with 100 robots in headless Chromium without a GPU: pictures per second, load and memory.
 
-The robots are scripted and have 300 links. The published figures are for the compiled package on two cores.
+The robots are scripted and have 300 links.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import statistics
 import time
 from typing import Any
 
-import _support  # noqa: F401
+from _support import store
 from experiments.arguments import number
 from station.console.browser import CHROMIUM, Browser
 from station.console.operating import CODE, MAP, visit
@@ -63,7 +63,7 @@ class StationWithTasks(BusyStation):
         return super().lists() | {"tasks": self._queues[self.updates // LISTS_S % 2]}
 
 
-async def measure(station: BusyStation, seconds: int) -> None:
+async def measure(station: BusyStation, seconds: int) -> dict[str, str]:
     async with Browser() as browser, visit(browser, ConsoleServer(station.plan, station, CODE)):
         await browser.ask("Performance.enable", timeDomain="threadTicks")
         await browser.value(COUNT)
@@ -79,6 +79,7 @@ async def measure(station: BusyStation, seconds: int) -> None:
         print(f"JavaScript heap: {heap / 1e6:.1f} MB, then {await browser.heap() / 1e6:.1f} MB")
         latencies = [1e3 * await halt_latency(browser, station) for _ in range(HALTS)]
         print(f"HALT ALL to the station: median {statistics.median(latencies):.0f} ms, most {max(latencies):.0f} ms")
+    return {"Pictures per second": f"{drawn / span:.1f}", "HALT ALL to the station, ms": f"{max(latencies):.0f}"}
 
 
 def main() -> None:
@@ -87,7 +88,7 @@ def main() -> None:
     if CHROMIUM is None:
         print("skipped: there is no Chromium")
         return
-    asyncio.run(measure(BusyStation(ROBOTS), seconds))
+    store(asyncio.run(measure(BusyStation(ROBOTS), seconds)))
     print(f"with {OPEN} open tasks:")
     asyncio.run(measure(StationWithTasks(ROBOTS), seconds))
 

@@ -5,7 +5,7 @@ radio traffic: requests and replies for a claim, and mesh packets beyond those o
 from the request until the robot may dock, which for a lease is when its first renewal is committed.
 `dock_reservations.py N` runs N cycles of each.
 
-The published ranges cover 0 and 30 % packet loss, and 1 to 4 hops for a lease. A signed reply has 64 bytes more.
+The stored ranges cover 0, 10 and 30 % packet loss. A signed reply has 64 bytes more.
 """
 
 from __future__ import annotations
@@ -13,9 +13,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-import _support  # noqa: F401
 import msgspec
 import numpy as np
+from _support import store
 from experiments.arguments import number
 from log_load import BEACON, SETTINGS
 from mesh import RATE, in_range, row
@@ -163,7 +163,9 @@ def main() -> None:
     ]
     table = Table("method", "loss", "ticks p50", "p99", "messages", "bytes", "bytes/s held", "bytes/s idle")
     table.title = f"A place: {count} turns at {RATE} ticks a second; a signed answer has {SIGNATURE} bytes more"
+    rows = []
     for name, make in ways:
+        medians, sizes = [], []
         for loss in (0.0, 0.1, 0.3):
             found, messages, size, quiet = turns(make(loss), count, 0)
             _, _, longer, _ = turns(make(loss), max(count // 4, 5), HELD_S * RATE)
@@ -172,7 +174,12 @@ def main() -> None:
             table.add_row(
                 name, f"{loss:.0%}", p50, p99, f"{messages:.1f}", f"{size:.0f}", f"{held:.0f}", f"{quiet * RATE:.0f}"
             )
+            medians.append(np.median(found))
+            sizes.append(round(size))
+        ticks = f"{min(medians):.0f} to {max(medians):.0f}"
+        rows.append({"Method": name, "Median ticks": ticks, "Bytes": f"{min(sizes):,} to {max(sizes):,}"})
     Console(width=110).print(table)
+    store(*rows)
 
 
 if __name__ == "__main__":

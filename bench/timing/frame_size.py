@@ -14,6 +14,7 @@ import math
 from collections import Counter
 from typing import Any
 
+from _support import store
 from msgspec.structs import replace
 from rich.console import Console
 from rich.table import Table
@@ -62,6 +63,7 @@ def main() -> None:
     parser.add_argument("--loss", type=float, default=0.0)
     options = parser.parse_args()
     table = Table("layout", "robots", "start-up", "mean", *PARTS, title="Bytes per frame; target 200", box=None)
+    rows = []
     for layout in options.layouts:
         for count in options.robots:
             engine = sc.Simulation(world(count, layout, options.loss))._loop
@@ -71,7 +73,10 @@ def main() -> None:
             means = [sum(map(len, packets)), *[total[part] for part in PARTS]]
             start = sum(len(packet) for tick in ticks[:SETTLED] for packet in tick) / (SETTLED * count)
             table.add_row(layout, str(count), f"{start:.0f}", *[f"{size / len(packets):.0f}" for size in means])
+            sizes = {"First 6 s, bytes": f"{start:.0f}", "Then, bytes": f"{means[0] / len(packets):.0f}"}
+            rows.append({"Layout": layout, "Robots": count} | sizes)
     Console(width=120).print(table)
+    store(*rows)
 
 
 if __name__ == "__main__":

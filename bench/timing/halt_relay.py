@@ -11,10 +11,11 @@ import argparse
 import sys
 from statistics import mean
 
-import _support  # noqa: F401
+from _support import store
 from experiments.halt_relay import per_hop
 
 TARGET_S = 0.2  # per hop
+RATES = (10, 20)  # Hz
 
 
 def main() -> int:
@@ -23,10 +24,11 @@ def main() -> int:
     parser.add_argument("--seeds", type=int, default=50, help="default: 50")
     seeds, means = parser.parse_args().seeds, []
     print("rate, Hz  mean per hop, s  worst seed, s")
-    for rate in (10, 20):
+    for rate in RATES:
         times = [per_hop(rate, seed) for seed in range(seeds)]
         means.append(mean(times))
         print(f"{rate:8}  {means[-1]:15.3f}  {max(times):13.3f}", flush=True)
+    store({f"At {rate} Hz, s": f"{time:.2f}" for rate, time in zip(RATES, means, strict=True)})
     return int(max(means) > TARGET_S)
 
 

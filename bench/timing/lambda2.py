@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import math
 
-import _support  # noqa: F401
+from _support import store
 from experiments.arguments import number
 from experiments.lambda2 import GRAPHS, Network
 from rich.console import Console
@@ -38,13 +38,16 @@ def main() -> None:
     """Run the benchmark and print its results."""
     seeds = number(__doc__, "seeds", 20)
     table = Table("graph of 20", "lambda2", "loss", "known, ticks", "target", "error after 100 ticks", "target")
+    longest = {0.0: 0, 0.3: 0}  # ticks, by packet loss
     for name, links in GRAPHS.items():
-        for loss in (0.0, 0.3):
+        for loss, before in longest.items():
             found = [known(links, loss, seed) for seed in range(seeds if loss else 1)]
             ticks, error = max(ticks for ticks, _ in found), max(error for _, error in found)
+            longest[loss] = max(before, ticks)
             true = algebraic_connectivity(links)
             table.add_row(name, f"{true:.4f}", f"{loss:.0%}", str(ticks), str(ASKED), f"{error:.1e}", f"{WITHIN:g}")
     Console().print(table)
+    store({f"Ticks at {100 * loss:.0f} % loss": ticks for loss, ticks in longest.items()})
 
 
 if __name__ == "__main__":

@@ -3,17 +3,11 @@
 Each robot is a signed Jackal with a replicated log: a node and a driver process. Every packet that a robot
 puts on the switch is counted, from its IP header on. Start-up lasts until 15 s after all robots move.
 
-The published traffic is that of ``--only traffic --rate 10``, with Fast DDS 2.14 on two cores of a 2 GHz Xeon under
-other load. A frame has 176 to 179 bytes of headers with DDS, and 28 with UDP. With ``on_board:=true``, the idle traffic
+A frame has 176 to 179 bytes of headers with Fast DDS 2.14, and 28 with UDP. With ``on_board:=true``, the idle traffic
 per robot does not grow with the fleet, but the start-up traffic does.
 
-``--only recovery`` gives the time until two robots at 20 Hz have each used a new frame of the other. The longer of two
-runs:
-
-    Link                 Interface gets an address  Address changes  Return after 25 s out of range
-    dds                  1.4 s                      1.1 s            1.9 s
-    dds, on_board:=true  1.9 s                      1.8 s            2.0 s
-    udp                  0.26 s                     0.24 s           0.06 s
+``--only recovery`` gives the time until two robots at 20 Hz have each used a new frame of the other: after an interface
+gets its address, after the address changes, and after 25 s out of range.
 
 With DDS, the first two times include the start of a Python process, which takes longer on a small computer. The third
 depends on when the robot returns within the 2 s between two announcements. Nothing was measured on real radios.
@@ -29,7 +23,7 @@ from pathlib import Path
 from statistics import mean
 from tempfile import TemporaryDirectory
 
-import _support  # noqa: F401
+from _support import store
 from experiments.links import LINKS, RATE, wired
 
 IDLE_S = 12.0  # four of Fast DDS's default announcement periods
@@ -37,8 +31,8 @@ AWAY_S = 25.0  # longer than its lease
 LIMITS_S = {"dds": 5.0, "on_board": 5.0, "udp": 1.0}
 
 
-def traffic(link: str, count: int, rate: int) -> bool:
-    """Print a row of traffic; return whether it meets its target."""
+def traffic(link: str, count: int, rate: int) -> tuple[bool, dict[str, str]]:
+    """Print a row of traffic; return whether it meets its target, and the figures to store."""
     with TemporaryDirectory() as folder, wired(Path(folder), count, LINKS[link], rate) as fleet:
         for name in fleet.names:
             fleet.start(name)
@@ -61,11 +55,15 @@ def traffic(link: str, count: int, rate: int) -> bool:
     )
     if len(frames) * share < 0.95 * rate:
         print("note: the nodes missed ticks; use a quiet computer, or a lower --rate")
-    return link != "udp" or len(others) * share <= 1.0
+    figures = {
+        "Start-up of the fleet, MB": f"{sum(start) / 1e6:.3g}",
+        "Then per robot, kB/s": f"{sum(others) * share / 1e3:.1f}",
+    }
+    return link != "udp" or len(others) * share <= 1.0, {"Link": link} | figures
 
 
-def recovery(link: str) -> bool:
-    """Print the delays until frames flow in both directions; return whether they meet their target."""
+def recovery(link: str) -> tuple[bool, dict[str, str]]:
+    """Print the delays until frames flow both ways; return whether they meet their target, and the figures to store."""
     delays = {}
     with TemporaryDirectory() as folder, wired(Path(folder), 2, LINKS[link]) as fleet:
         lab = fleet.lab
@@ -88,7 +86,8 @@ def recovery(link: str) -> bool:
         distance = fleet.least_distance()
     listed = ", ".join(f"{event} {delay:.2f} s" for event, delay in delays.items())
     print(f"{link:9} {listed}; centres at least {distance:.2f} m apart", flush=True)
-    return max(delays.values()) <= LIMITS_S[link] and distance > 1.0
+    figures = {f"{event.capitalize()}, s": f"{delay:.2f}" for event, delay in delays.items()}
+    return max(delays.values()) <= LIMITS_S[link] and distance > 1.0, {"Link": link} | figures
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -99,9 +98,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--links", nargs="+", choices=LINKS, default=list(LINKS), help="default: all")
     parser.add_argument("--only", choices=("traffic", "recovery"), help="default: both")
     given = parser.parse_args(arguments)
-    passed = [traffic(link, given.robots, given.rate) for link in given.links if given.only != "recovery"]
-    passed += [recovery(link) for link in given.links if given.only != "traffic"]
-    return int(not all(passed))
+    found = [traffic(link, given.robots, given.rate) for link in given.links if given.only != "recovery"]
+    found += [recovery(link) for link in given.links if given.only != "traffic"]
+    store(*(row for _, row in found))
+    return int(not all(passed for passed, _ in found))
 
 
 if __name__ == "__main__":

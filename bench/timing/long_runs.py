@@ -13,7 +13,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-import _support  # noqa: F401
+from _support import store
 from experiments.long_runs import BUSY
 
 MOST = 1.2
@@ -36,7 +36,7 @@ def main() -> None:
     parser.add_argument("worlds", nargs="*", default=["commanded", "busy"], metavar="WORLD", help="(commanded busy)")
     parser.add_argument("--minutes", type=float, default=60.0, help="of the long run (60)")
     chosen = parser.parse_args()
-    ratios = []
+    ratios, rows = [], []
     for name in chosen.worlds:
         with tempfile.TemporaryDirectory() as temporary:
             folder = Path(temporary)
@@ -48,6 +48,8 @@ def main() -> None:
         ratios.append(long / short)
         memory = f"{short:.0f} MB for 1 min, {long:.0f} MB for {chosen.minutes:g} min: {ratios[-1]:.2f} times"
         sys.stdout.write(f"{name}: {memory}; {cpu:.0f} s of CPU, {disk:.0f} MB on disk\n")
+        rows.append({"World": name, "1 minute, MB": f"{short:.0f}", f"{chosen.minutes:g} minutes, MB": f"{long:.0f}"})
+    store(*rows)
     sys.exit(max(ratios) > MOST)
 
 

@@ -8,18 +8,6 @@ Cases: each shipped world by its name; ``obstacles``, 20,000 posts; ``signed``, 
 other; ``furnished``, four explorers in a room; and, with ``--maps``, three rovers on each Nav2 map of that folder and
 ``explorers``, four in Willow Garage. Runs are deterministic, so ``--repeat`` removes the noise of a busy machine.
 
-The published figures are from single runs of 2 to 12 simulated seconds (``--duration``), on a shared virtual 2 GHz
-Xeon:
-
-    Case                                            s   Median, ms          Longest, ms           swap, ms
-    Nav2's depot                                    10  0.5                 7.5                   0.38
-    warehouse; levine; tb3_sandbox, with one rover  10  0.4; 0.3; 0.2       7.6; 1.8; 1.8         0.27
-    Willow Garage, three rovers                     10  0.7                 10.1                  0.27
-    maze; corridor; attrition; playground           12  1.3; 1.5; 0.9; 3.5  8.0; 5.8; 13.0; 13.6  0.40
-    50 signed robots in range                       2   7.3                 17.0                  0.46
-    pallet; crowd; unknown_office                   12  1.9; 8.1; 3.1       17.0; 20.0; 21.2      0.35
-    Four explorers in Willow Garage                 12  6.7                 23.0                  0.35
-
 With a scanner, mapping a scan, a path search and a frontier search can fall into one tick, and each has its own budget.
 An order that changes the behaviour constructs it within one tick, without a budget.
 """
@@ -38,6 +26,7 @@ from typing import Any
 
 import msgspec
 import numpy as np
+from _support import store
 from start_up import world_of
 
 from swarm_consensus import compiled
@@ -206,7 +195,7 @@ def main() -> None:
     swap = np.nanmedian(in_new_process(msgspec.structs.replace(scenario_of("swap", {}), duration_s=10.0))[0])
     print(f"Build: {build()}. Median tick of swap: {swap:.2f} ms.")
     print("case | robots | s | median, ms | longest, ms | times swap | at tick | robot | late ticks | collection, ms")
-    late = 0
+    late, rows = 0, []
     for case in cases:
         scenario = scenario_of(case, maps)
         duration = min(scenario.duration_s, options.duration or scenario.duration_s)
@@ -224,8 +213,11 @@ def main() -> None:
             flush=True,
         )
         late += over
+        row = {"Case": case, "Run, s": f"{duration:g}", "Median, ms": f"{np.nanmedian(times):.1f}"}
+        rows.append(row | {"Longest, ms": f"{longest:.1f}"})
         if options.profile:
             in_new_process(scenario, (tick, robot))
+    store(*rows)
     raise SystemExit(late > 0)
 
 

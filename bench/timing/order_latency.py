@@ -3,8 +3,8 @@
 The rovers share one log, lose 10 % of their packets, and hear about a third of a fleet of 100. Unlike `halt`, the order
 `land` also needs a read of the log by every robot. The exit status is 1 if a robot has not obeyed after 15 s.
 
-The rovers tick at 10 Hz. One order comes at 15 s, and one at 5 s, while a new log is being founded. The published
-figures are the worst of two orders and three seeds; with ``--seal identity``, of one seed.
+The rovers tick at 10 Hz. One order comes at 15 s, and one at 5 s, while a new log is being founded. The stored
+figures are the worst of both orders and all seeds.
 """
 
 from __future__ import annotations
@@ -14,6 +14,8 @@ import math
 import sys
 from itertools import product
 from typing import Any
+
+from _support import store
 
 from swarm_consensus import Simulation
 
@@ -60,13 +62,16 @@ def main() -> int:
     parser.add_argument("--robots", type=int, nargs="+", default=[8, 50, 100], metavar="N", help="default: 8 50 100")
     parser.add_argument("--seeds", type=int, default=3, help="default: 3")
     parser.add_argument("--seal", choices=("none", "group", "identity"), default="none", help="default: none")
-    given, worst = parser.parse_args(), 0.0
+    given = parser.parse_args()
+    worst = dict.fromkeys(product(given.robots, TIMES_S), 0.0)
     print("robots  order               at, s  latency of each seed, s")
     for count, at, (label, order) in product(given.robots, TIMES_S, ORDERS.items()):
         times = [latency(world(count, order, at, given.seal), seed) for seed in range(given.seeds)]
-        worst = max([worst, *times])
+        worst[count, at] = max([worst[count, at], *times])
         print(f"{count:6}  {label}  {at:5g}  {'  '.join(f'{each:4.1f}' for each in times)}", flush=True)
-    return int(math.isinf(worst))
+    for_each = [{f"Order at {at:g} s": f"{worst[count, at]:.1f} s" for at in TIMES_S} for count in given.robots]
+    store(*({"Robots": count} | times for count, times in zip(given.robots, for_each, strict=True)))
+    return int(math.isinf(max(worst.values())))
 
 
 if __name__ == "__main__":

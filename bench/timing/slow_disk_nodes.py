@@ -3,8 +3,6 @@
 Three rovers patrol at 20 Hz, report to the log every second, and record their flights. A preloaded library delays every
 fsync and fdatasync, also SQLite's, and notes which thread has called it. Gaps are measured between the times at which
 the nodes publish. Needs ROS 2, a C compiler and a quiet computer.
-
-The published figures are from 10 minutes with 200 ms per fsync, in which no fsync ran in a control thread.
 """
 
 from __future__ import annotations
@@ -17,8 +15,8 @@ import time
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-import _support  # noqa: F401
 import numpy as np
+from _support import store
 from experiments.flight_recorder import RATE, Yard, world, yard
 
 from swarm_consensus.cli.parser import seconds
@@ -103,7 +101,16 @@ def main() -> int:
         print(f"{name:8} {len(each) + 1:8} {longest:>12} {(each > MOST).sum():15} {entries:18} {terms:10}")
     print(f"syncs of {1000 * given.fsync:g} ms: {syncs.count('c')} in control threads, {syncs.count('b')} in others")
     print(f"replay of {site.names[0]}: {result.difference or result.frames or f'{result.ticks} identical ticks'}")
-    is_late = max(each.max() for each in gaps.values()) > MOST
+    widest = max(each.max() for each in gaps.values())
+    store(
+        {
+            "Commands per node": min(len(each) + 1 for each in gaps.values()),
+            "Gaps over target, per node": max(int((each > MOST).sum()) for each in gaps.values()),
+            "Longest gap, ms": f"{1000 * widest / RATE:.0f}",
+            "Syncs in control threads": syncs.count("c"),
+        }
+    )
+    is_late = widest > MOST
     return int(is_late or "c" in syncs or bool(result.difference or result.frames))
 
 

@@ -4,8 +4,7 @@
 10 % of their packets. Each eighth of the run is a row. Exit status 1 if a battery runs dry, a task fails, or the memory
 or the log of the last quarter exceeds that of the second by more than `GROWTH`.
 
-The rovers are kinematic and tick at 5 Hz. From the first hour to the last, a robot's memory grows from 717 to 723 kB,
-and its stored log from 16.7 to 17.4 kB.
+The rovers are kinematic and tick at 5 Hz.
 """
 
 from __future__ import annotations
@@ -14,8 +13,8 @@ import argparse
 import sys
 import time
 
-import _support  # noqa: F401
 import numpy as np
+from _support import store
 from experiments.task_runs import PLACES, RATE, boards, delivery, unrecorded, world
 from experiments.week import memory_of
 
@@ -46,7 +45,7 @@ def main() -> None:
         duration_s=ROWS * seconds,
     )
     sim, submitted, rows = unrecorded(content), 0, []
-    agents = sim._loop.agents
+    agents, lowest = sim._loop.agents, 1.0
     print("hours  done  least charge  memory, kB  log, kB  CPU per robot and tick, ms")
     for row in range(ROWS):
         began, least, memory, log = time.process_time(), 1.0, 0, 0
@@ -61,10 +60,13 @@ def main() -> None:
             memory = max(memory, memory_of(agents[0])) if second % 300 == 0 else memory
         tick = 1000 * (time.process_time() - began) / (seconds * RATE * len(agents))
         rows.append((memory, log))
+        lowest = min(lowest, least)
         hours, done = (row + 1) * seconds / 3600, boards(sim)[0].counts["done"]
         print(f"{hours:5.1f} {done:5} {least:13.0%} {memory / 1000:11.0f} {log / 1000:8.1f} {tick:8.2f}", flush=True)
     verdict = sim.verdict()
     print(verdict)
+    sizes = [f"{first / 1000:.1f} to {last / 1000:.1f}" for first, last in zip(rows[0], rows[-1], strict=True)]
+    store({"Deliveries": done, "Lowest battery, %": f"{100 * lowest:.1f}", "Memory, kB": sizes[0], "Log, kB": sizes[1]})
     has_grown = (np.max(rows[-2:], axis=0) > GROWTH * np.max(rows[2:4], axis=0)).any()
     sys.exit(bool(has_grown or not verdict.held or verdict.metrics["tasks_failed"]))
 
