@@ -13,7 +13,7 @@ from swarm_consensus.arrays import Vector
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity
 from swarm_consensus.run.rl.observation import OWN, PER_NEIGHBOUR, ObservationBuilder, velocity_of
-from swarm_consensus.run.rl.ranges import NO_SCANNER, sector_ranges
+from swarm_consensus.run.rl.ranges import NO_SCANNER, SectorRanges
 
 Observation: TypeAlias = NDArray[np.float32]
 Policy: TypeAlias = Callable[[Observation], ArrayLike]
@@ -41,8 +41,9 @@ class ObservationParts(_Unpacked):
     and `beams`. The last is an attribute only, and not an item of the tuple.
 
     `beams` has the nearest lidar return in equal sectors, counter-clockwise from one that is centred on east: m from
-    the scanner, in its last scan. Without a return it is the scanner's range, and at most 5. It is 0, as for a contact,
-    if part of the sector is outside the field of view or has no valid beam for 0.05 rad, or if the scan is stale.
+    the scanner, in its last scan. Preceding scans fill the wedge that an all-round scanner misses while the robot
+    turns. Without a return it is the scanner's range, and at most 5. It is 0, as for a contact, if the scan is stale,
+    or if over 0.05 rad of adjacent beams in the sector are invalid or outside the field of view.
     """
 
     beams: Observation = np.zeros(0, dtype=np.float32)
@@ -91,12 +92,14 @@ class PolicyBehaviour:
     def __init__(self, briefing: Briefing, neighbours: int, rays: int, beams: int = 0) -> None:
         if beams and not briefing.scanners and briefing.index != briefing.task.base:
             raise InputError([f"beams is {beams}, but this robot {NO_SCANNER}"])
-        self.dims, self._briefing, self._beams = briefing.dims, briefing, int(beams)
+        self.dims = briefing.dims
+        self._period = briefing.period
+        self._ranges = SectorRanges(briefing, int(beams))
         self._mapped = ObservationBuilder(briefing, int(neighbours), int(rays)).observe
         self.observe = self._with_ranges if beams else self._mapped
 
     def _with_ranges(self, situation: Any) -> Any:
-        ranges = sector_ranges(self._briefing, self._beams, situation.tick * self._briefing.period)
+        ranges = self._ranges.at(situation.tick * self._period)
         return np.concatenate((self._mapped(situation), ranges), dtype=np.float32)
 
     def _preferred(self, velocity: Vector) -> PreferredVelocity:

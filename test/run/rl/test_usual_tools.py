@@ -14,8 +14,9 @@ import pytest
 
 import swarm_consensus as sc
 from swarm_consensus.errors import InputError, SwarmError
+from swarm_consensus.robot.presets import SCANNERS
 from swarm_consensus.run.rl.policy import split
-from swarm_consensus.run.rl.ranges import sector_ranges
+from swarm_consensus.run.rl.ranges import SectorRanges
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
 
@@ -136,17 +137,24 @@ def test_directions_that_are_not_seen_read_as_zero() -> None:
     assert beams_of({"field_of_view_rad": 3.0, "beams": 180}).beams[-1].round().tolist() == [0, 2, 5, 5, 0, 0, 0, 0]
 
 
-def ranges_of(*scans: Scan, count: int = 4, now: float = 0.1) -> list[float]:
-    briefing: Any = SimpleNamespace(map=SimpleNamespace(scans=dict(enumerate(scans))), scanners=[ScannerModel()] * 2)
-    return sector_ranges(briefing, count, now).tolist()
+def ranges_of(*scans: Scan, count: int = 4, now: float = 0.1, view: float = math.tau) -> list[float]:
+    """Return the ranges after the robot has observed each scan in turn."""
+    briefing: Any = SimpleNamespace(map=SimpleNamespace(scans={}), scanners=[ScannerModel(field_of_view=view)] * 2)
+    ranges = SectorRanges(briefing, count)
+    for each in scans:
+        briefing.map.scans[each.scanner] = each
+        ranges.at(each.time)
+    return ranges.at(now).tolist()
+
+
+def scan(invalid: slice = slice(0), time: float = 0.0, scanner: int = 0, beams: int = 360) -> Scan:
+    """Return a scan whose only return is 1 m to the west."""
+    ranges = np.full(beams, math.inf)
+    ranges[beams // 2], ranges[invalid] = 1.0, math.nan
+    return Scan(scanner, time, ranges, angle_increment=math.tau / beams, range_max=12.0)
 
 
 def test_stale_scans_and_gaps_never_read_as_free() -> None:
-    def scan(invalid: slice = slice(0), time: float = 0.0, scanner: int = 0) -> Scan:
-        ranges = np.full(360, math.inf)
-        ranges[180], ranges[invalid] = 1.0, math.nan
-        return Scan(scanner, time, ranges, angle_increment=math.tau / 360, range_max=12.0)
-
     assert ranges_of() == ranges_of(scan(), now=0.51) == [0, 0, 0, 0]  # the timeout is 0.5 s
     assert ranges_of(scan()) == ranges_of(scan(slice(90, 91))) == [5, 5, 1, 5]
     assert ranges_of(scan(), count=1) == [1]
@@ -154,6 +162,44 @@ def test_stale_scans_and_gaps_never_read_as_free() -> None:
     assert ranges_of(scan(slice(90, 93)), scan(slice(0, 20), scanner=1)) == [5, 5, 1, 5]
 
 
+def test_one_invalid_beam_hides_its_sector_only_if_it_is_wider_than_the_tolerated_gap() -> None:
+    assert ranges_of(scan(slice(0, 1), beams=230)) == [5, 5, 1, 5]  # 0.027 rad
+    assert ranges_of(scan(slice(0, 2), beams=230)) == ranges_of(scan(slice(0, 1), beams=72)) == [0, 5, 1, 5]
+
+
+def test_the_preceding_scan_fills_only_the_seam_and_only_while_it_is_fresh() -> None:
+    short = scan(slice(350, 360), time=0.1)
+    near = scan()
+    near.ranges[[90, 355]] = 2.0
+    assert ranges_of(near, short) == [2, 5, 1, 5]  # what was in the north has gone
+    assert ranges_of(short) == ranges_of(near, short, now=0.55) == ranges_of(near, short, view=6.1) == [0, 5, 1, 5]
+    assert ranges_of(scan(slice(352, 358)), short) == [0, 5, 1, 5]
+    assert ranges_of(near, scan(slice(90, 93), time=0.1)) == [5, 0, 1, 5]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("like", SCANNERS)
+def test_with_each_preset_exactly_the_sectors_in_view_read_as_free_also_while_the_robot_turns(like: str) -> None:
+    walls = [[[2, -3], [2.5, -3], [2.5, 3], [2, 3]], [[-2.5, -1], [-2, -1], [-2, 1], [-2.5, 1]]]
+    description = world(
+        vehicles={"bot": {"kind": "rover", "like": "turtlebot", "scanner": {"like": like}}},
+        robots=[{"name": "a", "vehicle": "bot", "position_m": [0, 0]}],
+        obstacles=[{"polygon_m": wall, "height_m": 2} for wall in walls],
+        duration_s=7,
+    )
+    env, view, count = sc.parallel_env(description, beams=8), SCANNERS[like].model.field_of_view, 8
+    env.reset(seed=0)
+    play(env, 8, (0, 0, 0))  # until the slowest scanner has sent two scans
+    standing = np.array([each[0]["a"][-count:] for each in play(env, 12, (0, 0, 0))])
+    in_view = np.abs(np.fft.fftfreq(count)) * math.tau + math.pi / count < view / 2
+    assert ((standing > 1) == (in_view | (view == math.tau))).all()
+    assert standing[:, 0] == pytest.approx(2, abs=0.1)
+    if view == math.tau:
+        moves = play(env, 20, (-0.3, 1, 0)) + play(env, 20, (1, -0.3, 0))  # a turn to the left, and one to the right
+        assert min(min(each[0]["a"][-count:]) for each in moves) > 1
+
+
+@pytest.mark.slow
 def test_a_robot_observes_the_same_beams_as_the_environment() -> None:
     trained_in = world({"like": "rplidar_a1"}, obstacles=[BOX])
     sim, env = (
