@@ -12,6 +12,8 @@ from swarm_consensus.run.rl.policy import NEIGHBOURS, RAYS
 from swarm_consensus.run.rl.reward import Reward, default_reward
 
 if TYPE_CHECKING:
+    from gymnasium.vector import AutoresetMode
+
     from swarm_consensus.run.rl.environment import SwarmEnv
     from swarm_consensus.run.rl.vector import SwarmVectorEnv
 
@@ -73,13 +75,26 @@ def vector_env(
     robots: int | None = None,
     duration: float | None = None,
     vehicle: str | None = None,
+    team_reward: bool = False,
+    autoreset_mode: AutoresetMode | str = "SameStep",
 ) -> SwarmVectorEnv:
     """Return a Gymnasium vector environment that steps `worlds` copies of a world as arrays.
 
     Observations, actions and the other arguments are those of `parallel_env`; `reward` returns an array (worlds,
     agents). Each robot has a real robot's safety filter, links and tracking controller, and receives the others' states
     with the world's delay and packet loss. Sensor errors, scanners, faults and systems are left out, and a warning
-    names the keys of the world that are ignored. After the world's duration, all episodes are truncated and restart.
+    names the keys of the world that are ignored. An episode is truncated after the world's duration.
+
+    Parameters
+    ----------
+    team_reward
+        True returns one reward per world, as Gymnasium's wrappers expect: the mean of its agents' rewards, which are
+        then in ``infos["agent_rewards"]``.
+    autoreset_mode
+        When a truncated episode restarts, as Gymnasium defines it. With "SameStep", the last step returns the new
+        episode's first observation. Its infos are those of that last step, and add ``final_obs`` and ``final_info``.
+        With "NextStep", which Gymnasium's observation wrappers need, the following step ignores its actions and
+        restarts. With "Disabled", call ``reset(options={"reset_mask": truncated})``.
 
     Examples
     --------
@@ -92,7 +107,9 @@ def vector_env(
     from swarm_consensus.run.rl.vector import SwarmVectorEnv  # noqa: PLC0415 - an extra
 
     scenario = resolve(Options(world, robots=robots, duration=duration, vehicle=vehicle))
-    return SwarmVectorEnv(scenario, worlds, reward, neighbours, rays)
+    return SwarmVectorEnv(
+        scenario, worlds, reward, neighbours, rays, team_reward=team_reward, autoreset_mode=autoreset_mode
+    )
 
 
 def _check(function: str, reward: Reward, *packages: str) -> None:
