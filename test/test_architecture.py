@@ -52,6 +52,22 @@ LAYER = {package: number for number, packages in enumerate(LAYERS) for package i
 CORE = tuple(package for layer in LAYERS[1:7] for package in sorted(layer) if package != "vehicles")
 TYPES_ONLY = ROOT / "scenario" / "declared.py"  # imports the systems' schemas, but not at run time
 TRANSPORTS = ("swarm_consensus.agreement.member", "swarm_consensus.agreement.write_behind")  # core modules with I/O
+# The research layer (docs/research.md) gets only repairs. The rest reaches its systems through `scenario.registry`.
+RESEARCH = (
+    "agreement.byzantine",
+    "consensus",
+    "graph.families",
+    "graph.robustness",
+    "graph.weights",
+    "motion.batch",
+    "optimization",
+    "systems.choices",
+    "systems.decisions",
+    "systems.estimates",
+    "systems.files",
+    "systems.squads",
+)
+GRAPH_EXPORTS = ("swarm_consensus.graph", "swarm_consensus.graph.weights")  # anything may import their `__all__`
 
 
 def modules() -> list[Path]:
@@ -112,6 +128,44 @@ def test_the_core_has_no_clock_no_socket_and_no_global_randomness() -> None:
     }
     assert f"{TRANSPORTS[0]}.udp" in users  # the rule finds what it looks for
     assert {module for module in users if not module.startswith(TRANSPORTS)} == set()
+
+
+def is_research(name: str) -> bool:
+    return f"{name}.".startswith(tuple(f"swarm_consensus.{part}." for part in RESEARCH))
+
+
+def research_imports(source: str) -> list[str]:
+    """Return what a source text imports from the research layer, other than the exports of `graph`."""
+    names = []
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, ast.Import):
+            names += [alias.name for alias in node.names]
+        elif isinstance(node, ast.ImportFrom):
+            exported = import_module(node.module).__all__ if node.module in GRAPH_EXPORTS else ()
+            names += [f"{node.module}.{alias.name}" for alias in node.names if alias.name not in exported]
+    return list(filter(is_research, names))
+
+
+@pytest.mark.parametrize(
+    ("source", "is_allowed"),
+    [
+        ("from swarm_consensus.graph import components, robustness", True),
+        ("from swarm_consensus.graph import families", False),
+        ("from swarm_consensus.graph.robustness import robustness", False),
+        ("from swarm_consensus import consensus", False),
+        ("def late():\n    import swarm_consensus.systems.squads.schema", False),
+    ],
+)
+def test_an_import_of_the_research_layer_is_found(source: str, is_allowed: bool) -> None:
+    assert (research_imports(source) == []) == is_allowed
+
+
+@pytest.mark.slow
+def test_the_rest_imports_the_research_layer_only_through_the_registry_and_the_exports_of_graph() -> None:
+    assert {f"swarm_consensus.{part}" for part in RESEARCH} <= set(PATHS)
+    rest = {name: path for name, path in PATHS.items() if not is_research(name) and name not in GRAPH_EXPORTS}
+    suspects = {name: path for name, path in rest.items() if any(map(is_research, imported(path)))}
+    assert {name: found for name, path in suspects.items() if (found := research_imports(path.read_text()))} == {}
 
 
 def test_the_files_of_the_robot_have_no_import_cycle() -> None:

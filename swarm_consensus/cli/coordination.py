@@ -235,11 +235,12 @@ def _locks(args: argparse.Namespace) -> int:
 
 
 def _decisions(args: argparse.Namespace) -> int:
-    from swarm_consensus.systems.decisions.ballots import decisions_table, read_decisions  # noqa: PLC0415
+    from swarm_consensus.scenario.registry import shipped  # noqa: PLC0415
 
-    rows = read_decisions(args.folder)
-    print_tables(decisions_table(rows))
-    return SUCCESS if all(row.sound for row in rows) else FAILED
+    system: Any = shipped("decisions")
+    table, is_sound = system.audit(args.folder)
+    print_tables(table)
+    return SUCCESS if is_sound else FAILED
 
 
 def _jobs(args: argparse.Namespace) -> int:

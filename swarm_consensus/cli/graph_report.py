@@ -21,7 +21,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.plots import BLUE, GREY, ORANGE, RED
 from swarm_consensus.graph import Robustness, components, robustness
 from swarm_consensus.graph.topology import checked
-from swarm_consensus.graph.weights.spectrum import Spectrum, spectrum
+from swarm_consensus.graph.weights import Spectrum, spectral_report
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import place, require_starts, start_links
 from swarm_consensus.scenario.reading.find import find_world, load
@@ -136,7 +136,7 @@ def report(
         first, other = graph.names[0], graph.names[int((parts > 0).argmax())]
         problem = f"the graph has {parts.max() + 1} connected components; no path leads from {first} to {other}"
         raise InputError([f"{source}: {problem}"])
-    result, robust = spectrum(graph.adjacency, tolerance), robustness(graph.adjacency)
+    result, robust = spectral_report(graph.adjacency, tolerance), robustness(graph.adjacency)
     console.print(properties_table(graph, result, robust))
     console.print(rates(result))
     if draw is not None:
