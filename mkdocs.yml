@@ -116,6 +116,7 @@ nav:
       - benchmarks.md
       - command-line.md
       - python.md
+      - research.md
       - glossary.md
   - Specification:
       - specification/index.md
