@@ -184,11 +184,15 @@ class VehicleTracking(SetpointFollower):
         self.pose: VehiclePose | None = None
         self.blind = ""
         self._has_set_out = False
+        self._tick = -1  # of the last `observe`
+        self._has_coasted = False  # it has missed ticks, and has not been near its setpoint since
         self.is_stale = False  # no odometry has arrived, as opposed to an unusable one
         self.passes: VelocityCommand | None = None
 
     def observe(self, given: TickInput, started: bool) -> VehiclePose | None:
         """Read the odometry, and return `pose`. `started`: the start pose has passed its check."""
+        self._has_coasted = self._has_coasted or 0 <= self._tick < given.tick - 1
+        self._tick = given.tick
         pose, fault, traits = usable(given.odometry), given.fault, self.body.traits
         if pose is not None:  # the first setpoint is the stopping point; a drone may be falling or flown fast
             fault = twist_fault(pose, traits, math.inf if started or traits.flies else 2.0 * self._config.vehicle.speed)
@@ -270,14 +274,23 @@ class VehicleTracking(SetpointFollower):
             return self._track(pose, shield.tail, body.rest_point, STILL, 1.0, self._speed)
         if regains:
             return self._recover(pose)
-        if self.passes is not None:
+        # During missed ticks the vehicle runs ahead of its setpoint. The shield has checked the velocity only from the
+        # setpoint, so feeding it forward could carry the vehicle past a constraint in the next missed ticks.
+        self._has_coasted = self._has_coasted and self._gap(step.start) > body.traits.tracking
+        if self.passes is not None and not self._has_coasted:
             return self.passes
         rest_point, speed = (
             self._rest_point(step.start, body.off is not None),
             self._perception.tracking_limit(self.speed),
         )
-        command = self._track(pose, step.start, rest_point, step.velocity, step.share, speed, shield.filter.margin)
+        velocity = STILL if self._has_coasted else step.velocity
+        command = self._track(pose, step.start, rest_point, velocity, step.share, speed, shield.filter.margin)
         return body.response.excited(command) if stop is None else command
+
+    def _gap(self, setpoint: Vector) -> float:
+        """Return the distance from the vehicle's stopping point to the setpoint, m."""
+        x, y, z = self.body.rest_point
+        return norm(x - setpoint[0], y - setpoint[1], z - setpoint[2] if self.body.traits.flies else 0.0)
 
     def _track(
         self,
