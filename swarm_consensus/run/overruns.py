@@ -27,6 +27,7 @@ class Overruns:
     """Runs the agents' ticks, and delays the output of a tick by one period for each `budget` that it has used up.
 
     Meanwhile the robot sends no frame, and its vehicle follows the previous command until its command timeout.
+    The command of a delayed output is replaced by zero, as on a node.
     `budget` is the time in s on `clock` that corresponds to one period of the robot's computer.
     """
 
@@ -55,7 +56,8 @@ class Overruns:
             computer.missed.append(given)
             self.missed[config.names[config.index]] += 1
         if given.tick >= computer.due:
-            computer.sent, computer.late = computer.late, None
+            ready, computer.late = computer.late, None
+            computer.sent = ready if given.tick == computer.began else TickOutput(STOP, ready.frame, ready.status)
             return computer.sent
         timed_out = (given.tick - computer.began) / config.rate >= config.vehicle.silence
         return TickOutput(STOP if timed_out else computer.sent.command, b"", computer.sent.status)

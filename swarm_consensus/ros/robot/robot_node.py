@@ -377,13 +377,24 @@ class RobotNode(Node):
 
     def _send(self, response: TickOutput, tick: int) -> None:
         if self._wants(self._commands.publisher):
-            self._send_command(response.command, tick)
+            self._send_command(self._unless_late(response.command, tick), tick)
         if self._sender is not None:
             self._sender.put(response.frame, tick)
         elif self.link is not None:
             self.link.send(response.frame)
         elif self._tx is not None and self._wants(self._tx):  # even an empty frame: the simulator waits for it
             self._tx.publish(frame_to_ros(response.frame))
+
+    def _unless_late(self, command: VelocityCommand, tick: int) -> VelocityCommand:
+        """Return the command while its tick's period lasts, and zero afterwards.
+
+        The shield has checked a command for that period plus one command timeout. Sent later, it could run for longer.
+        """
+        if not self._real or tick_at(self.get_clock().now().nanoseconds, self._rate) == tick:
+            return command
+        text = f"sent zero velocity instead of a command that missed its period of {1.0 / self._rate:g} s"
+        self.get_logger().warning(text, throttle_duration_sec=5.0)
+        return STOP
 
     def _send_command(self, command: VelocityCommand, tick: int) -> None:
         self._commands.send(command, tick, self._heading)

@@ -35,7 +35,7 @@ from swarm_consensus.network.frame import Frame, decode, encode
 from swarm_consensus.network.tick_batch import bundle
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.messages import LifeState, Odometry, Status, TickInput
+from swarm_consensus.robot.messages import LifeState, Odometry, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.ros.conversions import odometry_to_ros, status_from_ros
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QosProfiles
@@ -272,6 +272,24 @@ def test_in_real_time_it_stops_until_it_has_odometry(pair: tuple[OtherEnd, Robot
     tester.until(lambda: bool(statuses) and statuses[-1].status[0].message == "moving")
 
 
+def clock_at(periods: float) -> SimpleNamespace:
+    return SimpleNamespace(now=lambda: SimpleNamespace(nanoseconds=round(periods * 1e9 / RATE)))
+
+
+@pytest.mark.parametrize("pair", [{"pace": "clock"}], indirect=True)
+@pytest.mark.parametrize(("ready", "is_sent"), [(7.98, True), (8.0, False), (12.0, False), (3.0, False)])
+def test_command_is_sent_only_within_the_period_of_its_tick(
+    pair: tuple[OtherEnd, RobotNode], ready: float, is_sent: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    _, robot = pair
+    forward, sent = VelocityCommand(np.array([1.0, 0.0, 0.0]), 0.0), []
+    with monkeypatch.context() as patched:
+        patched.setattr(robot, "get_clock", lambda: clock_at(ready))
+        patched.setattr(robot._commands, "send", lambda command, *_: sent.append(command.linear[0]))
+        robot._send(TickOutput(forward, b"", None), 7)
+    assert sent == [1.0 if is_sent else 0.0]
+
+
 @pytest.mark.parametrize(("pair", "slow"), [({"pace": "clock"}, True), ({}, False)], indirect=["pair"])
 def test_slow_tick_is_logged(pair: tuple[OtherEnd, RobotNode], slow: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     _, robot = pair
@@ -279,6 +297,7 @@ def test_slow_tick_is_logged(pair: tuple[OtherEnd, RobotNode], slow: bool, monke
     logger = SimpleNamespace(warning=lambda words, **_: said.append(words), info=lambda words, **_: None)
     monkeypatch.setattr(robot_node, "time", SimpleNamespace(monotonic=lambda: next(moments)))
     monkeypatch.setattr(robot, "get_logger", lambda: logger)
+    monkeypatch.setattr(robot, "get_clock", lambda: clock_at(7.0))
     robot._tick(TickInput(7, None, ()))
     monkeypatch.undo()
     assert said == ["a tick took 0.20 s, but the period is 0.05 s: the computer is overloaded"] * slow
