@@ -203,7 +203,7 @@ def test_with_each_preset_exactly_the_sectors_in_view_read_as_free_also_while_th
 def test_a_robot_observes_the_same_beams_as_the_environment() -> None:
     trained_in = world({"like": "rplidar_a1"}, obstacles=[BOX])
     sim, env = (
-        sc.Simulation(trained_in | {"mission": {"behaviour": f"{__name__}:Learned"}}),
+        sc.Simulation(trained_in | {"mission": {"behaviour": f"{__name__}:Learned"}}, seed=0),
         sc.parallel_env(trained_in, beams=8),
     )
     SEEN.clear()
