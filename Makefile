@@ -13,11 +13,15 @@ EXTRAS := $(VENV)/.extras
 RECORD := runs/clusters.jsonl
 SOURCES := setup.cfg setup.py pyproject.toml constraints/jazzy.txt
 
+# Further arguments for pytest, such as a folder or --store-times.
+ARGS :=
+# A worker takes a whole file at a time, in the order of test/support/case_times.py.
+PYTEST := $(BIN)/pytest -n 2 --dist loadfile --no-loadscope-reorder
 # Runs each test of a marker expression once: on the compiled package, or on the source if it patches compiled code.
-# After an edit of a compiled module, both invocations run the source.
+# After an edit of a compiled module, both invocations run the source. Status 5 means that ARGS selects no such test.
 define pytest
-$(BIN)/pytest -n 2 -m "not source and $(1)"
-SWARM_COMPILED=0 $(BIN)/pytest -n 2 -m "source and $(1)"
+$(PYTEST) -m "not source and $(1)" $(ARGS)
+SWARM_COMPILED=0 $(PYTEST) -m "source and $(1)" $(ARGS) || [ $$? = 5 ]
 endef
 
 # Installs the package's dependencies and those of some extras by name: `pip install .[extra]` would compile again.
@@ -40,7 +44,8 @@ endef
 # Containers often disable the bytecode cache. Every worker and every child process would then compile all modules again.
 export PYTHONDONTWRITEBYTECODE =
 
-.PHONY: help demo install compile full test slow test-all lint docs bench campaign worlds clusters clean
+.PHONY: help demo install compile full test slow long test-all test-source other-seeds release-test
+.PHONY: lint docs bench campaign worlds clusters clean
 
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*##/\t/'
@@ -81,14 +86,27 @@ full: export SWARM_COMPILED ?= full
 full: $(EXTRAS) ## optimise all compiled modules, for faster simulations (some minutes, once)
 	@$(BIN)/swarm --version | grep -q 'full build' || $(MAKE) --no-print-directory compile
 
-test: $(EXTRAS) ## the quick tests (about 5 minutes)
-	$(call pytest,not slow)
+test: $(EXTRAS) ## the quick tests (about 3 minutes)
+	$(call pytest,not slow and not release)
 
-slow: $(EXTRAS) ## the tests that `make test` leaves out: whole worlds, long searches, robots over DDS
-	$(call pytest,slow)
+slow: $(EXTRAS) ## the other tests of CI: the campaign, longer simulations, real nodes and the browser
+	$(call pytest,slow and not release)
 
-test-all: $(EXTRAS) ## the whole test suite, collected once
-	$(call pytest,(slow or not slow))
+long: $(EXTRAS) ## the tests that CI leaves out, on this installation
+	$(call pytest,release)
+
+test-all: test slow long ## all three
+
+test-source: $(EXTRAS) ## the tests of CI that patch compiled code, and so need no build
+	SWARM_COMPILED=0 $(PYTEST) -m "source and not release" $(ARGS)
+
+other-seeds: export SWARM_SEED_OFFSET ?= 1
+other-seeds: export PYTHONPATH := $(CURDIR)/test/support/seed_offset
+other-seeds: $(EXTRAS) ## the tests of CI, with 1 or SWARM_SEED_OFFSET added to every seed
+	$(call pytest,not release)
+
+release-test: ## everything that CI leaves out (hours; resumable; STAGES selects some)
+	.ci/release $(STAGES)
 
 lint: $(EXTRAS) ## style and types
 	$(BIN)/ruff check .

@@ -13,6 +13,7 @@ import importlib.util
 import inspect
 import os
 import signal
+from collections import Counter
 from collections.abc import Generator, Iterator
 from importlib import import_module
 from pathlib import Path
@@ -112,7 +113,12 @@ def pytest_pycollect_makemodule(module_path: Path, parent: pytest.Collector) -> 
 
 @pytest.hookimpl(tryfirst=True)  # before -m selects by marker
 def pytest_collection_modifyitems(items: list[pytest.Function]) -> None:
+    seen = Counter()
     for item in items:
+        test = (item.parent, item.originalname)
+        seen[test] += 1
+        if (kept := item.get_closest_marker("release_after")) and seen[test] > kept.args[0]:
+            item.add_marker(pytest.mark.release)
         if needs_ros(item.path):
             item.add_marker(pytest.mark.dds)
         if may_need_source(item.path) and patches_compiled_code(code_of(item), item.module.__name__):

@@ -1,0 +1,99 @@
+# What `run` and `release` share: scratch environments, wheels, and a timed sequence of stages.
+# Each function that installs something does so once, so that any stage can run alone.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+unset SWARM_COMPILED SWARM_SEED_OFFSET PYTHONPATH PYTHONDONTWRITEBYTECODE
+export SWARM_CI=1  # see test/conftest.py
+export ROS_AUTOMATIC_DISCOVERY_RANGE=LOCALHOST
+clone=$PWD
+python=$(command -v python3.11 || command -v python3)
+work=$(mktemp -d)
+declare -A compilers  # process of each build that runs in the background
+trap 'wait; rm -rf "$work"' EXIT
+
+# Run the stages named, which are the functions stage_NAME, and print the time of each.
+run_stages() {
+    local stage began times=()
+    for stage; do
+        declare -F "stage_$stage" >/dev/null || { echo "there is no stage '$stage'; choose from: $STAGES" >&2; exit 2; }
+    done
+    for stage; do
+        echo "== $stage =="
+        began=$SECONDS
+        "stage_$stage"
+        times+=("$(duration "$stage" $((SECONDS - began)))")
+        echo "== ${times[-1]} =="
+    done
+    printf '%s\n' "== all passed ==" "${times[@]}" "$(duration total $SECONDS)"
+}
+
+duration() { printf '%-12s %3d min %02d s' "$1" $(($2 / 60)) $(($2 % 60)); }
+
+copy_clone() {
+    [ ! -d "$work/$1" ] || return 0
+    mkdir "$work/$1"
+    git -C "$clone" ls-files -z | tar -c -C "$clone" --null -T - | tar -x -C "$work/$1"
+}
+
+new_venv() { "$python" -m venv "$work/$1"; }
+
+install_into() { "$work/$1/bin/pip" install -qq --no-compile "${@:2}"; }
+
+need_programs() {
+    local as_root=(env DEBIAN_FRONTEND=noninteractive) packages=(chromium)
+    ! dpkg -s "${packages[@]}" &>/dev/null || return 0
+    [ "$(id -u)" = 0 ] || as_root=(sudo -n "${as_root[@]}")
+    "${as_root[@]}" apt-get update -qq
+    "${as_root[@]}" apt-get install -qq -y --no-install-recommends "${packages[@]}" >/dev/null
+}
+
+# Begin the build `default` or `full` in the background: pip, mypy and mkdocs use only one core meanwhile.
+begin_wheel() {
+    [ -z "${compilers[$1]-}" ] || return 0
+    copy_clone "$1-source"
+    SWARM_COMPILED=$1 "$python" -m pip wheel -q --no-deps --wheel-dir "$work/$1-wheel" "$work/$1-source" &
+    compilers[$1]=$!
+}
+
+need_wheel() {
+    begin_wheel "$1"
+    wait "${compilers[$1]}"
+}
+
+# Install a build into a venv. A wheel is built even if compilation fails; `swarm --version` then gives the reason.
+install_wheel() {
+    local version
+    need_wheel "$2"
+    install_into "$1" --force-reinstall --no-deps "$work/$2-wheel"/*.whl
+    version=$("$work/$1/bin/swarm" --version)
+    echo "$1: $version"
+    [[ $version == *"compiled, $2 build"* ]]
+}
+
+# Run make in the venv `jazzy`. The first call installs the dependencies, and the package without compiling it.
+make_in() {
+    copy_clone uncompiled
+    local settings=(--no-print-directory VENV="$work/jazzy" PACKAGE="$work/uncompiled")
+    [ -d "$work/jazzy" ] || SWARM_COMPILED=0 make -C "$clone" "${settings[@]}" install
+    make -C "$1" "${settings[@]}" "${@:2}"
+}
+
+# Make $work/VENV-tests, a copy of the clone whose package folder is a link to a build installed in that venv. The source
+# tree then cannot shadow the installation, even in a process that has the copy as its working directory.
+need_installation() {
+    local tests=$work/$1-tests
+    [ ! -d "$tests" ] || return 0
+    [ "$1" != jazzy ] || make_in "$clone" install
+    install_wheel "$1" "$2"
+    copy_clone "$1-tests"
+    rm -r "$tests/swarm_consensus"
+    ln -s "$work/$1"/lib/python*/site-packages/swarm_consensus "$tests/swarm_consensus"
+}
+
+# Install ROS 2 Kilted and a build, with the extras named.
+need_kilted() {
+    copy_clone uncompiled
+    new_venv kilted
+    SWARM_COMPILED=0 install_into kilted -r "$clone/constraints/kilted.txt" "$work/uncompiled[$2]" "${@:3}"
+    need_installation kilted "$1"
+}
