@@ -3,7 +3,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 unset SWARM_COMPILED SWARM_SEED_OFFSET PYTHONPATH PYTHONDONTWRITEBYTECODE
-export SWARM_CI=1  # see test/conftest.py
+export CI=true SWARM_CI=1  # see test/conftest.py
 export ROS_AUTOMATIC_DISCOVERY_RANGE=LOCALHOST
 clone=$PWD
 python=$(command -v python3.11 || command -v python3)

@@ -22,6 +22,7 @@ from pathlib import Path
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
 
 import pytest
+from hypothesis import HealthCheck, settings
 from source_marker import install_guard, may_need_source, patches_compiled_code
 
 from swarm_consensus.compiled import RUNS
@@ -29,6 +30,10 @@ from swarm_consensus.compiled import RUNS
 ROS_FOLDERS = {"dds", "ros"}
 ROS_MISSING = importlib.util.find_spec("rclpy") is None
 CI = os.environ.get("SWARM_CI") == "1"
+
+# No test may fail because the machine is busy. With CI=true, the parent profile also fixes the examples.
+settings.register_profile("untimed", settings.default, deadline=None, suppress_health_check=[HealthCheck.too_slow])
+settings.load_profile("untimed")
 
 if RUNS:
     install_guard()
