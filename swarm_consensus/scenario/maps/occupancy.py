@@ -5,8 +5,7 @@ from __future__ import annotations
 import math
 import warnings
 from collections import Counter
-from collections.abc import Callable, Iterator
-from functools import partial
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Annotated, Any, Literal, NamedTuple
 
@@ -24,7 +23,6 @@ from swarm_consensus.scenario.maps.limits import CORNERS, PIXELS, SHAPES, at_mos
 from swarm_consensus.scenario.syntax.form import problems, spell
 
 Mask = NDArray[np.bool_]
-_Rule = Callable[[Array, Array | float], tuple[Mask, dict[str, Mask]]]  # `_free` or `_forbidden`
 
 _FORMATS = ("PNG", "PPM", "BMP", "JPEG", "TIFF", "GIF", "WEBP", "TGA")  # of others, some start external programs
 _WHITE = 255.0
@@ -34,7 +32,8 @@ _UNKNOWN = 24  # shade of unknown space in `read_shades`
 _STRIP = 200_000  # pixels classified at once, so that a large image needs little more memory than its pixels
 _TRUTH = {"true": True, "y": True, "yes": True, "on": True, "false": False, "n": False, "no": False, "off": False}
 _LISTED = 10  # problems of one file
-_COLOURED = "are coloured and read by their mean, but newer Nav2 versions read their luminance: save the image in grey"
+_COLOURED = "are coloured, and Nav2 versions read them differently, so they are closed: save the image in grey"
+_SHADED = "are unknown or have a cost below lethal, and are not kept out of"
 _COSTLY = "have a cost below lethal, so they are solid here, but unknown to AMCL and passable in Nav2's costmaps"
 _SMALLER = "crop the image, or lower its resolution"
 
@@ -64,18 +63,22 @@ def read_cells(content: dict[str, Any], path: Path, *, keep_out: bool = False) -
     plan = _plan(content, path)
     image = _image(plan, path)
     width, height = image.size
-    rule = partial(_forbidden if keep_out else _free, plan)
     marked = np.zeros((height + 2, width + 2), dtype=bool)  # top row first, with an unmarked rim
     doubtful: Counter[str] = Counter()  # pixels by the note on them
     corners, count, rows = [], 0, max(_STRIP // width, 1)
     for top in range(0, height + 1, rows):
         end = min(top + rows, height)
         if top < end:
-            marked[top + 1 : end + 1, 1:-1], doubts = _classified(image.crop((0, top, width, end)), rule, path)
+            strip = image.crop((0, top, width, end))
+            marked[top + 1 : end + 1, 1:-1], doubts = _classified(strip, plan, path, keep_out)
             doubtful.update(doubts)
         corners.append(_corners(marked[top : top + rows + 1]) + np.array([0, top]))
         count += len(corners[-1])
         at_most(count, CORNERS, "corners in the outlines of its image", path, f"remove speckles, {_SMALLER}")
+    if doubtful[_SHADED] and not count:
+        found = f"the mask closes nothing, although {doubtful[_SHADED]:,} pixels of {plan.image} are shaded"
+        zones = f"with the value {_LETHAL}" if plan.mode == "raw" else "white" if plan.negate else "black"
+        raise InputError([f"{path}: {found}; paint its zones {zones}. Masks of speeds or costs are not supported"])
     points = np.concatenate(corners)
     at_most(_least_holes(points, marked), SHAPES, "separate obstacles", path, f"remove speckles, {_SMALLER}")
     axes, origin = _placement(plan)
@@ -110,7 +113,7 @@ def read_shades(content: dict[str, Any], path: Path) -> tuple[Image.Image, Array
     shades, rows = Image.new("L", image.size), max(_STRIP // image.width, 1)
     for top in range(0, image.height, rows):
         strip = image.crop((0, top, image.width, min(top + rows, image.height)))
-        free, occupied = (_classified(strip, partial(rule, plan), path)[0] for rule in (_free, _forbidden))
+        free, occupied = (_classified(strip, plan, path, keep_out)[0] for keep_out in (False, True))
         shades.paste(Image.fromarray(np.select([free, occupied], [0, 255], _UNKNOWN).astype(np.uint8)), (0, top))
     axes, origin = _placement(plan)
     return shades, axes, origin - image.height * axes[1]
@@ -162,18 +165,21 @@ def _image(plan: _Plan, path: Path) -> Image.Image:
     return image
 
 
-def _classified(image: Image.Image, rule: _Rule, path: Path) -> tuple[Mask, dict[str, int]]:
-    """Return the pixels that a rule marks, and the number of pixels for each of its notes."""
+def _classified(image: Image.Image, plan: _Plan, path: Path, keep_out: bool) -> tuple[Mask, dict[str, int]]:
+    """Return the free pixels of a map or the occupied pixels of a mask, and the number of pixels for each note."""
+    rule = _forbidden if keep_out else _free
     if image.mode == "L" and not image.has_transparency_data:  # most maps: classify the 256 shades instead
-        marks, doubts = rule(np.arange(256.0), _WHITE)
+        marks, doubts = rule(plan, np.arange(256.0), _WHITE)
         pixels = np.array(image.histogram())
         counts = {note: int(pixels[shades].sum()) for note, shades in doubts.items()}
         return np.asarray(image.point(marks.astype(int).tolist())).view(bool), counts
     lightness, alpha = _channels(image, path)
-    marks, doubts = rule(lightness, alpha)
+    marks, doubts = rule(plan, lightness, alpha)
     if Image.getmodebase(image.mode) != "L":
         luminance = np.asarray(image.convert("RGBA").convert("L"), dtype=float)
-        doubts[_COLOURED] = marks != rule(luminance, alpha)[0]
+        newer = rule(plan, luminance, alpha)[0]  # older versions of Nav2 read the mean of the colours
+        doubts[_COLOURED] = marks != newer
+        marks = marks | newer if keep_out else marks & newer
     return marks, {note: int(np.count_nonzero(where)) for note, where in doubts.items()}
 
 
@@ -199,7 +205,7 @@ def _free(plan: _Plan, lightness: Array, alpha: Array | float) -> tuple[Mask, di
         free = np.round(lightness) <= _LETHAL * plan.free_thresh
         return free, {_COSTLY: ~free & (np.round(lightness) < _LETHAL)}
     share = _occupancy(plan, lightness)
-    light = share < min(plan.free_thresh, plan.occupied_thresh)
+    light = (share <= plan.free_thresh) & (share < plan.occupied_thresh)
     clear = light & (alpha < _WHITE)
     if plan.mode == "trinary" and clear.any():  # Nav2 averages the opacity in
         clear &= (alpha == 0) | (_occupancy(plan, (3.0 * lightness + alpha) / 4.0) >= plan.free_thresh)
@@ -221,9 +227,11 @@ def _forbidden(plan: _Plan, lightness: Array, alpha: Array | float) -> tuple[Mas
         occupied, free = value == _LETHAL, value == 0
     else:
         share = _occupancy(plan, lightness)
-        occupied = (share > plan.occupied_thresh) & (alpha > 0)
-        free = (share < plan.free_thresh) | (alpha == 0)
-    return occupied, {"are unknown or have a cost below lethal, and are not kept out of": ~occupied & ~free}
+        # in this mode, Nav2 rounds the shades between the thresholds to costs from 0 to 100
+        rounding = 0.5 / _LETHAL * max(plan.occupied_thresh - plan.free_thresh, 0.0) if plan.mode == "scale" else 0.0
+        occupied = (share >= plan.occupied_thresh - rounding) & (share > 0.0) & (alpha > 0)
+        free = (share <= plan.free_thresh) | (alpha == 0)
+    return occupied, {_SHADED: ~occupied & ~free}
 
 
 def _corners(marked: Mask) -> NDArray[np.intp]:

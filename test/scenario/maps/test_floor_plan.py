@@ -239,3 +239,34 @@ def test_a_mask_that_only_repeats_the_walls_is_noted(tmp_path: Path) -> None:
     text, notes = imported(path, 0.1, keep_out=[path])
     assert "keep_out" not in text
     assert any("marks no free space" in note for note in notes)
+
+
+FULL_SCALE = {"mode": "scale", "occupied_thresh": 1.0, "free_thresh": 0.0}  # as in the speed mask of Nav2's depot
+
+
+def _cells(folder: Path, shades: list[Any], keep_out: bool, **keys: Any) -> list[bool]:
+    """Return for each pixel of a row whether it is free in a map, or closed in a mask."""
+    Image.fromarray(np.array([shades], np.uint8)).save(folder / "row.png")
+    content = {"image": "row.png", "resolution": 1, "origin": [0, 0, 0]} | keys
+    marked = shapely.MultiPolygon(read_cells(content, folder / "row.yaml", keep_out=keep_out).areas)
+    return shapely.contains_xy(marked, np.arange(len(shades)) + 0.5, 0.5).tolist()
+
+
+def test_the_thresholds_are_inclusive_as_in_nav2(tmp_path: Path) -> None:
+    shades = [0, 1, 2, 254, 255]  # Nav2 rounds their costs to 100, 100, 99, 0 and 0
+    assert _cells(tmp_path, shades, True, **FULL_SCALE) == [True, True, False, False, False]
+    assert _cells(tmp_path, shades, True, occupied_thresh=1.0) == [True, False, False, False, False]
+    assert _cells(tmp_path, shades, False, **FULL_SCALE) == [False, False, False, False, True]
+
+
+def test_a_colour_is_closed_if_any_version_of_nav2_closes_it(tmp_path: Path) -> None:
+    # The darkness by mean and by luminance: violet 0.54 and 0.77, green 0.67 and 0.41, pink 0.16 and 0.29.
+    violet, green, pink, white = (100, 0, 255), (0, 255, 0), (255, 130, 255), (255, 255, 255)
+    assert _cells(tmp_path, [violet, green, white], True) == [True, True, False]
+    assert _cells(tmp_path, [pink, white], False) == [False, True]
+
+
+def test_a_mask_whose_zones_are_too_light_is_refused(tmp_path: Path) -> None:
+    with pytest.raises(InputError, match=r"closes nothing, although 2 pixels .* paint its zones black"):
+        _cells(tmp_path, [128, 128, 255], True)
+    assert _cells(tmp_path, [255, 255], True) == [False, False]
