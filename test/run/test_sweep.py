@@ -27,7 +27,7 @@ def verdict(seed: int, *, failed: int = 0, separation: float | None = 1.0, **met
 
 def shown(verdicts: list[Verdict]) -> dict[str, str]:
     """Return the table's rows by their first cell."""
-    console = Console(file=io.StringIO(), width=120)
+    console = Console(file=io.StringIO(), width=120, force_terminal=False)
     console.print(table(verdicts))
     lines = console.file.getvalue().splitlines()  # type: ignore[attr-defined]
     rows = [[cell.strip() for cell in line.strip("│").split("│")] for line in lines if line.startswith("│")]
@@ -62,7 +62,7 @@ def test_completion_order_changes_nothing() -> None:
 
 def test_long_sweep_prints_every_tenth_without_a_terminal() -> None:
     told = io.StringIO()
-    assert [*with_progress(range(250), 250, Console(file=told))] == [*range(250)]
+    assert [*with_progress(range(250), 250, Console(file=told, force_terminal=False))] == [*range(250)]
     assert told.getvalue().splitlines() == [f"{25 * tenth} of 250 runs" for tenth in range(1, 11)]
 
 
