@@ -44,6 +44,8 @@ class Features:
         self.home: Origin | None = None
         self.is_metric = False  # corners are y and x in the world frame, m, instead of latitude and longitude
         self.ignored: Counter[str] = Counter()  # what the import does not use, by its name in the plural
+        self.notes: list[str] = []  # what was converted or assumed
+        self.unflyable: list[str] = []  # why the mission cannot become tasks; its geofence can still be used
         self._corners = 0
 
     def add(self, role: Role, rings: Sequence[Sequence[Any]], radius: float = 0.0, height: float | None = None) -> None:

@@ -1,8 +1,7 @@
-"""Read the geofence files of QGroundControl and Mission Planner, and the surveys of QGroundControl's plans."""
+"""Read the geofence files of QGroundControl and Mission Planner, and QGroundControl's plans."""
 
 from __future__ import annotations
 
-import math
 import re
 from pathlib import Path
 from typing import Annotated, Any
@@ -13,6 +12,7 @@ from msgspec import Meta, inspect
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.maps.features import Features, Role
 from swarm_consensus.scenario.maps.limits import CORNERS, SHAPES, at_most
+from swarm_consensus.scenario.maps.missions import add_mission, listed, mapping
 from swarm_consensus.scenario.syntax.form import problems, spell
 from swarm_consensus.scenario.vehicles import Origin
 
@@ -24,7 +24,6 @@ POINT_LIST = re.compile(
 _VERTICES: dict[float, Role] = {5001: "inclusion", 5002: "exclusion"}
 _CIRCLES: dict[float, Role] = {5003: "inclusion", 5004: "exclusion"}
 _RETURN_POINT = 5000
-_ABOVE_SEA, _TERRAIN = 2, (3, 4)  # QGroundControl's altitude modes
 _COLUMNS = 12  # of a waypoint file: index, current, frame, command, 4 parameters, latitude, longitude, altitude, go on
 _LARGEST_RADIUS = 50_000.0  # m
 _LISTED = 10  # problems of one file
@@ -54,14 +53,9 @@ class _Fence(msgspec.Struct):
 def read_plan(content: dict[str, Any], path: Path) -> Features:
     """Return the zones and surveys of a QGroundControl plan or fence file; else raise `InputError`."""
     features = Features(path)
-    given = content if content["fileType"] == "GeoFence" else _mapping(content.get("geoFence"))
+    given = content if content["fileType"] == "GeoFence" else mapping(content.get("geoFence"))
     known = {key: given[key] for key in _Fence.__struct_fields__ if given.get(key)}
-    mission = _mapping(content.get("mission"))
-    items = mission["items"] if _count(mission.get("items")) else []
-    surveys = [item for item in map(_mapping, items) if "survey" in (item.get("complexItemType"), item.get("type"))]
-    if not known and not surveys:
-        raise InputError([f"{path}: geoFence is missing or empty; draw an inclusion fence or a survey, and save again"])
-    at_most(_count(known.get("polygons")) + _count(known.get("circles")), SHAPES, "shapes", path)
+    at_most(len(listed(known.get("polygons")) + listed(known.get("circles"))), SHAPES, "shapes", path)
     found = [each for each in problems(known, inspect.type_info(_Fence), "geoFence") if "not a known key" not in each]
     if found:
         raise InputError(f"{path}: {problem}" for problem in found[:_LISTED])
@@ -70,42 +64,17 @@ def read_plan(content: dict[str, Any], path: Path) -> Features:
         features.add("inclusion" if each.inclusion else "exclusion", [each.polygon])
     for disc in fence.circles:
         features.add("inclusion" if disc.inclusion else "exclusion", [[disc.circle.center]], disc.circle.radius)
-    for item in surveys:
-        _add_survey(item, features)
+    mission = mapping(content.get("mission"))
     home = mission.get("plannedHomePosition")
     features.home = _home(home.get("coordinate") if isinstance(home, dict) else home, features)
-    features.ignored["mission items"] += len(items) - len(surveys)
-    features.ignored["rally points"] += _count(_mapping(content.get("rallyPoints")).get("points"))
+    add_mission(listed(mission.get("items")), features)
+    if not features.shapes:
+        empty = "geoFence is missing or empty; draw an inclusion fence or a survey, and save again"
+        raise InputError(f"{path}: {problem}" for problem in [*features.unflyable[:_LISTED], empty])
+    features.ignored["rally points"] += len(listed(mapping(content.get("rallyPoints")).get("points")))
     features.ignored["return points"] += bool(given.get("breachReturn"))
-    features.ignored["fence parameters, such as limits of radius and altitude"] += _count(given.get("parameters"))
+    features.ignored["fence parameters, such as limits of radius and altitude"] += len(listed(given.get("parameters")))
     return features
-
-
-def _add_survey(item: dict[str, Any], into: Features) -> None:
-    """Add a survey item. Versions 2 and 3 keep its settings in ``grid``, and later ones in ``CameraCalc``."""
-    style, grid = _mapping(item.get("TransectStyleComplexItem")), _mapping(item.get("grid"))
-    camera, settings = _mapping(style.get("CameraCalc")), {}
-    for key, name, value in (
-        ("swath_m", "spacing", camera.get("AdjustedFootprintSide", grid.get("spacing"))),
-        ("altitude_m", "altitude", camera.get("DistanceToSurface", grid.get("altitude"))),
-        ("trigger_m", "trigger distance", camera.get("AdjustedFootprintFrontal", item.get("cameraTriggerDistance"))),
-        ("angle_rad", "angle", item.get("angle", grid.get("angle"))),
-    ):
-        least = -1000.0 if key == "angle_rad" else 0.05
-        if value is None or (value == 0 and least > 0.0):
-            continue
-        if not (isinstance(value, (int, float)) and least <= value <= 1000.0):
-            raise InputError([f"{into.path}: a survey's {name} is {spell(value)}, must be from {least:g} to 1000"])
-        settings[key] = round(math.radians(90.0 - value) % math.pi if least < 0.0 else value, 4)  # clockwise from north
-    is_relative = camera.get("DistanceToSurfaceRelative", grid.get("relativeAltitude", True))
-    if camera.get("DistanceMode") == _ABOVE_SEA or not is_relative:
-        settings.pop("altitude_m", None)
-        into.ignored["altitudes of surveys that are not above the ground"] += 1
-    into.ignored["terrain following"] += bool(style.get("FollowTerrain")) or camera.get("DistanceMode") in _TERRAIN
-    into.ignored["second passes at 90 degrees"] += bool(style.get("Refly90Degrees") or item.get("refly90Degrees"))
-    into.ignored["hovering for pictures"] += bool(style.get("HoverAndCapture") or item.get("hoverAndCapture"))
-    into.add("survey", [item["polygon"] if _count(item.get("polygon")) else []])
-    into.shapes[-1] = into.shapes[-1]._replace(settings=settings)
 
 
 def read_points(text: str, path: Path) -> Features:
@@ -184,11 +153,3 @@ def _home(place: Any, features: Features) -> Origin | None:
     if found:
         raise InputError(found)
     return msgspec.convert(given, Origin)
-
-
-def _mapping(value: Any) -> dict[str, Any]:
-    return value if isinstance(value, dict) else {}
-
-
-def _count(value: Any) -> int:
-    return len(value) if isinstance(value, list) else 0

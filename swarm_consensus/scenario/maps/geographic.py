@@ -70,7 +70,7 @@ def geographic(
     if swath and not fields:
         raise InputError([f"--swath {swath:g}: {path} has no survey, and no polygon that is not a zone or a building"])
     shapes = [shape._replace(role="survey") if shape.role == surveyed else shape for shape in shapes]
-    notes = [f"not imported: {what} ({count:,})" for what, count in features.ignored.items() if count]
+    notes = [f"not imported: {what} ({count:,})" for what, count in features.ignored.items() if count] + features.notes
     if any(shape.role == "inclusion" for shape in shapes):
         area = _included([_sound(shape.area, path) for shape in shapes if shape.role == "inclusion"], point, notes)
         shapes = [shape for shape in shapes if shape.role != "inclusion"]
@@ -87,7 +87,7 @@ def geographic(
     barriers = list(_barriers(shapes, area, tolerance, notes))
     if zero is not None and not zero.altitude_m:
         notes.append("origin.altitude_m is 0: set it to the ground elevation before flying")
-    return Outline(fence, barriers, notes, point or home, zero, fields)
+    return Outline(fence, barriers, notes, point or home, zero, fields, unflyable=features.unflyable)
 
 
 def _middle(features: Sequence[Feature]) -> Origin:

@@ -43,6 +43,7 @@ class Outline(NamedTuple):
     origin: Origin | None = None  # geographic position of the world origin
     fields: Sequence[FieldOutline] = ()
     is_image: bool = False  # the map is a floor plan
+    unflyable: Sequence[str] = ()  # why the map's mission cannot become tasks
 
 
 def grown(area: shapely.Geometry, tolerance: float) -> shapely.Geometry:

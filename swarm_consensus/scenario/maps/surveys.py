@@ -12,9 +12,15 @@ from swarm_consensus.scenario.maps.outlines import FieldOutline, grown, polygons
 
 DRONES, VEHICLE, SPEED = 3, "copter_450", 3.0  # the preset's speed, m/s
 SPACING = 4.0  # m, between drones on the ground
+START = 5.0  # m, altitude at which drones leave their pads and return, unless a plan gives one
 DEFAULTS = {"swath_m": 12.0, "altitude_m": 20.0}
 # A corner takes up to 10 bytes of a log entry. So many fit by default, and with the longest messages:
 _FEW_CORNERS, _MOST_CORNERS, _LONGEST_MESSAGE = 24, 70, 1000
+
+
+def start_altitude(fields: Sequence[FieldOutline]) -> float:
+    """Return the altitude of the flights from and to the pads, m. A plan's clears what its author knows to be there."""
+    return max((field.settings["altitude_m"] for field in fields if "altitude_m" in field.settings), default=START)
 
 
 def survey_sections(fields: Sequence[FieldOutline], fence: shapely.Polygon, notes: list[str]) -> dict[str, Any]:
@@ -38,6 +44,7 @@ def survey_sections(fields: Sequence[FieldOutline], fence: shapely.Polygon, note
     across = math.ceil(2.0 * shapely.minimum_bounding_radius(fence) + top + 20.0)
     duration = math.ceil((1.5 * distance / DRONES + 2.0 * across + 4.0 * top) / SPEED + 60.0)
     notes.append(f"radio.range_m is {across} and sortie.flight_time_s is {2 * duration}, which suffice; enter your own")
+    notes.append("the world assumes level ground and exact positions: set the vehicle's localisation_m before flying")
     if most > _FEW_CORNERS:
         notes.append(f"agreement.message_bytes is {_LONGEST_MESSAGE}, so that a survey with many corners fits")
     return {

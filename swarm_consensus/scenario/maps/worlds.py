@@ -16,7 +16,7 @@ from msgspec import inspect
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Expect, MapFile, Obstacle, Radio, Robot, Scenario, Spawn
 from swarm_consensus.scenario.basics import LARGEST
-from swarm_consensus.scenario.limits import CORNERS, OBSTACLES
+from swarm_consensus.scenario.limits import CORNERS, OBSTACLES, PROBLEMS
 from swarm_consensus.scenario.maps import surveys
 from swarm_consensus.scenario.maps.features import Features
 from swarm_consensus.scenario.maps.formats import read_map
@@ -80,7 +80,8 @@ def imported(
     Raises
     ------
     InputError
-        If the format is not supported, the map exceeds a limit, or the free area is too narrow for a rover.
+        If the format is not supported, the map exceeds a limit, its mission cannot be flown as planned, or the free
+        area is too narrow for a rover.
     """
     if inside is not None and not all(abs(number) <= LARGEST for number in inside):
         raise InputError([f"--inside {inside[0]:g} {inside[1]:g}: must be two numbers within ±{LARGEST:,.0f}"])
@@ -89,6 +90,8 @@ def imported(
         raise InputError(
             [f"{path}: {'--swath' if swath else '--origin'} is for maps in degrees, and this is a floor plan in metres"]
         )
+    if site.unflyable:
+        raise InputError(f"{path}: {problem}" for problem in site.unflyable[:PROBLEMS])
     bounds, obstacles = _geometry(site, path)
     free = polygons_of(site.fence.difference(shapely.union_all([barrier.shape for barrier in site.barriers])))
     if not free:
@@ -116,7 +119,8 @@ def imported(
     content = msgspec.to_builtins(scenario)
     if site.fields:
         near = site.inside or site.fields[0].shape.exterior.coords[0]
-        content |= {"robots": [_drones(start, near, path)], **surveys.survey_sections(site.fields, site.fence, notes)}
+        content["robots"] = [_drones(start, near, surveys.start_altitude(site.fields), path)]
+        content |= surveys.survey_sections(site.fields, site.fence, notes)
     return write(content), tuple(notes)
 
 
@@ -128,6 +132,8 @@ def map_sections(spec: MapFile, paths: Sequence[Path], origin: Origin | None) ->
     sections = {"bounds_m": bounds, "obstacles": obstacles, "origin": site.origin}
     sections["floor_plan"] = str(paths[0].absolute()) * site.is_image
     unused = ["its surveys are left out; `swarm import` makes tasks of them"] * bool(site.fields)
+    if site.unflyable:
+        unused = ["its mission is left out; `swarm import` says why it cannot be flown"]
     return msgspec.to_builtins(sections), [*site.notes, *unused]
 
 
@@ -211,8 +217,8 @@ def _robots(area: shapely.Polygon, near: Place | None, path: Path) -> Robot:
     return Robot(group="rover", vehicle="rover", count=3, spawn=Spawn(polygon_m=_corners(about), spacing_m=SPACING))
 
 
-def _drones(area: shapely.Polygon, near: Place, path: Path) -> dict[str, Any]:
-    """Place drones on the ground, in the free square that is nearest to a point."""
+def _drones(area: shapely.Polygon, near: Place, altitude: float, path: Path) -> dict[str, Any]:
+    """Place drones on the ground, in the free square that is nearest to a point. They climb to `altitude`, m."""
     half = 1.25 * surveys.SPACING
     roomy = area.buffer(-half * math.sqrt(2.0) - 1.0)
     if roomy.is_empty:
@@ -221,7 +227,7 @@ def _drones(area: shapely.Polygon, near: Place, path: Path) -> dict[str, Any]:
     spawn = {
         "polygon_m": _corners(shapely.box(x - half, y - half, x + half, y + half)),
         "spacing_m": surveys.SPACING,
-        "altitude_m": 5.0,
+        "altitude_m": altitude,
     }
     return {"group": "drone", "vehicle": "drone", "count": surveys.DRONES, "spawn": spawn}
 

@@ -14,6 +14,7 @@ from swarm_consensus.cli.program import main
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.maps.worlds import imported
+from swarm_consensus.scenario.reading.inclusion import with_map
 from swarm_consensus.scenario.reading.loading import parse
 
 # latitude and longitude; 0.001 degrees are 68.7 m east and 111.3 m north here
@@ -59,11 +60,68 @@ def test_a_plan_keeps_its_spacing_altitude_angle_and_trigger_distance(tmp_path: 
     assert "mission items (1)" in notes
 
 
-def test_a_plan_keeps_its_zones_and_an_altitude_above_the_sea_is_not_flown(tmp_path: Path) -> None:
-    content = plan(version_5(DistanceMode=2, DistanceToSurface=540), polygons=[{"inclusion": False, "polygon": POND}])
-    scenario, notes = world(tmp_path, content)
-    assert (scenario.tasks[0].survey.altitude_m, [each.keep_out for each in scenario.obstacles]) == (20, [True])
-    assert "not above the ground" in notes
+def test_a_plan_keeps_its_zones_and_drones_fly_to_and_from_the_field_at_its_altitude(tmp_path: Path) -> None:
+    scenario, _ = world(tmp_path, plan(version_5(), polygons=[{"inclusion": False, "polygon": POND}]))
+    assert ([each.keep_out for each in scenario.obstacles], scenario.robots[0].spawn.altitude_m) == ([True], 50)
+
+
+def at_elevation(home: float, item: dict[str, Any], *others: dict[str, Any]) -> dict[str, Any]:
+    content = plan(item, polygons=[{"inclusion": False, "polygon": POND}])
+    content["mission"]["plannedHomePosition"][2] = home
+    content["mission"]["items"] += others
+    return content
+
+
+def over_terrain(*altitudes: Any, frame: int = 0, mode: int | None = 3) -> dict[str, Any]:
+    """Return a survey 30 m above the terrain. Without a mode, it is as version 1 of the item saves it."""
+    items = [{"command": 16, "frame": frame, "params": [0, 0, 0, None, 52, 4, each]} for each in altitudes]
+    items.append({"command": 206, "frame": 2, "params": [0] * 7})  # the camera's trigger
+    camera = {"DistanceToSurface": 30} | ({"DistanceMode": mode} if mode else {"DistanceToSurfaceRelative": True})
+    return {"TransectStyleComplexItem": {"CameraCalc": camera, "Items": items, "FollowTerrain": mode is None}}
+
+
+@pytest.mark.parametrize(
+    ("home", "item", "altitude"),
+    [
+        (1450, version_5(DistanceMode=2, DistanceToSurface=1540), 90),
+        (450, {"grid": GRID | {"altitude": 540, "relativeAltitude": False}}, 90),
+        (-4, version_5(DistanceMode=2, DistanceToSurface=36), 40),
+        (250, over_terrain(279.5, 280.8), 30.8),
+        (250, over_terrain(279.5, mode=None), 30),
+    ],
+)
+def test_an_altitude_above_the_sea_is_converted(tmp_path: Path, home: float, item: Any, altitude: float) -> None:
+    scenario, notes = world(tmp_path, at_elevation(home, item))
+    assert scenario.tasks[0].survey.altitude_m == altitude
+    assert f"puts at {home} m" in notes
+
+
+@pytest.mark.parametrize(
+    ("content", "problem"),
+    [
+        (at_elevation(250, over_terrain(280, 340)), r"terrain following.* \+0.0 to \+60.0 m .* at least 90 m"),
+        (at_elevation(250, over_terrain(340, 340, mode=None)), "terrain following.* at least 90 m"),
+        (at_elevation(250, over_terrain(240, 280)), "terrain following.* at least 30 m"),
+        (at_elevation(250, over_terrain(280, frame=10, mode=4)), "terrain following.* highest ground"),
+        (at_elevation(250, over_terrain(280, None)), "terrain following.* highest ground"),
+        (at_elevation(250, over_terrain()), "terrain following.* highest ground"),
+        (at_elevation(0, over_terrain(30)), "terrain following.* highest ground"),
+        (at_elevation(0, version_5(DistanceMode=2)), "50 m above sea level, but plannedHomePosition has no altitude"),
+        (at_elevation(250, version_5(DistanceMode=2)), "50 m above sea level, must be .* at 250 m"),
+        (at_elevation(250, version_5(DistanceMode=7)), "DistanceMode 7"),
+        (at_elevation(3, version_5(), {"complexItemType": "CorridorScan"}), r"items\[2\] is a corridor scan"),
+        (at_elevation(3, {"complexItemType": "StructureScan"}), r"items\[1\] is a structure scan"),
+        (at_elevation(3, version_5(), {"command": 16}), r"items\[2\] is a waypoint.* exclusion zone"),
+    ],
+)
+def test_a_mission_that_cannot_be_flown_is_refused_but_its_fence_is_a_map(
+    tmp_path: Path, content: Any, problem: str
+) -> None:
+    with pytest.raises(InputError, match=problem):
+        world(tmp_path, content)
+    sections = with_map({}, "site.map", tmp_path)
+    assert [each["keep_out"] for each in sections["obstacles"]] == [True]
+    assert "its mission is left out" in sections["included_map"]["notes"][-1]
 
 
 @pytest.mark.parametrize(
@@ -71,6 +129,7 @@ def test_a_plan_keeps_its_zones_and_an_altitude_above_the_sea_is_not_flown(tmp_p
     [
         (plan(version_5(AdjustedFootprintSide="wide")), None, "spacing is 'wide', must be from 0.05 to 1000"),
         (plan({"angle": math.nan}), None, "a survey's angle is"),
+        (plan({"complexItemType": "CorridorScan"}), None, "is a corridor scan"),
         (plan({"polygon": 3}), None, "a polygon has 0 corners"),
         (plan({"polygon": [FIELD[index] for index in (0, 2, 1, 3)]}), None, "crosses itself"),
         (polygon(FIELD, building="yes"), 5.0, "has no survey"),
