@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import compress
 from pathlib import Path
 from typing import NamedTuple
 
@@ -30,6 +31,7 @@ from swarm_consensus.scenario.vehicles import Origin
 
 AROUND = 10.0  # m, between the shapes and the geofence, if the map has none
 THICKNESS = 0.2  # m, of a wall that is drawn as a line
+_LARGE = 0.01  # share of a field from which an obstacle in it is cut out of its survey
 _ROUND = 16  # segments per quarter circle
 
 
@@ -37,6 +39,7 @@ class _Shape(NamedTuple):
     role: Role
     area: shapely.Geometry  # m; may be invalid
     height: float | None = None  # m
+    settings: Mapping[str, float] = {}  # keys of a task's ``survey``
 
 
 def geographic(
@@ -54,23 +57,23 @@ def geographic(
     centre = (
         None if zero is None or features.is_metric else GeoPlace(zero.latitude_deg, zero.longitude_deg, zero.altitude_m)
     )
-    shapes = [_Shape(feature.role, _local(feature, centre, path), feature.height) for feature in features.shapes]
+    shapes = [_Shape(each.role, _local(each, centre, path), each.height, each.settings) for each in features.shapes]
     point = inside if inside is None or centre is None else _in_metres(inside, centre, shapes)
     home = (
         from_origin(centre, features.home.latitude_deg, features.home.longitude_deg)
         if features.home and centre
         else None
     )
-    surveyed = "area" if swath and all(shape.role != "survey" for shape in shapes) else "survey"
+    notes = [f"not imported: {what} ({count:,})" for what, count in features.ignored.items() if count] + features.notes
+    if swath and all(shape.role != "survey" for shape in shapes):
+        shapes = _with_fields(shapes, swath, path, notes)
     fields = [
-        FieldOutline(_sound(shape.area, path), {**feature.settings, **({"swath_m": swath} if swath else {})})
-        for shape, feature in zip(shapes, features.shapes, strict=True)
-        if shape.role == surveyed
+        FieldOutline(_sound(shape.area, path), {**shape.settings, **({"swath_m": swath} if swath else {})})
+        for shape in shapes
+        if shape.role == "survey"
     ]
     if swath and not fields:
         raise InputError([f"--swath {swath:g}: {path} has no survey, and no polygon that is not a zone or a building"])
-    shapes = [shape._replace(role="survey") if shape.role == surveyed else shape for shape in shapes]
-    notes = [f"not imported: {what} ({count:,})" for what, count in features.ignored.items() if count] + features.notes
     if any(shape.role == "inclusion" for shape in shapes):
         area = _included([_sound(shape.area, path) for shape in shapes if shape.role == "inclusion"], point, notes)
         shapes = [shape for shape in shapes if shape.role != "inclusion"]
@@ -133,6 +136,38 @@ def _sound(area: shapely.Geometry, path: Path) -> shapely.Geometry:
     return area
 
 
+def _with_fields(shapes: Sequence[_Shape], swath: float, path: Path, notes: list[str]) -> list[_Shape]:
+    """Return the shapes with each polygon of unknown purpose as a survey or as an obstacle.
+
+    A hole, a polygon within a larger one, and a polygon that is smaller than a square of one `swath` are obstacles.
+    """
+    drawn = [shape.area for shape in shapes if shape.role == "area"]
+    if not drawn:
+        return list(shapes)
+    sizes, shells = shapely.area(drawn), shapely.polygons(shapely.get_exterior_ring(drawn))
+    inner, outer = shapely.STRtree(shells).query(shapely.point_on_surface(drawn), predicate="intersects")
+    is_obstacle = sizes < min(swath**2, sizes.max())
+    is_obstacle[inner[shapely.area(shells)[inner] < shapely.area(shells)[outer]]] = True
+    obstacles = list(compress(drawn, is_obstacle))
+    tree, fields, holes = shapely.STRtree(obstacles), [], []
+    for field in (_sound(each, path) for each in compress(drawn, ~is_obstacle)):
+        holes += _holes(field)
+        within = tree.geometries[tree.query(field, predicate="contains_properly")]
+        large = shapely.make_valid([each for each in within if each.area >= _LARGE * field.area], method="structure")
+        fields.append(polygons_of(field.difference(shapely.union_all(large)))[0] if len(large) else field)
+    if count := len(holes) + len(obstacles):
+        notes.append(f"holes of fields, polygons within fields and tiny polygons are obstacles ({count:,})")
+    return [
+        *(shape for shape in shapes if shape.role != "area"),
+        *(_Shape("survey", field) for field in fields),
+        *(_Shape("building", area) for area in [*holes, *obstacles]),
+    ]
+
+
+def _holes(polygon: shapely.Geometry) -> list[shapely.Polygon]:
+    return list(shapely.polygons(shapely.get_rings(polygon))[1:])
+
+
 def _included(zones: Sequence[shapely.Geometry], point: Place | None, notes: list[str]) -> shapely.Geometry:
     """Return the intersection of the inclusion zones: PX4, and ArduPilot by default, require a vehicle to be in all."""
     area = shapely.intersection_all(zones)
@@ -166,8 +201,9 @@ def _drawn_site(
         notes.append(message)
         return shapely.box(*np.add(bounds, (-AROUND, -AROUND, AROUND, AROUND))), list(shapes)
     if len(around) > 1:
-        notes.append(f"not imported: larger polygons that contain --inside ({len(around) - 1})")
-    shell, *holes = shapely.polygons(shapely.get_rings(_sound(site.area, path)))
+        notes.append(f"not imported: the outlines of larger polygons that contain --inside ({len(around) - 1})")
+    shell = shapely.Polygon(_sound(site.area, path).exterior)
+    holes = [hole for shape in around or [site] for hole in _holes(shape.area)]
     used = {id(shape) for shape in (site, *around)}
     return shell, [*(shape for shape in shapes if id(shape) not in used), *(_Shape("area", hole) for hole in holes)]
 
@@ -194,7 +230,7 @@ def _barriers(
     groups: defaultdict[tuple[float | None, bool], list[shapely.Geometry]] = defaultdict(list)
     shapely.prepare(site)
     outside = repaired = walls = 0
-    for role, drawn, height in (shape for shape in shapes if shape.role not in ("survey", "node")):
+    for role, drawn, height, _ in (shape for shape in shapes if shape.role not in ("survey", "node")):
         area = drawn if drawn.is_valid else shapely.make_valid(drawn, method="structure")
         if not site.intersects(area):
             outside += 1

@@ -289,3 +289,9 @@ def test_a_waypoint_file_gives_the_same_world_as_a_plan(tmp_path: Path) -> None:
         tmp_path, _plan(polygons=[_area(FIELD), _area(BARN, False), _area(SHED, False)], circles=[tree])
     )
     assert {_at(world, place) for place in (IN_BARN, IN_SHED, IN_FIELD)} == {"zone"}
+
+
+def test_a_hole_of_a_larger_polygon_stays_an_obstacle_in_the_selected_site(tmp_path: Path) -> None:
+    estate = [[8.544, 47.396], [8.548, 47.396], [8.548, 47.399], [8.544, 47.399]]
+    world = _world(tmp_path, _collection(_feature(estate, BARN), _feature(FIELD)), inside=IN_FIELD)
+    assert (_at(world, IN_BARN), _at(world, IN_SHED)) == ("tall", "free")

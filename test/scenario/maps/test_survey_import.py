@@ -149,7 +149,29 @@ def test_the_option_swath_makes_a_survey_of_each_field(tmp_path: Path, capsys: p
     )
     scenario = parse(capsys.readouterr().out, "site")
     assert [(each.survey.swath_m, len(each.survey.holes_m)) for each in scenario.tasks] == [(9, 1), (9, 0)]
-    assert scenario.obstacles == []
+    (pond,) = scenario.obstacles
+    assert not pond.fly_over
+    assert shapely.Polygon(pond.polygon_m).covers(shapely.Polygon(scenario.tasks[0].survey.holes_m[0]))
+
+
+def square(north: float, east: float, side: float) -> list[list[float]]:
+    """Return a square whose south-western corner is so many metres from that of the field."""
+    corners = [(north, east), (north, east + side), (north + side, east + side), (north + side, east)]
+    return [[52 + y / 111_267, 4 + x / 68_678] for y, x in corners]
+
+
+@pytest.mark.parametrize(
+    ("other", "holes"),
+    [(square(50, 30, 4), 0), (square(30, 15, 40), 1), (square(50, 60, 12), 0), (square(50, 80, 4), 0)],
+    ids=["a tree", "a pond of a fifth of the field", "across the edge", "a tree beside the field"],
+)
+def test_an_obstacle_stays_one_when_fields_are_surveyed(tmp_path: Path, other: Any, holes: int) -> None:
+    content = {"type": "FeatureCollection", "features": [polygon(other), polygon(FIELD)]}
+    scenario, notes = world(tmp_path, content, 9.0)
+    (task,), (obstacle,) = scenario.tasks, scenario.obstacles
+    assert shapely.Polygon(task.survey.polygon_m).area == pytest.approx(AREA, rel=0.002)
+    assert (len(task.survey.holes_m), obstacle.fly_over) == (holes, False)
+    assert "are obstacles (1)" in notes
 
 
 def test_a_field_with_many_corners_grows_until_it_fits_a_log_entry(tmp_path: Path) -> None:
