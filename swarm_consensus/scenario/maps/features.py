@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -10,6 +9,7 @@ from typing import Any, Literal, NamedTuple
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.maps.limits import CORNERS, SHAPES, at_most
+from swarm_consensus.scenario.maps.tags import Tags
 from swarm_consensus.scenario.syntax.degrees import FARTHEST
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.vehicles import Origin
@@ -17,12 +17,11 @@ from swarm_consensus.scenario.vehicles import Origin
 Degrees = tuple[float, float]  # latitude and longitude
 # An `area` is a polygon of which the file does not say whether it is the site or an obstacle.
 # A `node` of a route graph is a point that the site must contain.
-Role = Literal["inclusion", "exclusion", "area", "building", "wall", "survey", "node"]
+# A `building` may be selected as the site, and a `solid` is always an obstacle.
+# An `edge` is a line of a GML file, which is a wall unless it repeats the outline of a polygon.
+Role = Literal["inclusion", "exclusion", "area", "building", "solid", "wall", "edge", "survey", "node"]
 
-_ZONE = re.compile(r"\b(no[-_ ]?(fly|go|flight)|keep[-_ ]?out|nfz|exclusion)(?![a-z])", re.IGNORECASE)
-_HEIGHT = re.compile(r"\s*(\d{1,4}(?:\.\d+)?)\s*m?\s*")
-_NAMING = ("name", "title", "type", "kind", "zone")  # properties that may call a polygon a no-fly zone
-_ROUTES = ("highway", "railway", "route")  # OpenStreetMap keys of lines that are not walls
+_NODE = 0.1  # m, radius of a node of a route graph
 
 
 class Feature(NamedTuple):
@@ -41,6 +40,7 @@ class Features:
     def __init__(self, path: Path) -> None:
         self.path = path
         self.shapes: list[Feature] = []
+        self.unsized: list[tuple[Degrees, str]] = []  # obstacles and zones that are only points, with their labels
         self.home: Origin | None = None
         self.is_metric = False  # corners are y and x in the world frame, m, instead of latitude and longitude
         self.ignored: Counter[str] = Counter()  # what the import does not use, by its name in the plural
@@ -53,7 +53,7 @@ class Features:
         self._corners += sum(map(len, rings))
         at_most(len(self.shapes) + 1, SHAPES, "shapes", self.path)
         at_most(self._corners, CORNERS, "corners", self.path)
-        name, least = ("line", 2) if role == "wall" else ("polygon", 3)
+        name, least = ("line", 2) if role in ("wall", "edge") else ("polygon", 3)
         for ring in rings:
             if not radius and len(ring) < least:
                 raise InputError([f"{self.path}: a {name} has {len(ring)} corners, must have at least {least}"])
@@ -61,19 +61,32 @@ class Features:
 
     def add_drawn(self, rings: Sequence[Sequence[Any]], properties: Mapping[str, Any], *, line: bool) -> None:
         """Add a polygon or a line of a drawing. Its properties give its role and its height."""
-        tags = {key.lower(): str(value) for key, value in properties.items() if isinstance(value, (str, int, float))}
-        given = _HEIGHT.fullmatch(tags.get("height", tags.get("height_m", "")))
-        height = (float(given[1]) or None) if given else None
-        zone = any(_ZONE.search(tags.get(key, "")) for key in _NAMING)
-        if line and any(key in tags for key in _ROUTES):
+        tags = Tags(properties)
+        height = None if tags.is_zone else tags.metres("height")
+        is_closed = not line or (len(rings[0]) > 3 and rings[0][0] == rings[0][-1])
+        if line and tags.is_road:
             self.ignored["roads and paths"] += 1
-        elif zone and (not line or (len(rings[0]) > 3 and rings[0][0] == rings[0][-1])):
+        elif tags.is_zone and is_closed:
             self.add("exclusion", rings)
         elif line:
-            self.add("wall", rings, height=None if zone else height)
+            self.add("solid" if tags.is_building and is_closed else "wall", rings, height=height)
         else:
-            built = height is not None or any(tags.get(key, "no") != "no" for key in ("building", "building:part"))
-            self.add("building" if built else "area", rings, height=height)
+            self.add("building" if tags.is_solid else "area", rings, height=height)
+
+    def add_point(self, corner: Any, properties: Mapping[str, Any]) -> None:
+        """Add a point of a drawing. With a radius it is a circle; without one, an obstacle has no known extent."""
+        tags = Tags(properties)
+        if (radius := tags.metres("radius")) and tags.is_zone:
+            self.add("exclusion", [[corner]], radius)
+        elif radius:
+            self.add("solid", [[corner]], radius, tags.metres("height"))
+        elif tags.is_zone or tags.is_solid or tags.has_length("radius"):
+            self.unsized.append((self.degrees(corner), tags.label))
+            at_most(len(self.unsized), SHAPES, "shapes", self.path)
+        elif self.is_metric:
+            self.add("node", [[corner]], radius=_NODE)
+        else:
+            self.ignored["points"] += 1
 
     def degrees(self, corner: Any) -> Degrees:
         """Return the latitude and longitude at the start of a list, or raise `InputError` if they are invalid."""

@@ -24,6 +24,7 @@ POINT_LIST = re.compile(
 _VERTICES: dict[float, Role] = {5001: "inclusion", 5002: "exclusion"}
 _CIRCLES: dict[float, Role] = {5003: "inclusion", 5004: "exclusion"}
 _RETURN_POINT = 5000
+_FENCE_ITEMS = range(5000, 5100)  # the commands up to MAV_CMD_NAV_RALLY_POINT
 _COLUMNS = 12  # of a waypoint file: index, current, frame, command, 4 parameters, latitude, longitude, altitude, go on
 _LARGEST_RADIUS = 50_000.0  # m
 _LISTED = 10  # problems of one file
@@ -112,6 +113,9 @@ def read_waypoints(text: str, path: Path) -> Features:
             features.add(_CIRCLES[command], [[place]], size)
         elif command == _RETURN_POINT:
             features.ignored["return points"] += 1
+        elif command in _FENCE_ITEMS:
+            found = f"the fence command {command:g} is not supported"
+            raise InputError([f"{path}: {found}; draw that zone as a polygon or a circle (line {line})"])
         elif index == 0:
             features.home = _home(place, features)
         else:

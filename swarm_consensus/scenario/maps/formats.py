@@ -17,19 +17,27 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.maps.features import Features
 from swarm_consensus.scenario.maps.fences import POINT_LIST, read_plan, read_points, read_waypoints
 from swarm_consensus.scenario.maps.limits import CONTAINERS, CORNERS, DEPTH, SHAPES, at_most, read_bounded
+from swarm_consensus.scenario.maps.missions import mapping
+from swarm_consensus.scenario.maps.tags import NAMING, ZONE_LAYER
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.syntax.text import read
 
 _HOLDERS = {"FeatureCollection": "features", "GeometryCollection": "geometries"}
 _SHAPES = ("Point", "LineString", "Polygon")
-_UNUSED = {
-    "Point": "points",
-    "NetworkLink": "links to other KML files",
-    "GroundOverlay": "image overlays",
-    "Model": "3D models",
-    "Track": "tracks",
+_UNUSED = {"GroundOverlay": "image overlays", "Track": "tracks"}
+_UNREAD = {  # elements that may be obstacles or zones, with the repair
+    "NetworkLink": "copy the linked placemarks into this file, or delete the link",
+    "Model": "replace the 3D model by a polygon of its outline",
+    **dict.fromkeys(
+        ("Curve", "Ring", "Arc", "ArcString", "Circle", "CircleByCenterPoint", "pos"),
+        "convert the file to GeoJSON, for example with ogr2ogr",
+    ),
 }
-_NODE = 0.1  # m, radius of a node of a route graph
+_MEMBERS = ("Placemark", "featureMember", "member")  # elements that hold one shape with its properties
+_SPEED_LIMITS = ("speed_limit", "abs_speed_limit")  # in the metadata of an edge of a route graph
+_EPSG = re.compile(r"EPSG(?:\W|xml|\d+\.[\d.]*|0/)*(4\d{3})\b", re.IGNORECASE)  # a geographic reference system
+# WGS 84, and the systems of Europe, the Americas, Asia, Oceania and Africa that are within about 2 m of it
+_LIKE_WGS_84 = (4326, 4979, 4258, 4937, 4171, 4619, 4269, 4617, 4674, 4490, 4612, 4283, 4167, 4148)
 _GML = "http://www.opengis.net/gml"
 _AFTER_COMMA = re.compile(r",\s+")
 _HEAD = 65_536  # characters that identify a format; the YAML file of a Nav2 map has about 150
@@ -45,8 +53,20 @@ def read_geojson(content: dict[str, Any], path: Path) -> Features:
     features = Features(path)
     # Nav2's route graphs name Web Mercator, but have the coordinates of the map frame. Real ones are far from zero.
     features.is_metric = bool(re.search(r"EPSG\W+3857", str(content.get("crs"))))
-    _collect(content, {}, features, 0)
+    _check_datum(str(content.get("crs")), path)
+    _collect(content, _of_layer(content.get("name")), features, 0)
     return features
+
+
+def _check_datum(system: str, path: Path) -> None:
+    """Raise `InputError` for degrees on another datum, which can put a wall hundreds of metres from its place."""
+    if (code := _EPSG.search(system)) and int(code[1]) not in _LIKE_WGS_84:
+        raise InputError([f"{path}: has coordinates in EPSG:{code[1]}, must be WGS 84; export the map in EPSG:4326"])
+
+
+def _of_layer(name: Any) -> dict[str, str]:
+    """Return the properties that the name of a layer or folder gives to its shapes."""
+    return {"zone": name} if isinstance(name, str) and ZONE_LAYER.fullmatch(name) else {}
 
 
 def _collect(node: Any, properties: Mapping[str, Any], into: Features, depth: int) -> None:
@@ -55,13 +75,12 @@ def _collect(node: Any, properties: Mapping[str, Any], into: Features, depth: in
     if node is None:
         into.ignored["features without geometry"] += 1
     elif kind == "Feature":
-        given = node.get("properties")
-        given = given if isinstance(given, dict) else {}
+        given = mapping(node.get("properties"))
         if into.is_metric and "startid" in given:
-            into.ignored["edges of the route graph, since robots plan their own paths"] += 1
+            _skip_edge(given, into)
             return
-        tags = given.get("tags")  # where some exports of OpenStreetMap put the properties
-        _collect(node.get("geometry"), given | tags if isinstance(tags, dict) else given, into, depth + 1)
+        tags = mapping(given.get("tags"))  # where some exports of OpenStreetMap put the properties
+        _collect(node.get("geometry"), {**given, **tags, **properties}, into, depth + 1)
     elif isinstance(kind, str) and kind in _HOLDERS:
         for member in _list(node.get(_HOLDERS[kind]), _HOLDERS[kind], into):
             _collect(member, properties, into, depth + 1)
@@ -74,12 +93,21 @@ def _collect(node: Any, properties: Mapping[str, Any], into: Features, depth: in
         raise InputError([f"{into.path}: has {found}, which is not a GeoJSON feature or geometry"])
 
 
+def _skip_edge(properties: dict[str, Any], into: Features) -> None:
+    """Count an edge of a route graph, or raise `InputError` if it limits the speed."""
+    for key in _SPEED_LIMITS:
+        if (limit := mapping(properties.get("metadata")).get(key)) is not None:
+            found = f"the edge {spell(properties.get('id'))} has the {key} {spell(limit)}, which is not supported"
+            raise InputError([f"{into.path}: {found}; delete it, and limit the robots' speed_m_s instead"])
+    into.ignored["edges of the route graph; robots leave them, so add the site's walls under obstacles"] += 1
+
+
 def _add(kind: str, coordinates: Any, properties: Mapping[str, Any], into: Features) -> None:
-    if kind == "Point" and into.is_metric and _list(coordinates, "a Point", into):
-        into.add("node", [[coordinates[1::-1]]], radius=_NODE)
+    if coordinates == []:
+        into.ignored["features without geometry"] += 1
         return
-    if kind == "Point" or coordinates == []:
-        into.ignored["points" if coordinates else "features without geometry"] += 1
+    if kind == "Point":
+        into.add_point(coordinates[1::-1] if isinstance(coordinates, list) else coordinates, properties)
         return
     given = _list(coordinates, f"a {kind}", into) if kind == "Polygon" else [coordinates]
     rings = [_list(ring, f"the outline of a {kind}", into) for ring in given]
@@ -135,7 +163,8 @@ class _Reader:
         self.text: list[str] = []  # of the current element
         self._open: list[tuple[str, str]] = []  # tags, without prefix, and their attributes `name`
         self._properties: dict[str, str] = {}
-        self._shapes: list[tuple[bool, list[list[list[str]]]]] = []  # whether it is a line, and its rings
+        self._layers: dict[int, dict[str, str]] = {}  # properties that the open folders give, by their depth
+        self._shapes: list[tuple[str, list[list[list[str]]]]] = []  # tags of geometries, with their rings
         self._corners = 0
         self._is_gml = False
         self._system, self._dimensions = "", "2"  # GML's latest srsName and srsDimension
@@ -150,14 +179,17 @@ class _Reader:
             self._is_gml = any(value.startswith(_GML) for value in attributes.values())
             if not self._is_gml:
                 raise InputError([f"{path}: is XML that begins with <{name[:40]}>, must be KML or GML"])
+        if tag in _UNREAD and (tag != "pos" or self._within("LinearRing", "LineString")):
+            raise InputError([f"{path}: has a <{tag}>, which is not supported and may be an obstacle; {_UNREAD[tag]}"])
+        _check_datum(attributes.get("srsName", ""), path)
         self._system = attributes.get("srsName", self._system)
         self._dimensions = attributes.get("srsDimension", self._dimensions)
-        if tag == "Placemark":
+        if tag in _MEMBERS:
             self._flush()
         elif tag in _UNUSED:
             self.features.ignored[_UNUSED[tag]] += 1
-        elif tag in ("Polygon", "LineString") or (tag == "LinearRing" and not self._within("Polygon")):
-            self._shapes.append((tag == "LineString", []))
+        elif tag in _SHAPES or (tag == "LinearRing" and not self._within("Polygon")):
+            self._shapes.append((tag, []))
             at_most(len(self._shapes), SHAPES, "shapes", path)
         self._open.append((tag, attributes.get("name", "")))
         at_most(len(self._open), DEPTH, "levels of nesting", path, "flatten the folders")
@@ -166,33 +198,46 @@ class _Reader:
     def end(self, _: str) -> None:
         tag, name = self._open.pop()
         parent, parent_name = self._open[-1] if self._open else ("", "")
-        if tag in ("coordinates", "posList") and parent in ("LinearRing", "LineString") and self._shapes:
+        if (
+            tag in ("coordinates", "posList", "pos")
+            and parent in ("LinearRing", "LineString", "Point")
+            and self._shapes
+        ):
             corners = _AFTER_COMMA.sub(",", "".join(self.text)).split(maxsplit=CORNERS)
             self._corners += len(corners)
             at_most(self._corners, CORNERS, "corners", self.features.path)
             rings = self._shapes[-1][1]
-            position = 0 if self._within("outerBoundaryIs") or self._within("exterior") else len(rings)
+            position = 0 if self._within("outerBoundaryIs", "exterior") else len(rings)
             step = 3 if self._dimensions == "3" else 2
             listed = [corners[at : at + 2] for at in range(0, len(corners), step)]
-            pairs = listed if tag == "posList" else [corner.split(",", 2)[:2] for corner in corners]
+            pairs = listed if tag != "coordinates" else [corner.split(",", 2)[:2] for corner in corners]
             # only an EPSG code in a URN or a URL puts the latitude first
             is_swapped = self._is_gml and "def" in self._system and "EPSG" in self._system
             rings.insert(position, pairs if is_swapped else [pair[::-1] for pair in pairs])
         elif tag == "SimpleData" or (parent, tag) in (("Data", "value"), ("Placemark", "name")):
             self._properties[name or parent_name or tag] = "".join(self.text)
-        elif tag == "Placemark" or not self._open:
+        elif self._is_gml and tag.lower() in (*NAMING, "building") and self._within(*_MEMBERS):
+            self._properties[tag] = "".join(self.text)
+        elif (parent, tag) == ("Folder", "name"):
+            self._layers[len(self._open) - 1] = _of_layer("".join(self.text))
+        elif tag in _MEMBERS or not self._open:
             self._flush()
+        self._layers.pop(len(self._open), None)
 
-    def _within(self, tag: str) -> bool:
-        return any(each == tag for each, _ in self._open)
+    def _within(self, *tags: str) -> bool:
+        return any(each in tags for each, _ in self._open)
 
     def _flush(self) -> None:
         """Add the shapes of a placemark, whose properties may follow its geometry."""
-        for line, rings in self._shapes:
-            if line and self._is_gml:  # such as the edges of a parcel
-                self.features.ignored["lines"] += 1
+        for layer in self._layers.values():
+            self._properties |= layer
+        for tag, rings in self._shapes:
+            if tag == "Point":
+                self.features.add_point(rings[0][0] if rings and rings[0] else None, self._properties)
+            elif tag == "LineString" and self._is_gml:
+                self.features.add("edge", rings or [[]])
             else:
-                self.features.add_drawn(rings or [[]], self._properties, line=line)
+                self.features.add_drawn(rings or [[]], self._properties, line=tag == "LineString")
         self._properties, self._shapes = {}, []
 
 

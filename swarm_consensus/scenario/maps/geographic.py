@@ -27,6 +27,7 @@ from swarm_consensus.scenario.maps.outlines import (
     shrunk,
 )
 from swarm_consensus.scenario.syntax.degrees import FARTHEST
+from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.vehicles import Origin
 
 AROUND = 10.0  # m, between the shapes and the geofence, if the map has none
@@ -65,6 +66,7 @@ def geographic(
         else None
     )
     notes = [f"not imported: {what} ({count:,})" for what, count in features.ignored.items() if count] + features.notes
+    shapes = list(_without_edges(shapes, notes))
     if swath and all(shape.role != "survey" for shape in shapes):
         shapes = _with_fields(shapes, swath, path, notes)
     fields = [
@@ -87,6 +89,7 @@ def geographic(
         raise InputError([f"--inside {inside[0]:.9g} {inside[1]:.9g}: is outside the geofence of {path}"])
     fence, others = chosen(parts, point or home)
     notes += cut_off(others, "are outside the geofence")
+    _refuse_unsized(features, centre, area)
     barriers = list(_barriers(shapes, area, tolerance, notes))
     if zero is not None and not zero.altitude_m:
         notes.append("origin.altitude_m is 0: set it to the ground elevation before flying")
@@ -113,7 +116,7 @@ def _local(feature: Feature, origin: GeoPlace | None, path: Path) -> shapely.Geo
     if feature.radius:
         radius = feature.radius / (1.0 if feature.role == "inclusion" else math.cos(math.pi / (4 * _ROUND)))
         return shapely.Point(outer[0]).buffer(radius, quad_segs=_ROUND)
-    if feature.role == "wall":
+    if feature.role in ("wall", "edge"):
         return shapely.LineString(outer).buffer(0.5 * THICKNESS, cap_style="square", join_style="mitre")
     return shapely.Polygon([*outer, outer[0]], [[*hole, hole[0]] for hole in holes])
 
@@ -134,6 +137,39 @@ def _sound(area: shapely.Geometry, path: Path) -> shapely.Geometry:
     if not area.is_valid:
         raise InputError([f"{path}: a polygon crosses itself: {shapely.is_valid_reason(area)}, m from the origin"])
     return area
+
+
+def _without_edges(shapes: Sequence[_Shape], notes: list[str]) -> Iterator[_Shape]:
+    """Yield the shapes without the lines that only repeat the outline of a polygon. Other such lines are walls."""
+    polygons = shapely.STRtree([shape.area for shape in shapes if shape.role != "edge"])
+    repeated = 0
+    for shape in shapes:
+        if shape.role != "edge":
+            yield shape
+            continue
+        outlines = shapely.boundary(polygons.geometries[polygons.query(shape.area)])
+        if shapely.union_all(shapely.buffer(outlines, THICKNESS)).covers(shape.area):
+            repeated += 1
+        else:
+            yield shape._replace(role="wall")
+    if repeated:
+        notes.append(f"not imported: lines along the outlines of polygons ({repeated:,})")
+
+
+def _refuse_unsized(features: Features, origin: GeoPlace | None, site: shapely.Geometry) -> None:
+    """Raise `InputError` if an obstacle in or beside the site is only a point, since its size would be a guess."""
+    shapely.prepare(site)
+    near = [
+        (at, label)
+        for at, label in features.unsized
+        if site.dwithin(shapely.Point(from_origin(origin, *at) if origin else at[::-1]), AROUND)
+    ]
+    if near:
+        at, label = near[0]
+        where = f"the point {spell(label)}" if label else "the point"
+        found = f"{where} at {list(at if origin else at[::-1])} is an obstacle or a zone without a size"
+        repair = f"give each such point ({len(near):,}) the property radius, in m, or draw it as a polygon"
+        raise InputError([f"{features.path}: {found}; {repair}"])
 
 
 def _with_fields(shapes: Sequence[_Shape], swath: float, path: Path, notes: list[str]) -> list[_Shape]:
@@ -160,7 +196,7 @@ def _with_fields(shapes: Sequence[_Shape], swath: float, path: Path, notes: list
     return [
         *(shape for shape in shapes if shape.role != "area"),
         *(_Shape("survey", field) for field in fields),
-        *(_Shape("building", area) for area in [*holes, *obstacles]),
+        *(_Shape("solid", area) for area in [*holes, *obstacles]),
     ]
 
 
@@ -214,7 +250,7 @@ def _likely_site(shapes: Sequence[_Shape]) -> _Shape | None:
     if site is None:
         return None
     others = [shape for shape in shapes if shape is not site]
-    if all(shape.role in ("wall", "exclusion") for shape in others):
+    if all(shape.role in ("wall", "solid", "exclusion") for shape in others):
         return site
     areas = [shape.area for shape in others]
     x, y = shapely.get_coordinates(shapely.centroid(areas)).T

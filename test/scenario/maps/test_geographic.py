@@ -295,3 +295,83 @@ def test_a_hole_of_a_larger_polygon_stays_an_obstacle_in_the_selected_site(tmp_p
     estate = [[8.544, 47.396], [8.548, 47.396], [8.548, 47.399], [8.544, 47.399]]
     world = _world(tmp_path, _collection(_feature(estate, BARN), _feature(FIELD)), inside=IN_FIELD)
     assert (_at(world, IN_BARN), _at(world, IN_SHED)) == ("tall", "free")
+
+
+def _drawn(kind: str, coordinates: Any, **properties: Any) -> dict[str, Any]:
+    return {"type": "Feature", "properties": properties, "geometry": {"type": kind, "coordinates": coordinates}}
+
+
+def _pin(name: str, more: str = "") -> str:
+    return f"<name>{name}</name><Point><coordinates>{IN_BARN[0]},{IN_BARN[1]},0</coordinates></Point>{more}"
+
+
+def _gml(*members: str, system: str = "EPSG:4326") -> str:
+    body = "".join(f"<featureMember><site>{each}</site></featureMember>" for each in members)
+    return f'<map xmlns="http://www.opengis.net/gml" srsName="{system}">{body}</map>'
+
+
+def _line(corners: list[list[float]]) -> str:
+    return _ring(corners).replace("LinearRing", "LineString")
+
+
+def _in_field(feature: dict[str, Any]) -> dict[str, Any]:
+    return _collection(_feature(FIELD), feature)
+
+
+_ACROSS = [[8.5458, 47.39765], [8.5461, 47.39765]]  # through the barn's centre
+_RADIUS = '<ExtendedData><Data name="radius"><value>4</value></Data></ExtendedData>'
+_FOLDERS = f"<kml><Folder><name>No-fly zones</name><Placemark>{_polygon(BARN)}</Placemark></Folder>"
+
+
+@pytest.mark.parametrize(
+    ("content", "found"),
+    [
+        (_in_field(_drawn("Point", IN_BARN, radius=4, height=25)), "25 m"),
+        (_in_field(_drawn("Point", IN_BARN, radius_m="4 m", name="site_no_fly")), "zone"),
+        (_kml(_polygon(FIELD), _pin("Oak", _RADIUS)), "tall"),
+        (_in_field(_drawn("LineString", BARN, building="barn", height=6)), "6 m"),
+        (_in_field(_drawn("LineString", _ACROSS, route="power")), "tall"),
+        (_in_field(_drawn("LineString", _ACROSS, highway="path", name="keep out")), "tall"),
+        (_collection(_feature(BARN, height="30 ft")), "tall"),
+        (_collection(_feature(BARN, name="Pylon 7")), "tall"),
+        (_collection(_feature(BARN)) | {"name": "no_fly_zones"}, "zone"),
+        (f"{_FOLDERS}<Folder><Placemark>{_polygon(FIELD)}</Placemark></Folder></kml>", "zone"),
+        (_gml(_polygon(FIELD), _line(FIELD[:3]), _line(_ACROSS)), "tall"),
+        (_gml(_polygon(FIELD), f"<name>NFZ</name>{_polygon(BARN)}"), "zone"),
+        (_in_field(_drawn("Point", IN_BARN, name="Tower Road")), "free"),
+        (_in_field(_drawn("Point", [8.55, 47.4], natural="tree")), "free"),
+        (_in_field(_drawn("Point", [8.55, 47.4], radius=4)), "free"),
+        (_collection(_feature(FIELD)) | {"name": "field and no-fly zones"}, "free"),
+    ],
+    ids=lambda value: value if len(value) < 9 and isinstance(value, str) else "",
+)
+def test_an_obstacle_is_kept_however_it_is_drawn(tmp_path: Path, content: Any, found: str) -> None:
+    world = _world(tmp_path, content)
+    assert (_at(world, IN_BARN), len(world.obstacles)) == (found, found != "free")
+
+
+_EDGE = _drawn("LineString", [[0, 0], [9, 0]], id=7, startid=0, metadata={"speed_limit": 40})
+
+
+@pytest.mark.parametrize(
+    ("content", "words"),
+    [
+        (_in_field(_drawn("Point", IN_BARN, natural="tree")), "'tree' at [47.39765, 8.54595] is an obstacle"),
+        (_in_field(_drawn("MultiPoint", [IN_BARN, IN_SHED], height=40)), "each such point (2) the property radius"),
+        (_kml(_polygon(FIELD), _pin("No-fly")), "'No-fly' at [47.39765, 8.54595] is an obstacle or a zone"),
+        (_in_field(_drawn("Point", IN_BARN, radius="30 ft")), "the property radius, in m"),
+        (_kml(_polygon(FIELD), "<Model/>"), "replace the 3D model by a polygon"),
+        ("<kml><NetworkLink/></kml>", "copy the linked placemarks"),
+        (_gml(_polygon(FIELD), "<Curve/>"), "has a <Curve>"),
+        (_gml(_polygon(FIELD, "<interior><LinearRing><pos>8 47</pos></LinearRing></interior>")), "has a <pos>"),
+        (_gml(_polygon(FIELD), system="http://www.opengis.net/def/crs/EPSG/0/4230"), "in EPSG:4230, must be WGS 84"),
+        (_feature(FIELD) | {"crs": {"properties": {"name": "urn:ogc:def:crs:EPSG:6.6:4267"}}}, "in EPSG:4267"),
+        (_collection(_EDGE) | {"crs": "EPSG:3857"}, "the edge 7 has the speed_limit 40"),
+        ("QGC WPL 110\n1 0 3 5005 50 0 0 0 0 0 0 1\n", "the fence command 5005 is not supported"),
+    ],
+    ids=lambda value: value if len(value) < 50 and isinstance(value, str) else "",
+)
+def test_what_may_keep_a_vehicle_safe_and_cannot_be_read_is_refused(tmp_path: Path, content: Any, words: str) -> None:
+    with pytest.raises(InputError) as caught:
+        _world(tmp_path, content)
+    assert words in str(caught.value)
