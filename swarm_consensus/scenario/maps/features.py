@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -41,6 +42,7 @@ class Features:
         self.path = path
         self.shapes: list[Feature] = []
         self.unsized: list[tuple[Degrees, str]] = []  # obstacles and zones that are only points, with their labels
+        self.band = (-math.inf, math.inf)  # m above the launch site, between which the geofence lets a vehicle fly
         self.home: Origin | None = None
         self.is_metric = False  # corners are y and x in the world frame, m, instead of latitude and longitude
         self.ignored: Counter[str] = Counter()  # what the import does not use, by its name in the plural

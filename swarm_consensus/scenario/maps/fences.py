@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import math
 import re
 from pathlib import Path
 from typing import Annotated, Any
 
 import msgspec
+import shapely
 from msgspec import Meta, inspect
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.geodesy import GeoPlace, from_origin
+from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.maps.features import Features, Role
 from swarm_consensus.scenario.maps.limits import CORNERS, SHAPES, at_most
 from swarm_consensus.scenario.maps.missions import add_mission, listed, mapping
@@ -25,6 +29,16 @@ _VERTICES: dict[float, Role] = {5001: "inclusion", 5002: "exclusion"}
 _CIRCLES: dict[float, Role] = {5003: "inclusion", 5004: "exclusion"}
 _RETURN_POINT = 5000
 _FENCE_ITEMS = range(5000, 5100)  # the commands up to MAV_CMD_NAV_RALLY_POINT
+_CEILING, _RADIUS, _FLOOR = 1, 2, 8  # bits of ArduPilot's FENCE_TYPE
+_LIMITS = {  # parameters of ArduPilot and PX4, in m; 0 is no limit
+    "FENCE_ALT_MAX": _CEILING,
+    "FENCE_MAXALT": _CEILING,
+    "GF_MAX_VER_DIST": _CEILING,
+    "FENCE_RADIUS": _RADIUS,
+    "GF_MAX_HOR_DIST": _RADIUS,
+    "FENCE_ALT_MIN": _FLOOR,
+    "FENCE_MINALT": _FLOOR,
+}
 _COLUMNS = 12  # of a waypoint file: index, current, frame, command, 4 parameters, latitude, longitude, altitude, go on
 _LARGEST_RADIUS = 50_000.0  # m
 _LISTED = 10  # problems of one file
@@ -74,8 +88,39 @@ def read_plan(content: dict[str, Any], path: Path) -> Features:
         raise InputError(f"{path}: {problem}" for problem in [*features.unflyable[:_LISTED], empty])
     features.ignored["rally points"] += len(listed(mapping(content.get("rallyPoints")).get("points")))
     features.ignored["return points"] += bool(given.get("breachReturn"))
-    features.ignored["fence parameters, such as limits of radius and altitude"] += len(listed(given.get("parameters")))
+    _add_parameters(listed(given.get("parameters")), features)
     return features
+
+
+def _add_parameters(parameters: list[Any], into: Features) -> None:
+    """Add the limits of altitude and distance that a fence of version 1 has as parameters; else raise `InputError`."""
+    values: dict[str, Any] = {str(each.get("name")): each.get("value") for each in map(mapping, parameters)}
+    into.ignored["fence parameters that are not limits"] += len(values.keys() - {*_LIMITS, "FENCE_TYPE"})
+    for name in filter(values.__contains__, (*_LIMITS, "FENCE_TYPE")):
+        if not (isinstance(values[name], (int, float)) and abs(values[name]) <= LARGEST):
+            raise InputError([f"{into.path}: {name} is {spell(values[name])}, must be a number within ±{LARGEST:,.0f}"])
+    enabled = int(values.get("FENCE_TYPE", -1))
+    for name, bit in _LIMITS.items():
+        if (value := values.get(name, 0)) <= 0 or not enabled & bit:
+            continue
+        low, high = into.band
+        if bit != _RADIUS:
+            into.band = (low, min(high, value)) if bit == _CEILING else (max(low, value), high)
+        elif into.home is not None:
+            into.add("inclusion", [[[into.home.latitude_deg, into.home.longitude_deg]]], min(value, _LARGEST_RADIUS))
+        elif _width(into) > value:  # otherwise the circle contains the geofence, wherever in it the home is
+            found = f"{name} is {value:g} m around a home position that the file does not give"
+            raise InputError([f"{into.path}: {found}; draw that circle as an inclusion zone, or set it to 0"])
+
+
+def _width(features: Features) -> float:
+    """Return an upper bound on the distance between two places within the inclusion zones, m."""
+    widths = [math.inf]
+    for zone in (each for each in features.shapes if each.role == "inclusion"):
+        first = GeoPlace(*zone.rings[0][0], 0.0)
+        corners = shapely.MultiPoint([from_origin(first, *corner) for corner in zone.rings[0]])
+        widths.append(2.0 * (shapely.minimum_bounding_radius(corners) + zone.radius))
+    return min(widths)
 
 
 def read_points(text: str, path: Path) -> Features:

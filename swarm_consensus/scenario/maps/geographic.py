@@ -93,7 +93,9 @@ def geographic(
     barriers = list(_barriers(shapes, area, tolerance, notes))
     if zero is not None and not zero.altitude_m:
         notes.append("origin.altitude_m is 0: set it to the ground elevation before flying")
-    return Outline(fence, barriers, notes, point or home, zero, fields, unflyable=features.unflyable)
+    return Outline(
+        fence, barriers, notes, point or home, zero, fields, band=features.band, unflyable=features.unflyable
+    )
 
 
 def _middle(features: Sequence[Feature]) -> Origin:

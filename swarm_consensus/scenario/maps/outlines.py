@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -43,6 +44,7 @@ class Outline(NamedTuple):
     origin: Origin | None = None  # geographic position of the world origin
     fields: Sequence[FieldOutline] = ()
     is_image: bool = False  # the map is a floor plan
+    band: tuple[float, float] = (-math.inf, math.inf)  # m, lowest and highest altitude that the geofence allows
     unflyable: Sequence[str] = ()  # why the map's mission cannot become tasks
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -46,6 +46,8 @@ SPACING = 0.8  # m, between rovers at the start
 NEAR = (3.0, 15.0)  # m, distances from a given point within which a start is sought, before the whole area
 AROUND = 0.5  # m, solid border around the map, so that its outer walls become obstacles too
 _ROOM = 10.0  # m², least area around [0, 0] that is taken for the inside of a building
+_ANY_ALTITUDE = (-math.inf, math.inf)
+_USUAL_BAND = next(field.default for field in msgspec.structs.fields(Scenario) if field.name == "altitude_m")  # m
 _BORDER = 0.9  # share of the image's border along which the outside of a building runs
 
 
@@ -121,12 +123,22 @@ def imported(
         near = site.inside or site.fields[0].shape.exterior.coords[0]
         content["robots"] = [_drones(start, near, surveys.start_altitude(site.fields), path)]
         content |= surveys.survey_sections(site.fields, site.fence, notes)
+    if site.band != _ANY_ALTITUDE:
+        low, high = content.get("altitude_m", (_USUAL_BAND[0], site.band[1]))
+        low = max(low, site.band[0])
+        content["altitude_m"] = [low, min(high if math.isfinite(high) else low + _USUAL_BAND[1], site.band[1])]
     return write(content), tuple(notes)
 
 
-def map_sections(spec: MapFile, paths: Sequence[Path], origin: Origin | None) -> tuple[dict[str, Any], list[str]]:
-    """Return the keys that a map gives to a world file, and notes. `paths` are the map and then its masks."""
+def map_sections(
+    spec: MapFile, paths: Sequence[Path], origin: Origin | None, own: Mapping[str, Any]
+) -> tuple[dict[str, Any], list[str]]:
+    """Return the keys that a map gives to a world file, and notes.
+
+    `paths` are the map and then its masks, and `own` is the unvalidated content of the world file.
+    """
     site = _site(paths[0], spec.tolerance_m, origin, spec.inside_m, paths[1:], None)
+    _check_band(own.get("altitude_m", list(_USUAL_BAND)), site, paths[0])
     bounds, obstacles = _geometry(site, paths[0])
     obstacles = [msgspec.structs.replace(each, known=spec.known or each.keep_out) for each in obstacles]
     sections = {"bounds_m": bounds, "obstacles": obstacles, "origin": site.origin}
@@ -135,6 +147,16 @@ def map_sections(spec: MapFile, paths: Sequence[Path], origin: Origin | None) ->
     if site.unflyable:
         unused = ["its mission is left out; `swarm import` says why it cannot be flown"]
     return msgspec.to_builtins(sections), [*site.notes, *unused]
+
+
+def _check_band(band: Any, site: Outline, path: Path) -> None:
+    """Raise `InputError` if a world's altitude band exceeds the limits of its geofence."""
+    if next(problems(band, inspect.type_info(tuple[float, float]), ""), None) is not None:
+        return  # other checks report that
+    if band[0] < site.band[0]:
+        raise InputError([f"{path}: has a lowest altitude of {site.band[0]:g} m, but altitude_m is {band}; raise it"])
+    if band[1] > site.band[1]:
+        raise InputError([f"{path}: has a highest altitude of {site.band[1]:g} m, but altitude_m is {band}; lower it"])
 
 
 def _geometry(site: Outline, path: Path) -> tuple[list[list[float]], list[Obstacle]]:

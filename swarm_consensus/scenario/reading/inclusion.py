@@ -44,7 +44,8 @@ def with_map(content: dict[str, Any], given: Any, folder: Path) -> dict[str, Any
     try:
         from swarm_consensus.scenario.maps.worlds import map_sections  # noqa: PLC0415 - needs pillow
 
-        sections, notes = map_sections(spec, [*paths.values()], Origin(**content["origin"]) if sound else None)
+        origin = Origin(**content["origin"]) if sound else None
+        sections, notes = map_sections(spec, [*paths.values()], origin, content)
     except InputError as error:
         raise InputError(f"map: {_in_keys(problem)}" for problem in error.problems) from None
     except OSError as error:

@@ -16,6 +16,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.geodesy import GeoPlace, from_origin
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.maps.worlds import imported, origin_at
+from swarm_consensus.scenario.reading.inclusion import with_map
 from swarm_consensus.scenario.reading.loading import parse
 
 SOUTH, WEST, NORTH, EAST = 47.3970, 8.5450, 47.3985, 8.5470
@@ -249,7 +250,7 @@ _OLD = {"version": 1, "polygon": _area(FIELD)["polygon"]}
     ("name", "content", "note"),
     [
         ("a.plan", {"fileType": "Plan", "geoFence": _OLD, "mission": {"items": [{}, {}]}}, "mission items (2)"),
-        ("a.fence", {"fileType": "GeoFence", **_OLD, "parameters": [{"name": "FENCE_RADIUS"}]}, "fence parameters"),
+        ("a.fence", {"fileType": "GeoFence", **_OLD, "parameters": [{"name": "FENCE_ACTION"}]}, "fence parameters"),
         ("a.fen", "#saved by APM Planner 1.3.80\r\n" + _lines([BARN[0], *FIELD]), "return points (1)"),
         ("a.fen", _lines([BARN[0], *FIELD[:-1]]), "return points (1)"),
         ("a.txt", _lines([BARN[0], *FIELD]).replace(".", ","), "return points (1)"),
@@ -375,3 +376,38 @@ def test_what_may_keep_a_vehicle_safe_and_cannot_be_read_is_refused(tmp_path: Pa
     with pytest.raises(InputError) as caught:
         _world(tmp_path, content)
     assert words in str(caught.value)
+
+
+def _limited(**values: Any) -> dict[str, Any]:
+    return _OLD | {"parameters": [{"compId": 1, "name": name, "value": value} for name, value in values.items()]}
+
+
+@pytest.mark.parametrize(
+    ("values", "band"),
+    [
+        ({"FENCE_TYPE": 7, "FENCE_ALT_MAX": 100, "FENCE_RADIUS": 300}, (0.3, 100)),  # the field's diagonal is 225 m
+        ({"FENCE_TYPE": 4, "FENCE_ALT_MAX": 100, "FENCE_RADIUS": 30}, (0.3, 3)),  # only the polygon is enabled
+        ({"GF_MAX_VER_DIST": 2, "GF_MAX_HOR_DIST": 0}, (0.3, 2)),
+        ({"FENCE_MINALT": 20, "FENCE_MAXALT": 0}, (20, 23)),
+    ],
+)
+def test_the_altitude_limits_of_a_fence_become_the_band(tmp_path: Path, values: Any, band: Any) -> None:
+    assert _world(tmp_path, {"fileType": "GeoFence", **_limited(**values)}).altitude_m == band
+
+
+def test_a_world_must_keep_to_the_altitude_limits_of_its_map(tmp_path: Path) -> None:
+    _world(tmp_path, {"fileType": "GeoFence", **_limited(FENCE_MINALT=2, FENCE_MAXALT=40)})
+    assert with_map({"altitude_m": [2, 40]}, "site.json", tmp_path)["altitude_m"] == [2, 40]
+    with pytest.raises(InputError, match=r"highest altitude of 40 m, but altitude_m is \[2, 41\]"):
+        with_map({"altitude_m": [2, 41]}, "site.json", tmp_path)
+    with pytest.raises(InputError, match=r"lowest altitude of 2 m, but altitude_m is \[0.3, 3.0\]"):
+        with_map({}, "site.json", tmp_path)
+
+
+def test_the_radius_of_a_fence_is_a_circle_around_home_or_is_refused(tmp_path: Path) -> None:
+    world = _world(tmp_path, _plan(**_limited(FENCE_RADIUS=50)))
+    assert (_at(world, IN_BARN), _at(world, IN_SHED)) == ("free", "outside")  # 38 m and 74 m from home
+    with pytest.raises(InputError, match="FENCE_RADIUS is 200 m around a home position that the file does not give"):
+        _world(tmp_path, {"fileType": "GeoFence", **_limited(FENCE_RADIUS=200)})
+    with pytest.raises(InputError, match="FENCE_RADIUS is 'far', must be a number"):
+        _world(tmp_path, {"fileType": "GeoFence", **_limited(FENCE_RADIUS="far")})
