@@ -7,13 +7,17 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import compress
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
+import msgspec
 import numpy as np
 import shapely
+from msgspec import inspect
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.geodesy import GeoPlace, apart, from_origin
+from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.scenario.basics import Point
 from swarm_consensus.scenario.maps.features import Feature, Features, Role
 from swarm_consensus.scenario.maps.outlines import (
     Barrier,
@@ -26,8 +30,8 @@ from swarm_consensus.scenario.maps.outlines import (
     polygons_of,
     shrunk,
 )
-from swarm_consensus.scenario.syntax.degrees import FARTHEST
-from swarm_consensus.scenario.syntax.form import spell
+from swarm_consensus.scenario.syntax.degrees import FARTHEST, InMetres
+from swarm_consensus.scenario.syntax.form import problems, spell
 from swarm_consensus.scenario.vehicles import Origin
 
 AROUND = 10.0  # m, between the shapes and the geofence, if the map has none
@@ -44,12 +48,18 @@ class _Shape(NamedTuple):
 
 
 def geographic(
-    features: Features, tolerance: float, origin: Origin | None, inside: Place | None, swath: float | None = None
+    features: Features,
+    tolerance: float,
+    origin: Origin | None,
+    inside: Place | None,
+    swath: float | None = None,
+    bounds: Any = None,
 ) -> Outline:
     """Return the site of a vector map, or raise `InputError`.
 
     `inside` is a point of the site, in degrees or in m from the origin. The free area only shrinks.
     With a `swath`, m, the polygons that are not obstacles are fields to survey, unless the map has surveys of its own.
+    `bounds` is the unvalidated ``bounds_m`` of a world that has its own geofence. The obstacles within it are kept too.
     """
     path = features.path
     if not features.shapes:
@@ -89,8 +99,9 @@ def geographic(
         raise InputError([f"--inside {inside[0]:.9g} {inside[1]:.9g}: is outside the geofence of {path}"])
     fence, others = chosen(parts, point or home)
     notes += cut_off(others, "are outside the geofence")
-    _refuse_unsized(features, centre, area)
-    barriers = list(_barriers(shapes, area, tolerance, notes))
+    reached = area if bounds is None else area.union(_own_fence(bounds, zero))
+    _refuse_unsized(features, centre, reached)
+    barriers = list(_barriers(shapes, reached, tolerance, notes))
     if zero is not None and not zero.altitude_m:
         notes.append("origin.altitude_m is 0: set it to the ground elevation before flying")
     return Outline(
@@ -139,6 +150,15 @@ def _sound(area: shapely.Geometry, path: Path) -> shapely.Geometry:
     if not area.is_valid:
         raise InputError([f"{path}: a polygon crosses itself: {shapely.is_valid_reason(area)}, m from the origin"])
     return area
+
+
+def _own_fence(bounds: Any, origin: Origin | None) -> shapely.Geometry:
+    """Return the area within a world's ``bounds_m``, m. It is empty if that is invalid, which other checks report."""
+    corners = InMetres({"bounds_m": bounds, "origin": msgspec.to_builtins(origin)}).content["bounds_m"]
+    is_valid = next(problems(corners, inspect.type_info(list[Point]), ""), None) is None
+    if not is_valid or len(corners) < 2 or min(map(len, corners)) < 2:
+        return shapely.Polygon()
+    return shapely.make_valid(shapely.Polygon(fence_corners(corners)), method="structure")
 
 
 def _without_edges(shapes: Sequence[_Shape], notes: list[str]) -> Iterator[_Shape]:

@@ -137,7 +137,7 @@ def map_sections(
 
     `paths` are the map and then its masks, and `own` is the unvalidated content of the world file.
     """
-    site = _site(paths[0], spec.tolerance_m, origin, spec.inside_m, paths[1:], None)
+    site = _site(paths[0], spec.tolerance_m, origin, spec.inside_m, paths[1:], None, own.get("bounds_m"))
     _check_band(own.get("altitude_m", list(_USUAL_BAND)), site, paths[0])
     bounds, obstacles = _geometry(site, paths[0])
     obstacles = [msgspec.structs.replace(each, known=spec.known or each.keep_out) for each in obstacles]
@@ -184,12 +184,13 @@ def _site(
     inside: Place | None,
     masks: Sequence[Path],
     swath: float | None,
+    bounds: Any = None,
 ) -> Outline:
     content = read_map(path)
     if isinstance(content, Features):
         if masks:
             raise InputError([f"{path}: --keep-out is for Nav2 maps, and this is a map in degrees"])
-        return geographic(content, tolerance, origin, inside, swath)
+        return geographic(content, tolerance, origin, inside, swath, bounds)
     return floor_plan(read_cells(content, path), [_mask(mask) for mask in masks], path, tolerance, inside)
 
 

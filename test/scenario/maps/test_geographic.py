@@ -411,3 +411,17 @@ def test_the_radius_of_a_fence_is_a_circle_around_home_or_is_refused(tmp_path: P
         _world(tmp_path, {"fileType": "GeoFence", **_limited(FENCE_RADIUS=200)})
     with pytest.raises(InputError, match="FENCE_RADIUS is 'far', must be a number"):
         _world(tmp_path, {"fileType": "GeoFence", **_limited(FENCE_RADIUS="far")})
+
+
+@pytest.mark.parametrize(
+    ("bounds", "zones"),
+    [
+        ([[-20, -20], [45, 40]], 0),
+        ([[-20, -20], [100, 40]], 1),  # the shed is 60 to 83 m east of home
+        ([{"latitude_deg": SOUTH, "longitude_deg": WEST}, {"latitude_deg": NORTH, "longitude_deg": EAST}], 1),
+        ([[1], "far"], 0),
+    ],
+)
+def test_a_world_with_a_wider_geofence_keeps_the_zones_in_it(tmp_path: Path, bounds: Any, zones: int) -> None:
+    (tmp_path / "site.plan").write_text(json.dumps(_plan(polygons=[_area(BARN), _area(SHED, False)])))
+    assert len(with_map({"bounds_m": bounds}, "site.plan", tmp_path)["obstacles"]) == zones
