@@ -33,6 +33,7 @@ class Feature(NamedTuple):
     radius: float = 0.0  # m, of a circle
     height: float | None = None  # m
     settings: Mapping[str, float] = {}  # keys of a task's ``survey``
+    is_point: bool = False  # a circle that is drawn as a point
 
 
 class Features:
@@ -78,10 +79,10 @@ class Features:
     def add_point(self, corner: Any, properties: Mapping[str, Any]) -> None:
         """Add a point of a drawing. With a radius it is a circle; without one, an obstacle has no known extent."""
         tags = Tags(properties)
-        if (radius := tags.metres("radius")) and tags.is_zone:
-            self.add("exclusion", [[corner]], radius)
-        elif radius:
-            self.add("solid", [[corner]], radius, tags.metres("height"))
+        if radius := tags.metres("radius"):
+            height = None if tags.is_zone else tags.metres("height")
+            self.add("exclusion" if tags.is_zone else "solid", [[corner]], radius, height)
+            self.shapes[-1] = self.shapes[-1]._replace(is_point=True)
         elif tags.is_zone or tags.is_solid or tags.has_length("radius"):
             self.unsized.append((self.degrees(corner), tags.label))
             at_most(len(self.unsized), SHAPES, "shapes", self.path)

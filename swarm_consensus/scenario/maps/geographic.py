@@ -110,8 +110,12 @@ def geographic(
 
 
 def _middle(features: Sequence[Feature]) -> Origin:
-    """Return the mean of the corners of the inclusion zones, or else of all shapes, as an origin."""
-    counted = [feature for feature in features if feature.role == "inclusion"] or features
+    """Return the mean of the corners of the inclusion zones, or else of all shapes, as an origin.
+
+    Points and GML lines do not count: stored worlds have positions in metres from the origin without them.
+    """
+    drawn = [feature for feature in features if feature.role != "edge" and not feature.is_point]
+    counted = [feature for feature in features if feature.role == "inclusion"] or drawn or features
     latitudes, longitudes = np.array([corner for feature in counted for corner in feature.rings[0]]).T
     east = (longitudes - longitudes[0] + 180.0) % 360.0 - 180.0  # a site may straddle the antimeridian
     longitude = (longitudes[0] + east.mean() + 180.0) % 360.0 - 180.0

@@ -106,7 +106,7 @@ def _on_level_ground(items: list[Any], clearance: float, home: float) -> float:
         [None, *listed(each.get("coordinate", each.get("params")))][-1] if each.get("frame") == _SEA_FRAME else None
         for each in waypoints
     ]
-    ground = [altitude - clearance - home for altitude in filter(_is_altitude, altitudes)]
+    ground: list[float] = [altitude - clearance - home for altitude in filter(_is_altitude, altitudes)]
     if not home or not ground or len(ground) < len(waypoints):
         found = "the plan does not give the ground's elevation"
         enough = "that clears the highest ground"

@@ -425,3 +425,9 @@ def test_the_radius_of_a_fence_is_a_circle_around_home_or_is_refused(tmp_path: P
 def test_a_world_with_a_wider_geofence_keeps_the_zones_in_it(tmp_path: Path, bounds: Any, zones: int) -> None:
     (tmp_path / "site.plan").write_text(json.dumps(_plan(polygons=[_area(BARN), _area(SHED, False)])))
     assert len(with_map({"bounds_m": bounds}, "site.plan", tmp_path)["obstacles"]) == zones
+
+
+def test_points_and_gml_lines_do_not_move_the_origin(tmp_path: Path) -> None:
+    field = _world(tmp_path, _feature(FIELD))
+    assert _world(tmp_path, _in_field(_drawn("Point", IN_BARN, radius=4, name="NFZ"))).origin == field.origin
+    assert _world(tmp_path, _gml(_polygon(FIELD), _line(FIELD[:3]))) == field
