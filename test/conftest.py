@@ -20,6 +20,8 @@ from pathlib import Path
 
 # Before NumPy loads, and as the command line does: idle BLAS threads spin, on the core of the other worker.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+for variable in ("FORCE_COLOR", "NO_COLOR", "COLUMNS", "TTY_COMPATIBLE"):  # they change what the command line prints
+    os.environ.pop(variable, None)
 
 import pytest
 from hypothesis import HealthCheck, settings
