@@ -8,6 +8,8 @@
   <license>Apache-2.0</license>
   <license>BSD-2-Clause</license>
 
+  <build_depend>python3-dev</build_depend>
+
   <exec_depend version_gte="7.1.4">rclpy</exec_depend>
   <exec_depend>builtin_interfaces</exec_depend>
   <exec_depend>rcl_interfaces</exec_depend>

@@ -12,6 +12,8 @@ import re
 import runpy
 import shutil
 import stat
+import sys
+import sysconfig
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -178,6 +180,7 @@ class Compile(build_ext):
         note.unlink(missing_ok=True)  # an interrupted build must not run
         text = f"{BUILD}\n{compiled['noted'](PACKAGE, COMPILED)}"
         try:
+            use_environment(Path(self.build_temp))
             self.distribution.ext_modules = extensions()
             self.swig_opts = None  # reset, so that the options can be finalised again with the real extensions
             super().finalize_options()
@@ -222,6 +225,13 @@ class Compile(build_ext):
                 path.parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy(self.get_ext_fullpath(first.name), path)
             loaders = [loader for loader in loaders if loader not in (first, *others)]
+
+
+def use_environment(build: Path) -> None:
+    """Under colcon, which runs the system's Python, take mypyc from the workspace's virtual environment."""
+    environment = runpy.run_path(str(PACKAGE / "installed.py"))["workspace_environment"](build)
+    if environment is not None:
+        sys.path.insert(0, sysconfig.get_path("purelib", "posix_prefix", {"base": str(environment)}))
 
 
 def extensions() -> list[Extension]:

@@ -6,7 +6,6 @@ Gazebo or on Ctrl-C. Nothing is recorded or evaluated.
 
 from pathlib import Path
 
-import numpy as np
 from launch import LaunchContext, LaunchDescription, LaunchDescriptionEntity
 from launch.actions import (
     DeclareLaunchArgument,
@@ -24,10 +23,8 @@ from launch_ros.actions import Node
 from launch_ros.parameter_descriptions import ParameterValue
 
 from swarm_consensus.errors import InputError, SwarmError
+from swarm_consensus.ros.launching.caller import call
 from swarm_consensus.run.gazebo import transport
-from swarm_consensus.run.gazebo.export import export
-from swarm_consensus.scenario.placement import place
-from swarm_consensus.scenario.reading.find import find_world, load
 
 ROBOT = Path(__file__).with_name("robot.launch.py")
 SWITCHES = {"gui": "false: run Gazebo without a window", "bridge": "false: you start a bridge, such as ros_gz_bridge"}
@@ -61,9 +58,8 @@ def _gazebo(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         program, environment = transport.prefix() / "bin" / "gz", transport.environment()
     except OSError as error:
         raise SwarmError(str(error)) from None
-    seed, scenario = int(argument("seed")), load(find_world(argument("world")))
-    robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])  # as `swarm run` does
-    folder = export(scenario, robots, argument("out") or None, seed).resolve()
+    out, robots, seal = call("gazebo_world", world=argument("world"), seed=int(argument("seed")), out=argument("out"))
+    folder = Path(out)
     world, sdf = str(folder / "world.yaml"), Path(argument("sdf") or folder / "world.sdf").resolve()
     headless = [] if argument("gui") == "true" else ["-s", "--headless-rendering"]
     command = [str(program), "sim", "-r", *headless, str(sdf)]
@@ -82,11 +78,9 @@ def _gazebo(context: LaunchContext) -> list[LaunchDescriptionEntity]:
                 on_exit=_ended,
             )
         )
-    # Signed orders and votes need keys even without frame authentication; `simulated` provides them.
-    shared = {"scenario": world, "base": "gazebo", "use_sim_time": "true"}
-    shared["seal"] = "none" if scenario.security is None else "simulated"
+    shared = {"scenario": world, "base": "gazebo", "use_sim_time": "true", "seal": seal}
     for robot in robots:
-        arguments = (shared | {"robot": robot.name}).items()
+        arguments = (shared | {"robot": robot}).items()
         included = IncludeLaunchDescription(PythonLaunchDescriptionSource(str(ROBOT)), launch_arguments=arguments)
         actions.append(GroupAction([included]))
     return actions

@@ -11,7 +11,6 @@ restart both.
 import signal
 from pathlib import Path
 
-import numpy as np
 from launch import LaunchContext, LaunchDescription, LaunchDescriptionEntity
 from launch.actions import DeclareLaunchArgument, EmitEvent, OpaqueFunction, RegisterEventHandler, TimerAction
 from launch.event_handlers import OnProcessExit, OnShutdown
@@ -21,11 +20,10 @@ from launch.substitutions import LaunchConfiguration
 from launch_ros.actions import Node
 from launch_ros.parameter_descriptions import ParameterValue
 
-from swarm_consensus.errors import InputError, SwarmError, nearest
+from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.network.link_settings import DESCRIPTIONS
 from swarm_consensus.ros.environment import on_board_variables
-from swarm_consensus.scenario.placement import place
-from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.ros.launching.caller import call
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES
 from swarm_consensus.vehicles.scanners import scan_topic
 
@@ -153,12 +151,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         return LaunchConfiguration(name).perform(context)
 
     scenario, robot, base = Path(argument("scenario")).resolve(), argument("robot"), argument("base")
-    files = [CONFIG / f"{name}.yaml" for name in (_vehicle(scenario, robot), base) if name]
-    if argument("params_file"):
-        files.append(Path(argument("params_file")).resolve())
-    for params in files:
-        if not params.is_file():  # ROS would start the node without it
-            raise InputError([f"params_file {params}: no such file"])
+    files = _parameter_files(call("vehicle_kind", scenario=str(scenario), robot=robot), base, argument("params_file"))
     texts = {"scenario": str(scenario), "robot": robot}  # these override params_file
     optional = ("seal", "keys", "scan_frames", "record_folder", *DESCRIPTIONS)
     texts |= {name: argument(name) for name in optional if argument(name)}
@@ -219,6 +212,17 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     return [*handlers, *nodes]
 
 
+def _parameter_files(kind: str, base: str, own: str) -> list[Path]:
+    """Return the files of the vehicle's kind, of its base and of the user. A later one overrides an earlier one."""
+    files = [CONFIG / f"{name}.yaml" for name in (kind, base) if name]
+    if own:
+        files.append(Path(own).resolve())
+    for params in files:
+        if not params.is_file():  # ROS would start the node without it
+            raise InputError([f"params_file {params}: no such file"])
+    return files
+
+
 def _end_together(robot: Node, deadman: Node) -> list[RegisterEventHandler]:
     """Terminate each of the two nodes when the other exits, and leave all other processes of the launch running.
 
@@ -242,11 +246,3 @@ def _remappings(given: dict[str, str], base: dict[str, str]) -> list[tuple[str, 
     tf = found.pop("tf")
     moved = [(name, topic) for name, topic in found.items() if topic != name]
     return moved if tf == "/tf" else [*moved, ("/tf", tf), ("/tf_static", f"{tf}_static")]
-
-
-def _vehicle(scenario: Path, robot: str) -> str:
-    """Return the robot's vehicle kind according to the world file."""
-    roster = {placed.name: placed.model.kind for placed in place(load(scenario), np.random.default_rng(0))}
-    if robot not in roster:
-        raise InputError([f"{scenario}: no robot is named '{robot}'{nearest(robot, list(roster))}"])
-    return roster[robot]

@@ -9,19 +9,15 @@ from collections.abc import Callable
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-import numpy as np
 from launch import LaunchContext, LaunchDescription, LaunchDescriptionEntity
 from launch.actions import DeclareLaunchArgument, OpaqueFunction, Shutdown
 from launch.events.process import ProcessExited
 from launch.substitutions import LaunchConfiguration
 from launch_ros.actions import Node
 from launch_ros.parameter_descriptions import ParameterValue
-from swarm_consensus.run.run import resolve
 
 from swarm_consensus.errors import InputError, SwarmError
-from swarm_consensus.run.options import Options
-from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
-from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.ros.launching.caller import call
 
 SIGKILL_TIMEOUT_S = "60"  # from SIGTERM to SIGKILL, to write the recording and the report; launch's default is 5 s
 CLEAN_EXITS = (0, 130)  # exit status of the world node: all expectations passed; interrupted
@@ -66,11 +62,11 @@ def _swarm(context: LaunchContext) -> list[LaunchDescriptionEntity]:
             raise InputError([f"{name}:={text}: not a {'whole ' if kind is int else ''}number"]) from None
 
     seed = number("seed", int) or 0
-    scenario = resolve(Options(argument("world"), number("robots", int), seed, duration=number("duration", float)))
-    robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])  # as `swarm run` does
+    count, duration = number("robots", int), number("duration", float)
+    text, robots = call("placed_world", world=argument("world"), count=count, seed=seed, duration=duration)
     folder = TemporaryDirectory(prefix="swarm_consensus_")
     path = Path(folder.name) / "world.yaml"
-    path.write_text(dump(as_placed(scenario, robots)), encoding="utf-8")
+    path.write_text(text, encoding="utf-8")
     world = {"seed": seed, "world": _text(path)}
     world |= {name: _text(argument(name)) for name in ("physics", "pace", "out")}
     atexit.register(folder.cleanup)  # after the world node has copied the robots' logs into the run folder
@@ -95,14 +91,14 @@ def _ended(event: ProcessExited, context: LaunchContext) -> Shutdown:
     return Shutdown(reason="the run has ended")
 
 
-def _robot(robot: PlacedRobot, world: Path, pace: str) -> Node:
+def _robot(robot: str, world: Path, pace: str) -> Node:
     live = pace == "realtime"
     return Node(
         package="swarm_consensus",
         executable="robot_node",
-        namespace=robot.name,
+        namespace=robot,
         parameters=[
-            {"scenario": _text(world), "robot": _text(robot.name)},
+            {"scenario": _text(world), "robot": _text(robot)},
             {"pace": "clock" if live else "lockstep", "use_sim_time": live, "seal": "simulated"},
         ],
         output="screen",

@@ -4,12 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from difflib import get_close_matches
-from typing import TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
-import msgspec
+if TYPE_CHECKING:
+    import msgspec
+
+try:
+    from msgspec import MsgspecError
+except ImportError:  # the launch files raise these errors in a Python that has none of the dependencies
+    MsgspecError = ValueError  # type: ignore[assignment, misc]
 
 # What decoding arbitrary bytes may raise. The nesting that causes a RecursionError depends on the caller's stack.
-UNREADABLE = (msgspec.MsgspecError, ValueError, RecursionError, OverflowError)
+UNREADABLE = (MsgspecError, ValueError, RecursionError, OverflowError)
 _Decoded = TypeVar("_Decoded")
 
 

@@ -1,11 +1,18 @@
-"""Checks a program's dependencies before they are imported, so that a missing one is reported with its repair."""
+"""Checks a program's dependencies before they are imported, so that a missing one is reported with its repair.
+
+A ROS distribution's ``ros2`` and ``colcon`` run the system's Python, and so do the scripts that colcon installs. The
+dependencies are in a virtual environment, in which such a program restarts. This module imports none of them.
+"""
 
 from __future__ import annotations
 
 import importlib
 import importlib.util
+import os
 import sys
+from contextlib import suppress
 from importlib.machinery import PathFinder
+from pathlib import Path
 from types import TracebackType
 
 OLDEST_RCLPY = "7.1.4"  # the first version with the EventsExecutor; package.xml requires the same
@@ -55,13 +62,38 @@ def outdated_rclpy() -> str:
     )
 
 
-def end_if_lacking(ros: bool = False) -> None:
+def workspace_environment(path: Path) -> Path | None:
+    """Return the virtual environment for a path below a colcon workspace's ``build`` or ``install`` folder.
+
+    That is the workspace's folder ``venv``, or else the active environment. Other paths have none.
+    """
+    workspace = next((each.parent for each in path.absolute().parents if (each / "COLCON_IGNORE").exists()), None)
+    if workspace is None:
+        return None
+    active = os.environ.get("VIRTUAL_ENV")
+    candidates = [workspace / "venv", Path(active)] if active else [workspace / "venv"]
+    return next((each for each in candidates if (each / "pyvenv.cfg").is_file()), None)
+
+
+def _restart_in_environment() -> None:
+    """Replace this process by the same command in the workspace's environment, if it runs outside that."""
+    environment = workspace_environment(Path(__file__))
+    if environment is not None and not environment.samefile(sys.prefix):
+        python = str(environment / "bin" / "python3")
+        with suppress(OSError):  # the environment has lost its interpreter
+            os.execv(python, [python, *sys.orig_argv[1:]])
+
+
+def end_if_lacking(ros: bool = False, restart: bool = True) -> None:
     """Exit with a message and status 2 if a required dependency is missing.
 
-    On an on-board install, a later import of a package that it leaves out exits in the same way.
+    With `restart`, the program first starts again in its `workspace_environment`. On an on-board install, a later
+    import of a package that it leaves out also exits with a message.
     """
     message = lacking(ros)
     if message:
+        if restart:
+            _restart_in_environment()
         sys.stderr.write(f"{message}\n")
         sys.exit(2)
     absent = {module: name for module, name in _NOT_ON_BOARD.items() if importlib.util.find_spec(module) is None}

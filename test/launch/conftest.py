@@ -9,8 +9,9 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).parents[2]
-PACKAGE = ("package.xml", "setup.py", "setup.cfg", "pyproject.toml", "README.md", "LICENSE")
+PACKAGE = ("package.xml", "setup.py", "setup.cfg", "pyproject.toml", "requirements-robot.txt", "README.md", "LICENSE")
 FOLDERS = ("swarm_consensus", "launch", "config", "worlds", "resource")
+BUILT = ("__pycache__", "*.so", "compiled.txt")
 
 
 @pytest.fixture(scope="session")
@@ -22,6 +23,6 @@ def copied() -> Callable[[Path], None]:
         for name in PACKAGE:
             shutil.copy(ROOT / name, folder)
         for name in FOLDERS:
-            shutil.copytree(ROOT / name, folder / name, ignore=shutil.ignore_patterns("__pycache__"))
+            shutil.copytree(ROOT / name, folder / name, ignore=shutil.ignore_patterns(*BUILT))
 
     return copy

@@ -1,0 +1,65 @@
+"""What the launch files need from a world file: ``python -m ... STEP ARGUMENTS``, with JSON in and out."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Callable, Sequence
+from pathlib import Path
+
+import numpy as np
+
+from swarm_consensus.errors import InputError, SwarmError, nearest
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
+from swarm_consensus.scenario.reading.find import find_world, load
+from swarm_consensus.scenario.reading.loading import dump
+
+
+def vehicle_kind(scenario: str, robot: str) -> str:
+    """Return the kind of a robot's vehicle, which selects its parameter file."""
+    roster = {placed.name: placed.model.kind for placed in place(load(Path(scenario)), np.random.default_rng(0))}
+    if robot not in roster:
+        raise InputError([f"{scenario}: no robot is named '{robot}'{nearest(robot, list(roster))}"])
+    return roster[robot]
+
+
+def placed_world(world: str, count: int | None, seed: int, duration: float | None) -> tuple[str, list[str]]:
+    """Return the text of a world file in which every robot has its start pose, and the robots' names."""
+    from swarm_consensus.run.experiment import resolve  # noqa: PLC0415 - a robot loads no simulator
+    from swarm_consensus.run.options import Options  # noqa: PLC0415
+
+    scenario = resolve(Options(world, count, seed, duration=duration))
+    robots = _placed(scenario, seed)
+    return dump(as_placed(scenario, robots)), [robot.name for robot in robots]
+
+
+def gazebo_world(world: str, seed: int, out: str) -> tuple[str, list[str], str]:
+    """Export a world for Gazebo. Return the run folder, the robots' names and their parameter ``seal``."""
+    from swarm_consensus.run.gazebo.export import export  # noqa: PLC0415 - a robot loads no simulator
+
+    scenario = load(find_world(world))
+    robots = _placed(scenario, seed)
+    folder = export(scenario, robots, out or None, seed).resolve()
+    # Signed orders and votes need keys even without frame authentication; `simulated` provides them.
+    return str(folder), [robot.name for robot in robots], "none" if scenario.security is None else "simulated"
+
+
+def _placed(scenario: Scenario, seed: int) -> Sequence[PlacedRobot]:
+    return place(scenario, np.random.default_rng(seed).spawn(2)[0])  # as `swarm run` does
+
+
+STEPS: dict[str, Callable[..., object]] = {step.__name__: step for step in (vehicle_kind, placed_world, gazebo_world)}
+
+
+def main(step: str, arguments: str) -> None:
+    """Write the result of a step, or the problems of its input, as the last line of the output."""
+    try:
+        answer = {"result": STEPS[step](**json.loads(arguments))}
+    except SwarmError as error:
+        answer = {"problems": str(error).splitlines()}
+    sys.stdout.write(f"\n{json.dumps(answer)}\n")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
