@@ -22,7 +22,7 @@ from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 from sensor_msgs.msg import BatteryState
 
-from swarm_consensus import __version__
+from swarm_consensus import __version__, compiled
 from swarm_consensus.agreement.folder_disk import FOLDER
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import LifeState
@@ -179,6 +179,7 @@ class PreflightProbe:
             synchronised=self._simulated or synchronised(),
             scanners=() if self._scans is None else self._scans.measured(),
             longest_tick=self._longest_tick(),
+            uncompiled="" if compiled.RUNS else compiled.BUILD,
         )
 
     def _publish(self, measured: Readiness) -> None:

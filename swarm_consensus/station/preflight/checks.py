@@ -235,6 +235,9 @@ def _tick(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         text = f"a tick took {1e3 * took:.0f} ms, must stay below the period, {1e3 * period:.0f} ms"
         repair = "stop other programs, install the full build (see 'swarm --version'), or lower control.rate_hz"
         yield Problem("tick", f"{text}: {repair}", red=took > DEADMAN_S)
+    if measured.uncompiled:
+        repair = "see 'Builds' in docs/installation.md"
+        yield Problem("tick", f"the node is {measured.uncompiled}. Ticks can overrun: {repair}", red=False)
 
 
 CHECKS: dict[str, Callable[[Readiness, AgentConfig], Iterator[Problem]]] = {

@@ -67,6 +67,7 @@ class Readiness(msgspec.Struct, frozen=True):
     sections: dict[int, bytes] = {}  # of the fingerprint, to name a difference
     settings: str = ""  # `checks.settings_digest` of the world file
     longest_tick: float | None = None  # s, of the last 10 s
+    uncompiled: str = ""  # why the node runs from source; '' if it runs compiled
 
 
 encode = msgspec.json.Encoder().encode

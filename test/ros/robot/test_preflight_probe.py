@@ -64,7 +64,8 @@ class Clock(FakeClock):
 
 @pytest.fixture(autouse=True)
 def computer(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A fast, empty disk and a synchronised clock."""
+    """A fast, empty disk, a synchronised clock and a compiled package."""
+    monkeypatch.setattr(preflight_probe, "compiled", SimpleNamespace(RUNS=True))
     monkeypatch.setattr(preflight_probe, "store_time", lambda _: 0.001)
     monkeypatch.setattr(preflight_probe, "synchronised", lambda: True)
     monkeypatch.setattr(preflight_probe, "free_bytes", lambda _: 1e10)
@@ -164,6 +165,19 @@ def test_rejoining_robot_may_be_anywhere(tmp_path: Path) -> None:
 def checks(node: Graphed) -> dict[str, str]:
     """Return the newest result of each check."""
     return {pair.key: pair.value for pair in node.sent["preflight"][-1].status[0].values}
+
+
+def test_a_node_that_runs_from_source_warns_with_the_cause_and_still_starts(
+    probe: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    _, node, agent = probe
+    build = "running from source; compilation failed: No module named 'mypyc'"
+    monkeypatch.setattr(preflight_probe, "compiled", SimpleNamespace(RUNS=False, BUILD=build))
+    node.others, node.takes = True, [STAMPED]
+    drive(node, 4.0)
+    assert build in checks(node)["tick"]
+    assert node.sent["preflight"][-1].status[0].level == DiagnosticStatus.WARN
+    assert agent.unready == ""
 
 
 def test_deadman_is_neither_a_base_nor_a_competing_controller(probe: Any) -> None:
