@@ -75,7 +75,7 @@ def test_colcon_can_read_the_options_back() -> None:
     assert "python_requires" not in options
 
 
-def test_package_xml_lists_every_imported_ros_package() -> None:
+def test_package_xml_lists_every_ros_package_that_is_imported_or_launched() -> None:
     sources = [
         path.read_text(encoding="utf-8")
         for room in ("swarm_consensus", "launch")
@@ -83,6 +83,7 @@ def test_package_xml_lists_every_imported_ros_package() -> None:
     ]
     found = {name for text in sources for name in re.findall(r"^from (\w+)\.(?:msg|srv) import", text, re.MULTILINE)}
     found |= {name for text in sources for name in re.findall(r"^from (rclpy|launch|launch_ros)\b", text, re.MULTILINE)}
+    found |= {name for text in sources for name in re.findall(r'\bpackage="(\w+)"', text)} - {"swarm_consensus"}
     told = {each.text for each in ElementTree.parse(ROOT / "package.xml").iter("exec_depend")}
     assert len(found) > 8
     assert found <= told
