@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import socket
+import struct
 from collections.abc import Iterator
 
 LARGEST = 2000  # bytes; receive buffer, larger than any message
+_SO_MEMINFO = 55  # Linux: the memory counters of a socket
+_DROPS = struct.Struct("32xI")  # the ninth of them, SK_MEMINFO_DROPS
 Address = tuple[str, int]  # host and port
 
 
@@ -33,6 +36,13 @@ class DatagramSocket(socket.socket):
         except OSError as error:
             return error.strerror or str(error)
         return ""
+
+    def overflowed(self) -> int:
+        """Return how many datagrams the kernel has dropped because the receive buffer was full; 0 if it is unknown."""
+        try:
+            return int(_DROPS.unpack(self.getsockopt(socket.SOL_SOCKET, _SO_MEMINFO, _DROPS.size))[0])
+        except (OSError, struct.error):
+            return 0
 
     def pending(self) -> Iterator[tuple[bytes, Address]]:
         """Yield the datagrams that have arrived, each with its source."""

@@ -6,6 +6,7 @@ import select
 import socket
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, cast
 
@@ -21,8 +22,8 @@ from swarm_consensus.network.stagger import phase
 from swarm_consensus.network.tick_batch import bundle
 from swarm_consensus.ros.link import radio_link
 from swarm_consensus.ros.link.interfaces import interfaces
-from swarm_consensus.ros.link.radio_link import FORGOTTEN_S, RESTART_S, SILENT_S, RadioLink
-from swarm_consensus.ros.link.udp import PER_POLL, PER_SOURCE, port_of
+from swarm_consensus.ros.link.radio_link import FORGOTTEN_S, RESTART_S, SILENT_S, WARN_S, RadioLink
+from swarm_consensus.ros.link.udp import PER_POLL, PER_SOURCE, RECEIVE_BYTES, port_of
 from swarm_consensus.ros.robot.staggered_sender import StaggeredSender
 from swarm_consensus.ros.wire import frame_to_ros
 
@@ -162,6 +163,36 @@ def test_a_poll_reads_a_bounded_number_of_datagrams(bench: Bench) -> None:
         noisy.transmit(b"noise", ("127.0.0.1", PORT))
     b.receive()
     assert 0 < dict(b.link.dropped)["foreign"] <= PER_POLL
+
+
+@pytest.mark.slow
+def test_the_receive_buffer_holds_half_a_second_of_a_hundred_robots(bench: Bench) -> None:
+    if int(Path("/proc/sys/net/core/rmem_max").read_text()) < RECEIVE_BYTES:
+        pytest.skip(f"net.core.rmem_max is below {RECEIVE_BYTES}")
+    b, robots = bench.start("b"), [bench.raw("b") for _ in range(100)]
+    for robot in robots * 10:  # at 20 Hz
+        robot.transmit(FRAME.ljust(1400), ("127.0.0.1", PORT))
+    while len(b.heard) < 1000:
+        b.receive()
+    b.review()
+    assert (b.link.dropped, b.link.fault) == ((), "")
+
+
+@pytest.mark.slow
+def test_overflow_is_counted_and_reported_with_its_repair(bench: Bench) -> None:
+    b, robot = bench.start("b"), bench.raw("b")
+    receiver = cast("Any", b.link)._udp._receiver
+    receiver.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 20_000)  # as a low net.core.rmem_max does
+    for _ in range(100):
+        robot.transmit(FRAME.ljust(1400), ("127.0.0.1", PORT))
+    b.receive()
+    b.review()
+    assert dict(b.link.dropped) == {"overflow": 100 - len(b.heard)}
+    assert f"overflowed: run 'sudo sysctl net.core.rmem_max={RECEIVE_BYTES}'" in str(b.link.fault)
+    b.review(WARN_S + 1.0)
+    robot.transmit(OTHER, ("127.0.0.1", PORT))
+    b.receive()
+    assert b.link.fault == ""
 
 
 @pytest.mark.slow

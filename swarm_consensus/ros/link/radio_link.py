@@ -29,7 +29,7 @@ POLL_S = 0.01  # between two calls of `RadioLink.poll` at a ground station
 REVIEW_S = 0.25  # between two reads of the interfaces
 SILENT_S = 2.0  # without a packet from another node, after which the link has a fault
 FORGOTTEN_S = 15.0  # of silence; soon after, Fast DDS's lease of 20 s expires, possibly at only one end
-WARN_S = 10.0  # between two warnings of a ground station, which has no status
+WARN_S = 10.0  # between two warnings of a ground station, which has no status; an overflow is a fault for as long
 RESTART_S = 2.0  # at least, between two starts of the DDS process
 
 
@@ -73,6 +73,8 @@ class RadioLink:
         self._sent: deque[bytes] = deque(maxlen=16)  # to recognise their echo
         self._heard = self._started = steady()
         self._other, self._other_at, self._told = "", -math.inf, -math.inf  # a robot with the other link; times in s
+        self._overflow = ""
+        self._overflow_at = -math.inf  # s
         if not self._is_udp and not self._settings.on_board:
             for tx, rx in topics:
                 self._publishers.append(node.create_publisher(UInt8MultiArray, tx, CLOCK.air))
@@ -134,6 +136,9 @@ class RadioLink:
         now, self._interfaces = self._steady(), interfaces(self._settings.interface)
         if self._udp is not None:
             self._udp.review(self._interfaces)
+            if self._is_udp and self._udp.overflow:
+                self._overflow = self._udp.overflow
+                self._overflow_at = now
             if not self._is_udp and self._told + 0.5 * SILENT_S < self._other_at:
                 self._told = now
                 self._udp.answer(OTHER_LINK, self._other)
@@ -165,7 +170,7 @@ class RadioLink:
         if self._is_udp and self._udp is not None and self._udp.fault and self._interfaces:
             return self._udp.fault
         if now - self._heard < SILENT_S and (self._interfaces or not self._settings.interface):
-            return ""
+            return self._overflow if now - self._overflow_at < WARN_S else ""
         if not self._interfaces:
             return f"no network: {self._settings.interface or 'every interface'} is down or has no IPv4 address"
         where = ", ".join(f"{each.name} ({each.address})" for each in sorted(self._interfaces))

@@ -15,6 +15,9 @@ from swarm_consensus.network.tick_batch import is_bundle
 from swarm_consensus.ros.link.interfaces import NetworkInterface
 
 PER_POLL = 256  # datagrams read at a time; the kernel drops what overflows its buffer
+# 100 robots at 20 Hz send 1000 frames in 0.5 s, the longest tick that preflight accepts. Linux charges up to 2304 bytes
+# for each. It limits the request to net.core.rmem_max, and then doubles it.
+RECEIVE_BYTES = 1_250_000
 PER_SOURCE = 128  # datagrams accepted from one socket between two calls of `UdpCarrier.review`
 
 
@@ -29,7 +32,10 @@ class UdpCarrier:
     Attributes
     ----------
     dropped
-        Datagrams by cause: ``foreign`` is no packet of a swarm, and ``flood`` exceeds `PER_SOURCE`.
+        Datagrams by cause: ``foreign`` is no packet of a swarm, ``flood`` exceeds `PER_SOURCE`, and ``overflow`` did
+        not fit into the receive buffer.
+    overflow
+        The cause and the repair if the receive buffer overflowed before the last `review`; otherwise ''.
     fault
         Why the last packet could not be sent anywhere, or why a multicast group cannot be joined; otherwise ''.
     """
@@ -37,14 +43,17 @@ class UdpCarrier:
     def __init__(self, port: int, destinations: Sequence[str]) -> None:
         self.dropped: Counter[str] = Counter()
         self.fault = self._unusable = ""
+        self.overflow = ""
         self._port, self._destinations = port, destinations
         self._interfaces: Collection[NetworkInterface] | None = None
         self._receiver = DatagramSocket(("", port), shared=True)
+        self._receiver.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, RECEIVE_BYTES)
         self._senders: list[tuple[DatagramSocket, str]] = []
         self._received: Counter[Address] = Counter()
 
     def review(self, interfaces: Collection[NetworkInterface]) -> None:
-        """Renew each source's allowance, and the sending sockets if the interfaces have changed."""
+        """Count overflow, renew each source's allowance, and the sending sockets if the interfaces have changed."""
+        self._count_overflow()
         self._received.clear()
         if interfaces == self._interfaces and not self._unusable:
             return
@@ -64,6 +73,17 @@ class UdpCarrier:
                         sender.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, group)
                 except OSError as error:
                     self._unusable = f"cannot use {each.name} for {to}: {error.strerror}"
+
+    def _count_overflow(self) -> None:
+        total = self._receiver.overflowed()
+        self.overflow = ""
+        if total == self.dropped["overflow"]:
+            return
+        self.dropped["overflow"] = total
+        is_limited = self._receiver.getsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF) < 2 * RECEIVE_BYTES
+        enlarge = f"run 'sudo sysctl net.core.rmem_max={RECEIVE_BYTES}', and restart the node"
+        repair = enlarge if is_limited else "stop other programs that load this computer or send to its port"
+        self.overflow = f"the receive buffer overflowed: {repair}"
 
     def answer(self, packet: bytes, host: str) -> None:
         """Send a packet to one computer only."""
