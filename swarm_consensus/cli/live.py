@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import os
 import sys
 import time
 from collections.abc import Callable, Sequence
@@ -10,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from swarm_consensus.cli.parser import FAILED, SUCCESS, seconds
-from swarm_consensus.errors import InputError
+from swarm_consensus.errors import InputError, SwarmError
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -27,7 +28,7 @@ _WITH_LIVE = ("seal", "swarm", "wait")
 
 def add_live(parser: argparse.ArgumentParser) -> None:
     """Add the options of a live query, except ``--keys``, which each subcommand adds itself."""
-    live = parser.add_argument_group("querying a running robot")
+    live = parser.add_argument_group("querying a running robot", "The keys default to the folder 'keys' beside WORLD.")
     live.add_argument("--live", metavar="WORLD", help="world file that the robots run, or the name of a world")
     live.add_argument(
         "--seal",
@@ -97,14 +98,40 @@ def query(args: argparse.Namespace, robot: str, wanted: Wanted) -> Call:
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.systems.shared_log.live import call  # noqa: PLC0415
 
-    keys = None if args.keys is None else Path(args.keys)
+    keys = _keys_beside(args.live, robot) if args.keys is None else Path(args.keys)
     seal: Seal = args.seal or "identity"
     asked = call(robot, args.live, wanted, seal, keys, args.swarm or "", int(time.time()))
     check_ros("--live")
     from swarm_consensus.ros.station.queries import ask  # noqa: PLC0415 - ROS is optional
 
-    ask(asked, args.wait or WAIT_S)
+    try:
+        ask(asked, args.wait or WAIT_S)
+    except SwarmError as error:
+        if asked.asker.known is not None or asked.asker.refused or asked.asker.fault:
+            raise
+        raise SwarmError(f"{error}{on_board_note(args.live)}") from error
     return asked
+
+
+def _keys_beside(world: str, robot: str) -> Path | None:
+    """Return the keys of the fleet's folder that holds a world file, unless the user has named a key folder."""
+    from swarm_consensus.network.key_files import PUBLIC  # noqa: PLC0415
+    from swarm_consensus.station.fleet.record import KEYS  # noqa: PLC0415
+
+    keys = Path(world).parent / KEYS
+    is_there = Path(world).is_file() and (keys / f"{robot}{PUBLIC}").is_file()
+    return keys if is_there and not os.environ.get("SWARM_KEYS") else None
+
+
+def on_board_note(world: str) -> str:
+    """Return what to append to the report of a robot's silence if its topics may be invisible from here, or ''."""
+    from swarm_consensus.station.fleet.record import on_board_argument  # noqa: PLC0415
+
+    argument = on_board_argument(Path(world))
+    if argument == "" or os.environ.get("ROS_STATIC_PEERS"):
+        return ""
+    robots = f"This fleet has {argument}, so its robots" if argument else "With link:=udp or on_board:=true, robots"
+    return f". {robots} keep their topics on board: set ROS_STATIC_PEERS to the robot's address"
 
 
 def print_status(reply: Call) -> None:

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from swarm_consensus.cli.coordination import add_sender, send_orders
-from swarm_consensus.cli.live import add_live, is_live, print_status, print_tables, query
+from swarm_consensus.cli.live import add_live, is_live, on_board_note, print_status, print_tables, query
 from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser
 from swarm_consensus.errors import InputError
 
@@ -130,7 +130,8 @@ def _send(args: argparse.Namespace, scenario: Scenario, kind: str, requests: lis
     visit(partial(TextRequester, robots, (PREFIX + kind, REPLY), requests, args.wait, tell))
     if len(accepted) < len(requests):
         what = f"no reply about {requests[len(accepted)]['name']} within {args.wait:g} s; it may still take effect"
-        sys.stderr.write(f"swarm: {what}. Check ROS_DOMAIN_ID, and that a majority of the voters is running\n")
+        repair = "Check ROS_DOMAIN_ID, and that a majority of the voters is running"
+        sys.stderr.write(f"swarm: {what}. {repair}{'' if accepted else on_board_note(args.scenario)}\n")
     return SUCCESS if sum(accepted) == len(requests) else FAILED
 
 

@@ -64,14 +64,28 @@ def read_record(fleet: Path) -> Record | None:
         raise _damaged(path, error) from None
 
 
+def _launch_arguments(world: Path) -> tuple[str, ...] | None:
+    """Return the launch arguments of the fleet whose ground station's folder holds `world`; None if there is none."""
+    folder = world.resolve().parent
+    record = read_record(folder.parent) if folder.name == GROUND else None
+    return None if record is None else record.starting.arguments
+
+
+def on_board_argument(world: Path) -> str | None:
+    """Return the launch argument that keeps the topics of a fleet's robots on board, or ''. None: there is no fleet."""
+    arguments = _launch_arguments(world)
+    if arguments is None:
+        return None
+    keeping = () if "on_board:=false" in arguments else ("on_board:=true", "link:=udp")
+    return next((each for each in keeping if each in arguments), "")
+
+
 def station_link(world: Path, given: Mapping[str, Any]) -> LinkSettings:
     """Return the link of a ground station: as `given`, or else that of the fleet whose folder holds `world`.
 
     Raises `InputError` if it is invalid.
     """
-    folder = world.resolve().parent
-    record = read_record(folder.parent) if folder.name == GROUND and given.get("link") != "dds" else None
-    values = {} if record is None else launch_values(record.starting.arguments)
+    values = {} if given.get("link") == "dds" else launch_values(_launch_arguments(world) or ())
     values.pop("interface", None)  # that of the robots' computers
     return read_link(values | {name: given[name] for name in DESCRIPTIONS if given.get(name)} | {"on_board": False})
 
