@@ -44,26 +44,33 @@ class Site:
     def __init__(self, lab: Lab, folder: Path, robots: Iterable[str]) -> None:
         self.lab, self.folder = lab, folder
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self._script(folder / "bin/rsync", COPIES)
         for name in (DESK, *robots):
-            home = folder / name
-            (home / "ws/venv/bin").mkdir(parents=True)
-            (home / "shm").mkdir()
-            lines = f'PATH="{folder}/bin:{Path(sys.executable).parent}:$PATH"; export PYTHONPATH="{ROOT}"\n'
-            (home / "ws/venv/bin/activate").write_text(lines)
-        (folder / "bin").mkdir()
-        shims = [] if shutil.which("ros2") else [("ros2", ROS2)]
-        for name, text in (
-            *shims,
-            ("rsync", COPIES),
-            ("swarm", '#!/bin/sh\nexec python3 -m swarm_consensus.cli "$@"\n'),
-        ):
-            (folder / "bin" / name).write_text(text)
-            (folder / "bin" / name).chmod(0o755)
+            (folder / name / "shm").mkdir(parents=True)
+            self.install(folder / name)
+
+    def _script(self, path: Path, text: str) -> None:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        path.chmod(0o755)
+
+    def install(self, home: Path) -> None:
+        """Give a machine a workspace that runs the package and the Python of the tests."""
+        programs = home / "ws/venv/bin"
+        path = f"{self.folder}/bin:{programs}:{Path(sys.executable).parent}"
+        self._script(programs / "activate", f'PATH="{path}:$PATH"; export PYTHONPATH="{ROOT}"\n')
+        self._script(programs / "swarm", '#!/bin/sh\nexec python3 -m swarm_consensus.cli "$@"\n')
+        if not shutil.which("ros2"):
+            self._script(programs / "ros2", ROS2)
+
+    def entry(self, commands: str) -> str:
+        """Return the shell commands that run `commands` in a machine's surroundings."""
+        return f". ws/venv/bin/activate && {commands}"
 
     def start(self, machine: str, commands: str, name: str) -> subprocess.Popen[bytes]:
         """Start a shell command in a machine's home directory."""
         home = self.folder / machine
-        own = f"mount --bind {home}/shm /dev/shm && cd {home} && . ws/venv/bin/activate && {commands}"
+        own = f"mount --bind {home}/shm /dev/shm && cd {home} && {self.entry(commands)}"
         environment = {"HOME": str(home), "HOMES": str(self.folder), "ROS_AUTOMATIC_DISCOVERY_RANGE": "SUBNET"}
         environment |= {"ROS_DOMAIN_ID": "", "COLUMNS": "120", "ROS_LOG_DIR": f"{home}/log"}
         started = self.lab.start(machine, ["setsid", "unshare", "-m", "sh", "-c", own], environment, self.log(name))
