@@ -50,6 +50,7 @@ BASES = {  # topics relative to the robot's namespace; config/ has a parameter f
     "turtlebot4": {"battery": "battery_state", "tf": "tf"},
     "gazebo": {},
 }
+SWITCHES = ("rejoin", "goals", "stamped", "record", "on_board")  # the node's boolean parameters among the arguments
 NEEDS_DEADMAN = {"turtlebot3", "gazebo"}  # bases without a command timeout, which need the deadman node
 DEADMAN_GRACE_S = 1.0  # the deadman outlives the robot node by its timeout (0.4 s) and the time to send the stop
 
@@ -79,6 +80,12 @@ def generate_launch_description() -> LaunchDescription:
                 default_value="",
                 choices=["", "true", "false"],
                 description="false: leave goal_pose and navigate_to_pose to Nav2",
+            ),
+            DeclareLaunchArgument(
+                "stamped",
+                default_value="",
+                choices=["", "true", "false", "True", "False"],
+                description="true: cmd_vel is a TwistStamped; false: a Twist (default: as the driver subscribes)",
             ),
             DeclareLaunchArgument("seal", default_value="", description="identity (default), group, none, simulated"),
             DeclareLaunchArgument("keys", default_value="", description="key directory ($SWARM_KEYS or ~/.swarm/keys)"),
@@ -156,7 +163,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     optional = ("seal", "keys", "scan_frames", "record_folder", *DESCRIPTIONS)
     texts |= {name: argument(name) for name in optional if argument(name)}
     own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()}
-    own |= {name: argument(name) == "true" for name in ("rejoin", "goals", "record", "on_board") if argument(name)}
+    own |= {name: argument(name).lower() == "true" for name in SWITCHES if argument(name)}
     variables = on_board_variables() if own.get("on_board", argument("link") == "udp") else {}  # for the drivers
     if size := argument("record_mb"):
         if not size.isdecimal():

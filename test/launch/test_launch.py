@@ -98,6 +98,11 @@ def test_launch_argument_overrides_params_file(tmp_path: Path) -> None:
         assert [line.strip() for line in last.splitlines() if re.match(r"\s*(seal|keys):", line)] == said
 
 
+def test_the_command_type_that_warnings_recommend_reaches_the_node() -> None:
+    (robot,) = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", stamped="true")
+    assert "stamped: true" in Path(robot._Node__expanded_parameter_arguments[-1][0]).read_text()
+
+
 @pytest.mark.parametrize(
     ("file", "arguments", "sentence"),
     [

@@ -1,7 +1,8 @@
 """Velocity commands in the message type and the frame that the vehicle's driver expects.
 
 Older bases subscribe to Twist; bases from ROS 2 Jazzy on, and autopilots, to TwistStamped. A subscriber of the wrong
-type receives nothing, and ROS reports no error.
+type receives nothing, and ROS reports no error. A node cannot publish both types on one topic, so if both have
+subscribers it serves the one that publishes the odometry.
 """
 
 from __future__ import annotations
@@ -23,11 +24,23 @@ from swarm_consensus.ros.wire import WORLDS
 TOPIC = "cmd_vel"
 TYPES = {False: Twist, True: TwistStamped}  # by whether it is stamped
 STAMPED = {f"geometry_msgs/msg/{kind.__name__}": stamped for stamped, kind in TYPES.items()}  # by type name
+# Parts of the node names of tools that subscribe with whatever type is published.
+OBSERVERS = ("_ros2cli", "recorder", "rosbag", "foxglove", "rosbridge", "rqt", "plotjuggler")
+
+
+def _drivers(node: Node, topic: str) -> list[Any]:
+    """Return the subscribers of a command topic: never a deadman, and observers only if there are no others."""
+    found = [each for each in node.get_subscriptions_info_by_topic(topic) if each.node_name != deadman.NAME]
+    return [each for each in found if not any(part in each.node_name for part in OBSERVERS)] or found
 
 
 def driver_types(node: Node, topic: str) -> list[str]:
-    """Return the message type of each subscriber of a command topic, except a deadman, which drives nothing."""
-    return [each.topic_type for each in node.get_subscriptions_info_by_topic(topic) if each.node_name != deadman.NAME]
+    """Return the message type of each subscriber of a command topic that may drive the vehicle."""
+    return [each.topic_type for each in _drivers(node, topic)]
+
+
+def _name(endpoint: Any) -> str:
+    return f"{endpoint.node_namespace.rstrip('/')}/{endpoint.node_name}"
 
 
 class CommandPublisher:
@@ -76,10 +89,21 @@ class CommandPublisher:
         self.publisher.publish(command_to_ros(command, head))
 
     def check_subscribers(self) -> str:
-        """Switch to the subscriber's message type if allowed. Return a warning if no subscriber matches, or ''."""
+        """Switch to the driver's message type if allowed. Return a warning if it may get no commands, or ''."""
         node = self._node
-        subscribed = driver_types(node, self.topic)
+        drivers = _drivers(node, self.topic)
         own = TYPES[self.stamped].__name__
+        if self._detects_type and {each.topic_type for each in drivers} >= STAMPED.keys():
+            sensing = {_name(each) for each in node.get_publishers_info_by_topic(node.resolve_topic_name("odom"))}
+            bases = [each for each in drivers if _name(each) in sensing]
+            if not bases:
+                left_out = ", ".join(_name(each) for each in drivers if STAMPED.get(each.topic_type) != self.stamped)
+                return (
+                    f"{self.topic} has subscribers for both Twist and TwistStamped, and {left_out} gets no {own}:"
+                    f" if that is the vehicle's driver, set stamped:={str(not self.stamped).lower()}"
+                )
+            drivers = bases
+        subscribed = [each.topic_type for each in drivers]
         if any(STAMPED.get(kind) == self.stamped for kind in subscribed):
             return ""
         other = next((STAMPED[kind] for kind in subscribed if kind in STAMPED), None)

@@ -142,6 +142,11 @@ def _commands(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         given, taken = measured.commands.rpartition("/")[2], measured.takers[0].rpartition("/")[2]
         text = f"cmd_vel is a {given}, but the driver expects a {taken}: set stamped:={str(taken != 'Twist').lower()}"
         yield Problem("commands", text)
+    elif len(measured.takers) > 1:
+        given = measured.commands.rpartition("/")[2]
+        taken = " and ".join(each.rpartition("/")[2] for each in measured.takers)
+        text = f"cmd_vel is a {given}, but has subscribers for {taken}"
+        yield Problem("commands", f"{text}: make sure that the driver takes a {given}, or set stamped", red=False)
     for rival in measured.rivals:
         yield Problem("commands", f"{rival} also commands the vehicle: stop it before this robot moves", red=False)
 

@@ -261,6 +261,42 @@ def test_missing_or_mismatched_subscriber_is_reported(kinds: tuple[str, ...], st
     assert commands(Base(*kinds), stamped).check_subscribers().endswith(words)
 
 
+class Shared(Base):
+    """A node whose command topic has subscribers with the given names and types. `sensing` publishes the odometry."""
+
+    def __init__(self, sensing: str, **kinds: str) -> None:
+        super().__init__()
+        self.sensing = sensing
+        self.named = kinds
+
+    def get_subscriptions_info_by_topic(self, _: str) -> list[SimpleNamespace]:
+        return [
+            SimpleNamespace(node_name=name, node_namespace="/", topic_type=f"geometry_msgs/msg/{kind}")
+            for name, kind in self.named.items()
+        ]
+
+    def get_publishers_info_by_topic(self, topic: str) -> list[SimpleNamespace]:
+        return [SimpleNamespace(node_name=self.sensing, node_namespace="/")] if topic == "/r0/odom" else []
+
+
+@pytest.mark.parametrize(("listener", "sensing"), [("rosbag2_recorder", "ekf"), ("logger", "base")])
+@pytest.mark.parametrize(("taken", "other"), [("TwistStamped", "Twist"), ("Twist", "TwistStamped")])
+def test_a_listener_does_not_decide_the_command_type(listener: str, sensing: str, taken: str, other: str) -> None:
+    node = Shared(sensing, **{listener: other})
+    publisher = commands(node, None)
+    publisher.check_subscribers()
+    node.named["base"] = taken
+    assert [publisher.check_subscribers() for _ in range(2)] == ["", ""]
+    assert publisher.stamped == (taken == "TwistStamped")
+
+
+def test_two_possible_drivers_keep_the_type_and_get_a_warning() -> None:
+    publisher = commands(Shared("ekf", logger="Twist", base="TwistStamped"), None)
+    warning = publisher.check_subscribers()
+    assert warning.endswith("/base gets no Twist: if that is the vehicle's driver, set stamped:=true")
+    assert not publisher.stamped
+
+
 def test_world_frame_commands_are_east_and_north() -> None:
     base = Base()
     commands(base, True, "map").send(VelocityCommand(np.array([1.0, 0.5, 0.2]), 0.0), 0, heading=math.pi / 2.0)

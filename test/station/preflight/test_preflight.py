@@ -129,6 +129,7 @@ def test_each_fault_fails_exactly_its_own_check(changes: dict[str, Any], check: 
     "changes",
     [
         {"rivals": ("/joystick",)},
+        {"takers": (TWIST, TWIST + "Stamped")},
         {"synchronised": False},
         {"store": 0.3},
         {"charge": 0.2},
