@@ -23,6 +23,7 @@ class Reason(str, Enum):
     MISPLACED = "misplaced"
     NO_CLEARANCE = "no_clearance"  # the take-off column is too close to a robot, an obstacle or the fence
     PREFLIGHT = "preflight"
+    CLOCK = "clock"  # it was set back, and no tick runs until it has caught up
     DISK = "disk"  # a write fails or hangs
     VEHICLE = "vehicle"  # the driver reports that the vehicle does not follow commands
     TRACKING_ERROR = "tracking_error"

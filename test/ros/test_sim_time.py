@@ -8,6 +8,7 @@ from typing import Any
 
 import numpy as np
 import pytest
+from diagnostic_msgs.msg import DiagnosticStatus
 from fakes import RATE, FakeClock, orders
 from geometry_msgs.msg import TwistStamped
 from rclpy.node import Node
@@ -17,11 +18,13 @@ from rclpy.time import Time
 from swarm_consensus.cdr import pack_texts
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import Odometry
-from swarm_consensus.ros.conversions import odometry_to_ros
+from swarm_consensus.ros.conversions import odometry_to_ros, status_from_ros
 from swarm_consensus.ros.drivers.deadman import DeadmanNode
-from swarm_consensus.ros.robot.robot_node import RobotNode
+from swarm_consensus.ros.drivers.driver_node import DriverNode
+from swarm_consensus.ros.robot.robot_node import REPORTS_HZ, RobotNode
 from swarm_consensus.ros.station.preflight import PreflightNode
 from swarm_consensus.ros.stopwatch import STALL_S, Stopwatch
+from swarm_consensus.safety.reasons import Reason
 
 SIMULATED = {"parameter_overrides": [Parameter("use_sim_time", value=True)]}
 
@@ -91,6 +94,36 @@ def test_robot_without_a_tick_stops_unless_the_simulation_is_only_slow(
     node._inputs._look()
     node._watch()
     assert bool(sent) == stops
+
+
+def test_after_a_reset_the_robot_stops_at_once_and_keeps_saying_why(
+    times: Times, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    node, stops, sent = times.start(lambda **node: RobotNode(Agent(orders()), "clock", **node)), [], []
+    monkeypatch.setattr(node, "stop", lambda: stops.append(True))
+    monkeypatch.setattr(node._status, "publish", sent.append)
+    (watch,) = (each for each in node.timers if each.callback == node._watch_clock)
+    assert watch.timer_period_ns == 10**9 // RATE
+    node._inputs._look()
+    watch.callback()
+    assert (len(stops), len(sent)) == (0, 1)
+    times.set(3.0, 0.0)
+    for _ in range(2 * RATE):
+        watch.callback()
+    assert (len(stops), len(sent)) == (2 * RATE, 1 + 2 * REPORTS_HZ)
+    assert sent[-1].status[0].level == DiagnosticStatus.WARN
+    assert "the clock was set back; resumes in 97.0 s" in sent[-1].status[0].message
+    assert status_from_ros(sent[-1]).reason is Reason.CLOCK
+
+    told = []
+    driver = SimpleNamespace(_pilot=SimpleNamespace(told=lambda order, _: told.append(order)), _steady=times.wall)
+    for message in sent:
+        DriverNode._on_status(driver, message)
+    assert len(told) == 1  # only a tick's status renews the arming order
+
+    times.set(100.0 + 1.0 / RATE, 0.0)
+    node._inputs._look()
+    assert status_from_ros(sent[-1]).reason is not Reason.CLOCK
 
 
 @pytest.mark.parametrize(

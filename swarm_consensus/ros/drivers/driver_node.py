@@ -29,6 +29,7 @@ from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.wire import WORLDS, first_text, read_numbers
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, place
 from swarm_consensus.scenario.reading.find import load
@@ -113,7 +114,8 @@ class DriverNode(Node):
 
     def _on_status(self, message: DiagnosticArray) -> None:
         values = {each.key: each.value for status in message.status for each in status.values}
-        self._pilot.told(values.get("armed", ""), self._steady())
+        if values.get("reason") != Reason.CLOCK:  # no tick has confirmed that order, so it must not allow a take-off
+            self._pilot.told(values.get("armed", ""), self._steady())
 
     def _look(self) -> None:
         now = self._steady()

@@ -44,6 +44,7 @@ import sys
 import time
 from collections import deque
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -215,6 +216,8 @@ class RobotNode(Node):
         self._external = self._external_inputs(frame, goals)
         self._map = self._map_output()
         self._durations: deque[float] = deque(maxlen=RECENT_S * self._rate)  # s, of recent ticks
+        self._last_status: Status | None = None
+        self._periods_behind = 0  # for which the clock has been behind the last tick
         self._seen = -1  # tick at the last watchdog call
         self._leaves_until: float | None = None  # s, monotonic; set once the robot leaves
         self.on_left: Callable[[], None] = lambda: None  # called when it has left, after `leave` or its retirement
@@ -226,7 +229,9 @@ class RobotNode(Node):
         self._logged_causes: set[str] = set()  # rejection causes already logged
         if self._real:
             load_graph_search()  # many lost robots make even an open site a large graph
-            self.create_timer(DEADMAN_S, self._watch, clock=Clock(clock_type=ClockType.STEADY_TIME))
+            steady = Clock(clock_type=ClockType.STEADY_TIME)
+            self.create_timer(DEADMAN_S, self._watch, clock=steady)
+            self.create_timer(1.0 / self._rate, self._watch_clock, clock=steady)
 
     def _source(self, qualities: QosProfiles) -> Source:
         """Create the source of tick inputs, with its subscriptions."""
@@ -278,7 +283,7 @@ class RobotNode(Node):
         return True
 
     def _watch(self) -> None:
-        """Stop the vehicle if ticks have stopped, as they do after a backward clock jump until the clock catches up."""
+        """Stop the vehicle if ticks have stopped, and check that its driver gets the commands."""
         within_tick = tick_at(self.get_clock().now().nanoseconds, self._rate) >= self._inputs.tick
         slow = not self.stopwatch.is_paused() and self.stopwatch.is_simulated and within_tick  # a slow simulation
         if self._inputs.tick == self._seen and not slow:
@@ -287,13 +292,29 @@ class RobotNode(Node):
                 self._external.discard()
             if self.stopwatch.is_simulated and within_tick:  # normal before a simulation starts and in a pause
                 self.get_logger().info("waiting: simulated time (/clock) is not advancing", throttle_duration_sec=5.0)
-            else:
-                self.get_logger().warning("stopped: the clock was set back", throttle_duration_sec=5.0)
         self._seen = self._inputs.tick
         unheard = self._commands.check_subscribers()
         self._unheard = self._unheard + 1 if unheard else 0
         if self._unheard == DISCOVERY_PERIODS:
             self.get_logger().warning(unheard)
+
+    def _watch_clock(self) -> None:
+        """Stop the vehicle and keep up the status while the clock is behind the last tick, so that none can run."""
+        now = tick_at(self.get_clock().now().nanoseconds, self._rate)
+        if now >= self._inputs.tick or self._last_status is None:
+            self._periods_behind = 0
+            return
+        self.stop()
+        if self._external is not None:
+            self._external.discard()
+        if self._periods_behind % _reports_every(self._rate) == 0:
+            status = set_back(self._last_status, (self._inputs.tick - now) / self._rate)
+            self.get_logger().warning(status.mode, throttle_duration_sec=5.0)
+            message = status_to_ros(status, now, self._rate, self._name)
+            self._status.publish(message)
+            self._diagnostics.publish(message)
+            self._due = 0  # the next tick replaces this status
+        self._periods_behind += 1
 
     def is_stamped(self) -> bool:
         """Return whether ``cmd_vel`` is currently a TwistStamped."""
@@ -401,6 +422,7 @@ class RobotNode(Node):
 
     def _report(self, status: Status, tick: int) -> None:
         self._due, status.longest_tick = next_report(tick, self._rate), self.longest_tick()
+        self._last_status = status
         is_refused = status.reason is Reason.NO_ODOMETRY and not self._agent.parts.tracking.is_stale
         unused = is_refused or status.reason is Reason.NO_SCAN
         mode = without_numbers(status.mode) if unused else status.mode
@@ -506,6 +528,13 @@ class RobotNode(Node):
         self._agent.order(order)
         answer.success, answer.message = True, f"{self._name} {_ANSWERS[order]}"
         return answer
+
+
+def set_back(last: Status, behind: float) -> Status:
+    """Return the status of a robot whose clock is `behind` its last tick, in s."""
+    mode = f"stopped: the clock was set back; resumes in {behind:.1f} s"
+    still = 0.0 * last.velocity
+    return replace(last, mode=mode, reason=Reason.CLOCK, detail="", desired=still, velocity=still, speed=None)
 
 
 def next_report(tick: int, rate: int) -> int:
