@@ -16,6 +16,8 @@ joins:
   restarts without state uses the current tick, which exceeds all earlier sessions.
 - Until both ends have reset a link, the sum is off by the mass that crossed it. A failed robot that is never forgotten
   keeps its mass and the mass in transit to it, so the others converge to a biased value.
+- A link that ends for good keeps the mass in transit on it, with the same effect. Both robots must forget each other,
+  even if they remain connected through others.
 
 **Arithmetic.** Masses are integers in units of the resolution, so splitting and adding are exact and no mass leaks.
 Running sums are sent modulo 2^64. Their differences are exact if the increase between two received messages is below

@@ -146,7 +146,31 @@ def test_restarted_and_joining_robots_count_once() -> None:
     radio.run(robots, 300)
     robots[1] = RunningSums(1, values[1])
     robots[5] = RunningSums(5, values[5])
+    robots[0].forget(4)  # the new robot takes the place of their link in the ring
+    robots[4].forget(0)
     radio.run(robots, 900)
+    assert worst(robots, values.mean(axis=0)) < 1e-9
+
+
+def test_a_link_that_ends_biases_the_average_until_both_ends_forget_it() -> None:
+    values = np.array([[0.0], [3.0], [9.0]])
+    robots = team(values)
+
+    def run(ticks: range, near: dict[int, list[int]]) -> None:
+        for tick in ticks:
+            messages = {i: robot.tick(tick, near[i]) for i, robot in robots.items()}
+            for i, robot in robots.items():
+                for j in near[i]:
+                    robot.step(j, messages[j])
+
+    line = {0: [1], 1: [0, 2], 2: [1]}
+    run(range(1), {0: [1, 2], 1: [0, 2], 2: [0, 1]})
+    robots[2].tick(1, [0])  # half of its mass and weight never arrives
+    run(range(2, 200), line)
+    assert worst(robots, np.array([(12.0 - 4.5) / 2.5])) < 1e-9
+    robots[0].forget(2)
+    robots[2].forget(0)
+    run(range(200, 400), line)
     assert worst(robots, values.mean(axis=0)) < 1e-9
 
 
