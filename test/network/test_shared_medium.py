@@ -127,7 +127,8 @@ def test_delivery_ratio_matches_the_analysis_of_sepulcre_et_al(rate, size):
     apart = np.minimum(offset, count - offset)
     rng = np.random.default_rng(0)
     shared, sizes, reaches = SharedMedium(wifi, 1 / rate, rng), np.full(count, size), (apart > 0) & (apart <= reach)
-    clear = sum(shared.contend((tick + rng.random(count)) / rate, sizes, reaches).clear for tick in range(ticks))
+    ready = (np.arange(ticks)[:, None] + rng.random((ticks, count))) / rate
+    clear = np.array([shared.contend(each, sizes, reaches).clear for each in ready])
 
     duration = 40e-6 + (size + 30) * 8 / 6e6
     load = (2 * reach + 1) * rate * duration  # (34)
@@ -139,5 +140,8 @@ def test_delivery_ratio_matches_the_analysis_of_sepulcre_et_al(rate, size):
         same_slot = slot * rate * (to_sender <= reach) / idle  # (22)
         hidden = duration * rate * (to_sender > reach) / idle  # (16), and (28) for the other order of arrival
         expected = np.prod(1 - same_slot - hidden) * np.prod(1 - hidden)  # (14), (26), (1)
-        found = clear[apart == distance].mean() / ticks
-        assert found == pytest.approx(expected, abs=0.03)
+        found = clear[:, apart == distance].mean(axis=1)  # by tick; ticks are nearly independent
+        # The analysis is an approximation. Its distance from long runs grows with the square of the load, to 0.03 at
+        # 34 %. A sample adds more than four standard errors to that with a probability of 3e-5.
+        tolerance = 0.03 * (load / 0.34) ** 2 + 4.0 * found.std() / np.sqrt(ticks)
+        assert found.mean() == pytest.approx(expected, abs=tolerance)
