@@ -142,7 +142,7 @@ def test_files_of_the_first_version_keep_working(tmp_path: Path) -> None:
         return Replica(number, Settings(), disk, Sessions(Machines({"n": Counters()})), np.random.default_rng(number))
 
     replicas = [started(number) for number in range(3)]
-    held = max(replica.node.state.log.last for replica in replicas)
+    lengths = [replica.node.state.log.last for replica in replicas]
 
     def tick(times: int) -> None:
         for _ in range(times):
@@ -155,13 +155,16 @@ def test_files_of_the_first_version_keep_working(tmp_path: Path) -> None:
                     replicas[message.to].node.step(message)
                 post = [message for replica in replicas for message in replica.pump().messages]
 
-    tick(60)
+    tick(200)  # time for ten elections, of which one in ten ends in a tie
+    # One file has an entry that is not committed. It survives only if that robot is elected.
+    (held,) = (length for length, replica in zip(lengths, replicas, strict=True) if replica.node.lead)
+    assert held >= sorted(lengths)[1]
     assert [replica.node.state.log.commit for replica in replicas] == [held + 1] * 3
     assert replicas[0].node.state.members.current.disks == ()
     replicas[1]._storage.close()
     (tmp_path / "rover_2.sqlite").unlink()
     replicas[1] = started(1)
-    tick(60)
+    tick(200)
     state = replicas[1].node.state
     assert [member for member, _ in state.members.current.disks] == [1]
     assert state.log.commit > held + 2

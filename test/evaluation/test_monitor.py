@@ -264,6 +264,9 @@ def test_what_is_looked_at_together_is_found_as_step_by_step(steps: int) -> None
     given = scenario(radio=Radio(range_m=3.0, walls="block"), obstacles=[wall])
     chance = np.random.default_rng(3)
     path = START + np.add.accumulate(chance.normal(0.0, 0.12, (240, 3, 3)) * [1.0, 1.0, 0.0])
+    # The wall separates them at the start. Half-way, they meet on one side of it.
+    pull = np.interp(np.arange(240), [80, 110, 130, 160], [0.0, 1.0, 1.0, 0.0])
+    path += pull[:, None, None] * (moved(0, 3.0, 1.0) - path)
     at_once, singly = (Monitor(given, place(given, np.random.default_rng(0)), substeps=steps) for _ in range(2))
     for tick in range(240 // steps):
         for monitor in (at_once, singly):

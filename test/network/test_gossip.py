@@ -222,8 +222,9 @@ def test_without_the_check_one_relay_poisons_all_behind_it(monkeypatch: pytest.M
     from experiments import file_distribution
 
     monkeypatch.setattr(file_distribution, "Transfer", Gullible)
-    mesh = small(corrupting=[1]).run(20_000)
-    assert any(mesh.robots[robot].data() != DATA for robot in mesh.honest())
+    # In a chain without loss, no robot gets a second copy of a chunk, which would expose the relay.
+    mesh = small(layers=((0,), (1,), (2,), (3,)), loss=0.0, corrupting=[1]).run(20_000)
+    assert mesh.robots[3].data() == mesh.robots[2].data() != DATA
 
 
 def receiver(manifest: Manifest, **more: object) -> Transfer:

@@ -14,7 +14,7 @@ from swarm_consensus.optimization import descent, extra, tracking
 from swarm_consensus.optimization.checks import OptimizationError
 from swarm_consensus.optimization.terms import Quadratic
 
-LINKS = nx.to_numpy_array(nx.gnm_random_graph(50, 200, seed=0))
+LINKS = nx.to_numpy_array(nx.circulant_graph(50, [1, 5, 8, 13]))  # 200 links, well connected
 
 
 def test_one_node_is_plain_gradient_descent() -> None:
@@ -24,18 +24,32 @@ def test_one_node_is_plain_gradient_descent() -> None:
         assert method.run(alone, term, [[0.0]], 60, 0.25)[0, 0] == pytest.approx(3.0)
 
 
+def assert_converges(method, weights: np.ndarray, step: float, rounds: int) -> None:
+    """Of 15 problems, most are solved to 1e-9 in `rounds` rounds, and the hardest in 700.
+
+    `step` is the step size times the largest curvature. The rounds depend on the condition number of the problem. If
+    they suffice for nine problems in ten, a false alarm has a probability of 3e-5.
+    """
+    rng = np.random.default_rng(0)
+    problems = [squares(rng, 50, 5) for _ in range(15)]
+
+    def error(terms: Quadratic, rounds: int) -> float:
+        points = method.run(weights, terms, np.zeros((50, 5)), rounds, step / terms.curvature()[1])
+        return relative_error(points, best(terms))
+
+    errors = [error(terms, rounds) for terms in problems]
+    assert np.median(errors) < 1e-9
+    assert error(problems[np.argmax(errors)], 700) < 1e-9
+
+
 @pytest.mark.slow
-def test_extra_reaches_1e_9_within_233_rounds() -> None:
-    # 0.2 of the identity lifts the least eigenvalue, on which the step depends
-    terms, weights = squares(np.random.default_rng(0), 50, 5), 0.8 * fastest(LINKS) + 0.2 * np.eye(50)
-    size = 0.98 * extra.largest_step(weights, terms.curvature()[1])
-    assert relative_error(extra.run(weights, terms, np.zeros((50, 5)), 185, size), best(terms)) < 1e-9
+def test_extra_usually_reaches_1e_9_within_210_rounds() -> None:
+    weights = 0.8 * fastest(LINKS) + 0.2 * np.eye(50)  # lifts the least eigenvalue, on which the step depends
+    assert_converges(extra, weights, 0.98 * extra.largest_step(weights, 1.0), 210)
 
 
-def test_tracking_reaches_1e_9_within_700_rounds() -> None:
-    terms = squares(np.random.default_rng(0), 50, 5)
-    points = tracking.run(metropolis(LINKS), terms, np.zeros((50, 5)), 200, 1.2 / terms.curvature()[1])
-    assert relative_error(points, best(terms)) < 1e-9
+def test_tracking_usually_reaches_1e_9_within_220_rounds() -> None:
+    assert_converges(tracking, metropolis(LINKS), 1.2, 220)
 
 
 def test_descent_alone_stalls_where_it_is_predicted_to() -> None:

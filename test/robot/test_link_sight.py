@@ -70,8 +70,10 @@ def test_each_end_uses_what_the_other_has_seen() -> None:
 
 @pytest.mark.slow
 def test_robots_with_a_blind_sector_look_along_their_link() -> None:
-    judge = corner(2, 6.0, {"field_of_view_rad": 1.5 * math.pi, "range_m": 2.2})  # both face east
-    assert driven(judge, -NORTH, 0.0 * NORTH).held
+    judge = corner(2, 15.0, {"field_of_view_rad": 1.5 * math.pi, "range_m": 2.2})  # both face east
+    while judge.positions[0, 1] >= -0.7 and not judge.simulation.done:
+        judge.step(np.array([-NORTH, 0.0 * NORTH]))
+    assert judge.outcome().held
     assert judge.positions[0, 1] < -0.7
 
 

@@ -16,7 +16,7 @@ from hypothesis import strategies as st
 from test_sight import CLEARANCE, GAIN, MARGIN, PERIOD, cut, keep_in_sight, push, random_start, random_walls
 
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.obstacles import FreeSpace
+from swarm_consensus.safety.obstacles import FreeSpace, Prism
 from swarm_consensus.safety.sight import Sight
 
 SUNK = 1e-5  # m: at 300 ticks the filter may miss a row by 1e-9 m/s each time, and angles are rounded
@@ -45,8 +45,8 @@ def room(pieces: list[shapely.Polygon], heights: list[float], ends: np.ndarray) 
     return min(float(max(hull.distance(p), ends[:, 2].min() - h)) for p, h in zip(pieces, heights, strict=True))
 
 
-def run(seed: int, loss: float, delay: int, *, squeeze: bool, silent: bool, kind: type[Sight] = Sight) -> float:
-    """Run two robots and return the smallest clearance of the lines between them."""
+def run(seed: int, loss: float, delay: int, *, squeeze: bool, silent: bool) -> float:
+    """Run two random robots among random walls, and return the smallest clearance of the lines between them."""
     rng = np.random.default_rng(seed)
     dims = [(2, 2), (2, 3), (3, 3)][int(rng.integers(3))]
     walls = random_walls(rng)
@@ -55,11 +55,23 @@ def run(seed: int, loss: float, delay: int, *, squeeze: bool, silent: bool, kind
         Kind(*rng.uniform((0.3, 0.0, 1.0), (2.0, 0.8, 8.0)).tolist(), silence=silent * float(rng.uniform(0.0, 0.6)))
         for _ in (0, 1)
     ]
+    pieces, wishes = cut(walls)[0], rng.normal(size=(2, 3))
+
+    def wish(robot: int, heads: np.ndarray, tails: np.ndarray) -> np.ndarray:
+        if rng.random() < 0.05:
+            wishes[robot] = rng.normal(size=3)
+        wall = push(pieces, rng.choice([0.0, 1.0]) * (tails - heads) + heads)
+        return wall + (0.0 if squeeze else 0.5) * wishes[robot]
+
+    return drive(Sight, walls, heads, dims, kinds, wish, rng, loss=loss, delay=delay)
+
+
+def drive(kind, walls, heads, dims, kinds, wish, rng, *, loss=0.0, delay=0, ticks=150) -> float:
+    """Move two robots in the directions that `wish` gives; return the smallest clearance of the lines between them."""
     sight, space = kind(walls), FreeSpace(walls, np.zeros((0, 2)))
     pieces, heights = cut(walls)
     tails, past, news, least = heads.copy(), [(heads.copy(), heads.copy())], [0, 0], np.inf
-    wishes = rng.normal(size=(2, 3))
-    for tick in range(150):
+    for tick in range(ticks):
         velocity = np.zeros((2, 3))
         for i in (0, 1):
             me, other = kinds[i], kinds[1 - i]
@@ -68,10 +80,7 @@ def run(seed: int, loss: float, delay: int, *, squeeze: bool, silent: bool, kind
             known = past[news[i]]
             rho = np.array([other.speed * PERIOD * (tick + 1 - news[i])])
             gain = min(GAIN, 1.0 / (PERIOD + me.silence))
-            if rng.random() < 0.05:
-                wishes[i] = rng.normal(size=3)
-            wall = push(pieces, np.array([rng.choice([0.0, 1.0]) * (tails - heads) + heads])[0])
-            preferred = (wall + (0.0 if squeeze else 0.5) * wishes[i])[: dims[i]]
+            preferred = wish(i, heads, tails)[: dims[i]]
             preferred *= me.speed / max(float(np.linalg.norm(preferred)), 1e-9)
             both = tails[i], known[0][1 - i][None]
             limits, margin = Constraints(dims[i], me.speed), np.array([MARGIN])
@@ -100,6 +109,15 @@ def test_lines_between_bodies_stay_clear_of_walls(
     assert run(seed, loss, delay, squeeze=squeeze, silent=silent) >= MARGIN - SUNK
 
 
-@pytest.mark.parametrize(("seed", "loss", "delay"), [(4, 0.4675362118938841, 7), (28, 0.7963242702872942, 5)])
-def test_ignoring_the_tails_loses_line_of_sight(seed: int, loss: float, delay: int) -> None:
-    assert run(seed, loss, delay, squeeze=False, silent=False, kind=Blind) < MARGIN - 0.03
+@pytest.mark.parametrize("kind", [Sight, Blind])
+def test_only_ignoring_the_tails_loses_line_of_sight(kind: type[Sight]) -> None:
+    """The link turns about the end of a wall, and the body of the robot that makes room lags behind its setpoint."""
+    wall = Prism(np.array([[-0.1, 0.0], [0.1, 0.0], [0.1, 5.0], [-0.1, 5.0]]), 2.0)
+    heads = np.array([[-2.0, -MARGIN - 0.1, 0.06], [2.0, -MARGIN - 0.1, 0.06]])
+    kinds = [Kind(speed=2.0, lag=0.8, braking=1.0, silence=0.0), Kind(speed=2.0, lag=0.0, braking=8.0, silence=0.0)]
+
+    def wish(robot: int, *_: np.ndarray) -> np.ndarray:
+        return np.array([0.0, (-1.0, 1.0)[robot], 0.0])
+
+    least = drive(kind, [wall], heads, (2, 2), kinds, wish, np.random.default_rng(0), ticks=40)
+    assert least < MARGIN - 0.03 if kind is Blind else least >= MARGIN - SUNK

@@ -92,7 +92,8 @@ def test_a_pickle_continues_in_another_process_without_the_world_file(tmp_path: 
         sim.step(commands={"b": [0.3, 0, 0, 0.1]})
     (tmp_path / "world.yaml").unlink()
     code = "import pickle, sys; print(pickle.load(sys.stdin.buffer).run().metrics['trajectory_sha256'])"
-    variables = os.environ | {"PYTHONPATH": str(Path(sc.__file__).parents[1]), "SWARM_COMPILED": "0"}
+    folders = filter(None, [str(Path(sc.__file__).parents[1]), os.environ.get("PYTHONPATH")])
+    variables = os.environ | {"PYTHONPATH": os.pathsep.join(folders), "SWARM_COMPILED": "0"}
     found = subprocess.check_output([sys.executable, "-c", code], input=pickle.dumps(sim), env=variables)
     assert found.decode().strip() == sim.run().metrics["trajectory_sha256"]
     assert sim.state.positions[0, 0] > 0.3
