@@ -20,8 +20,6 @@ from pathlib import Path
 
 # Before NumPy loads, and as the command line does: idle BLAS threads spin, on the core of the other worker.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
-for variable in ("FORCE_COLOR", "NO_COLOR", "COLUMNS", "TTY_COMPATIBLE"):  # they change what the command line prints
-    os.environ.pop(variable, None)
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -32,6 +30,9 @@ from swarm_consensus.compiled import RUNS
 ROS_FOLDERS = {"dds", "ros"}
 ROS_MISSING = importlib.util.find_spec("rclpy") is None
 CI = os.environ.get("SWARM_CI") == "1"
+
+for variable in ("FORCE_COLOR", "NO_COLOR", "COLUMNS", "TTY_COMPATIBLE"):  # they change what the command line prints
+    os.environ.pop(variable, None)
 
 # No test may fail because the machine is busy. With CI=true, the parent profile also fixes the examples.
 settings.register_profile("untimed", settings.default, deadline=None, suppress_health_check=[HealthCheck.too_slow])
