@@ -1,11 +1,11 @@
-"""Smoke tests: short runs keep the safety guarantees, and the same runs fail without the safety filter."""
+"""Smoke tests: short runs keep the safety guarantees, and robots collide without the safety filter."""
 
 from __future__ import annotations
 
 from pathlib import Path
 
 import pytest
-from experiments.safety import failures, random_run
+from experiments.safety import KINDS, failures, random_run
 
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.find import load
@@ -30,5 +30,7 @@ def test_random_run_meets_its_expectations(seed: int) -> None:
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-def test_same_runs_collide_without_the_safety_filter() -> None:
-    assert failures([random_run(seed, "deaf") for seed in (0, 9)], "contacts")
+@pytest.mark.parametrize("kind", ["ours", "deaf"])
+def test_robots_that_meet_head_on_collide_only_without_the_safety_filter(kind: str) -> None:
+    verdict = judged_run(with_duration(load(WORLDS / "swap.yaml"), 6.0), 0, make_agent=KINDS[kind])
+    assert bool(failures([verdict], "contacts")) == (kind == "deaf")

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from python_path import python_path
 from swarm_consensus.run.run import resolve
 
 from swarm_consensus.cli import main
@@ -37,8 +38,7 @@ duration_s: 1
 def started(folder: Path, *arguments: str) -> subprocess.Popen[str]:
     """Start a dask process that is reachable only from this machine."""
     command = [sys.executable, "-m", "dask", *arguments, "--host", "127.0.0.1", "--no-dashboard"]
-    source = str(Path(__file__).parents[2])
-    environment = os.environ | {"PYTHONPATH": source, "OPENBLAS_NUM_THREADS": "1"}
+    environment = os.environ | python_path(Path(__file__).parents[2]) | {"OPENBLAS_NUM_THREADS": "1"}
     return subprocess.Popen(command, cwd=folder, env=environment, stderr=subprocess.PIPE, text=True)
 
 

@@ -131,16 +131,19 @@ def run(
     speeds: tuple[float, float] = (1.0, 1.0),
     kind: type[Sight] = Sight,
     stands: float = 0.0,
+    first_stop: int = 0,
     honest: bool = True,
 ) -> tuple[np.ndarray, np.ndarray]:
     """Run two robots. Return G at five instants of every tick, and the final positions.
 
-    At each tick a robot announces a stop with probability `stands`, and stops if it is honest.
+    At each tick a robot announces a stop with probability `stands`, and stops if it is honest. Both have
+    announced a stop until the tick `first_stop` at the start.
     """
     sight, space = kind(walls), FreeSpace(walls, np.zeros((0, 2)))
     pieces, heights = cut(walls)
     here, past, news, seen = start.copy(), [start.copy()], [0, 0], []
-    until, said = [0, 0], [(0, 0)]  # tick until which each robot stops, and the value sent with each position
+    until = [first_stop, first_stop]  # tick until which each robot stops
+    said = [(first_stop, first_stop)]  # the value sent with each position
     for tick in range(ticks):
         moved = np.zeros((2, 3))
         stay = [honest and end > tick for end in until]
@@ -192,12 +195,6 @@ def test_a_link_never_loses_its_clearance(seed: int, loss: float, delay: int, sq
 @given(st.integers(0, 2**32), st.floats(0.0, 1.0), st.integers(0, 12))
 def test_clearance_holds_when_announced_stops_are_relied_on(seed: int, loss: float, delay: int) -> None:
     assert random_run(seed, loss, delay, squeeze=True, stands=0.1).min() >= MARGIN - 1e-6
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [26, 33])
-def test_clearance_is_lost_if_announced_stops_are_broken(seed: int) -> None:
-    assert random_run(seed, 0.5, 8, squeeze=True, stands=0.1, honest=False).min() < MARGIN - 0.01
 
 
 WALL = [Prism(np.array([[-0.1, -3.0], [0.1, -3.0], [0.1, 0.0], [-0.1, 0.0]]), 1.0)]  # its end is at y = 0
@@ -333,10 +330,24 @@ def test_constraint_holds_after_a_rounding_violation(past: float) -> None:
     np.testing.assert_allclose(held, 0.0, atol=1e-12)
 
 
+def squeezed_in_silence(**changes: Any) -> float:
+    """Return the least clearance, m, when both ends push their link towards the wall and receive nothing."""
+    start = np.array([[-2.0, MARGIN + 0.3, 0.06], [2.0, MARGIN + 0.3, 0.06]])
+    wishes = squeezing, squeezing
+    return run(np.random.default_rng(0), WALL, start, wishes, ticks=40, loss=1.0, **changes)[0].min()
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [29, 56])
-def test_ignoring_the_data_age_loses_line_of_sight(seed: int) -> None:
-    assert random_run(seed, 0.5, 12, Blind, squeeze=True).min() < MARGIN - 0.03
+def test_ignoring_the_data_age_loses_line_of_sight() -> None:
+    """Each end of the mutant uses up all the room that its last known link had."""
+    assert squeezed_in_silence() >= MARGIN - 1e-6
+    assert squeezed_in_silence(kind=Blind) < MARGIN - 0.03
+
+
+@pytest.mark.slow
+def test_clearance_is_lost_if_announced_stops_are_broken() -> None:
+    assert squeezed_in_silence(first_stop=30) >= MARGIN - 1e-6
+    assert squeezed_in_silence(first_stop=30, honest=False) < MARGIN - 0.03
 
 
 @pytest.mark.slow

@@ -14,6 +14,7 @@ from typing import Any
 import numpy as np
 import pytest
 import yaml
+from python_path import python_path
 
 import swarm_consensus as sc
 from swarm_consensus.errors import SwarmError
@@ -92,8 +93,7 @@ def test_a_pickle_continues_in_another_process_without_the_world_file(tmp_path: 
         sim.step(commands={"b": [0.3, 0, 0, 0.1]})
     (tmp_path / "world.yaml").unlink()
     code = "import pickle, sys; print(pickle.load(sys.stdin.buffer).run().metrics['trajectory_sha256'])"
-    folders = filter(None, [str(Path(sc.__file__).parents[1]), os.environ.get("PYTHONPATH")])
-    variables = os.environ | {"PYTHONPATH": os.pathsep.join(folders), "SWARM_COMPILED": "0"}
+    variables = os.environ | python_path(Path(sc.__file__).parents[1]) | {"SWARM_COMPILED": "0"}
     found = subprocess.check_output([sys.executable, "-c", code], input=pickle.dumps(sim), env=variables)
     assert found.decode().strip() == sim.run().metrics["trajectory_sha256"]
     assert sim.state.positions[0, 0] > 0.3

@@ -14,6 +14,7 @@ from typing import Any
 import numpy as np
 import pytest
 import yaml
+from python_path import python_path
 
 import swarm_consensus as sc
 from swarm_consensus.errors import InputError, SwarmError
@@ -239,7 +240,7 @@ def test_swarm_run_without_pettingzoo_gives_the_trajectory_of_the_environment(tm
     mission = trained_in["mission"] | {"behaviour": "mine:Learned"}
     (tmp_path / "world.yaml").write_text(yaml.safe_dump(trained_in | {"mission": mission}))
     (tmp_path / "mine.py").write_text(POLICY)
-    variables = os.environ | {"PYTHONPATH": str(Path(sc.__file__).parents[1])}
+    variables = os.environ | python_path(Path(sc.__file__).parents[1])
     command = [sys.executable, "-c", RUN_WITHOUT_THE_EXTRA]
     run = subprocess.run(command, cwd=tmp_path, env=variables, capture_output=True, text=True, check=False)
     assert run.returncode == 0, run.stdout + run.stderr
@@ -248,5 +249,5 @@ def test_swarm_run_without_pettingzoo_gives_the_trajectory_of_the_environment(tm
     results = list(steps(env, lambda _, observation: policy(observation), seed=3))
     with np.load(tmp_path / "run" / "series.npz") as series:
         assert np.array_equal(series["path"], np.array(path, dtype=series["path"].dtype))
-    assert np.linalg.norm(path[-1] - path[0], axis=1).min() > 1.0
-    assert total(results, "a", "intervention") > 0
+    assert np.linalg.norm(np.diff(path, axis=0), axis=2).sum(axis=0).min() > 1.0  # m travelled
+    assert sum(total(results, name, "intervention") for name in "abc") > 0

@@ -85,9 +85,15 @@ def test_without_the_constraints_the_same_actions_fail_and_the_infos_say_so(monk
 @pytest.mark.parametrize("vehicle", ["multirotor", "crazyflie", "rover", "turtlebot"])
 def test_observations_and_rewards_match_those_of_the_whole_robot(vehicle):
     pytest.importorskip("pettingzoo")
-    description = world(vehicle, radio={"range_m": 30, "delay_s": 0.1}, duration_s=14)
+    # The pillar stops one robot, a second slides round that one, and two pass the pillar. Robots that block each other
+    # for long get closer as whole robots, which take turns to stop.
+    starts = [[-2.3, 0.6], [-6.3, 0.3], [-3.0, -3.5], [-7.3, -3.7]]
+    height = [1.5] if vehicle in ("multirotor", "crazyflie") else []
+    robots = [{"name": f"r{i}", "vehicle": vehicle, "position_m": at + height} for i, at in enumerate(starts)]
+    description = world(robots=robots, radio={"range_m": 30, "delay_s": 0.1}, duration_s=14)
     envs, tolerance = sc.vector_env(description, 1), 0.1  # m: two periods of a drone's travel
-    description["robots"][0]["sensors"] = {"position_std_m": 0, "velocity_std_m_s": 0, "heading_std_rad": 0}
+    for robot in robots:
+        robot["sensors"] = {"position_std_m": 0, "velocity_std_m_s": 0, "heading_std_rad": 0}
     env = sc.parallel_env(description)
     ours, theirs, returns = envs.reset(seed=5)[0][0], env.reset(seed=5)[0], np.zeros(2)
     for step in range(envs.episode_steps - 1):
