@@ -6,6 +6,7 @@ Nodes are stepped explicitly on a `Stage`, so that each test checks one member's
 from __future__ import annotations
 
 import msgspec
+import numpy as np
 import pytest
 from simulator.stage import SETTINGS, Stage
 
@@ -17,11 +18,15 @@ from swarm_consensus.agreement.raft.messages import (
     Append,
     AppendReply,
     Chunk,
+    Config,
     Entry,
     Message,
     ReadReply,
     ReadRequest,
+    Saved,
+    Snapshot,
     TimeoutNow,
+    Vote,
     VoteReply,
     VoteRequest,
 )
@@ -210,6 +215,37 @@ def test_vote_is_persisted_before_the_reply(voter: Node) -> None:
     assert ready.vote is not None
     assert (ready.vote.term, ready.vote.voted_for) == (3, 2)
     assert [type(message) for message in ready.messages] == [VoteReply]
+
+
+def test_a_vote_in_a_term_that_is_stored_already_is_persisted_too(voter: Node) -> None:
+    answers(voter, append(3, (0, 0)))
+    voter.step(request(3, 2))
+    ready = voter.ready()
+    assert ready is not None
+    assert ready.vote == Vote(3, 2)
+
+
+DISKS = ((0, 10), (1, 11), (2, 12))
+
+
+def with_disk(own: int, disk: int, *entries: Entry) -> Node:
+    saved = Saved(Vote(1), Snapshot(0, 0, members(range(3))), entries, disk)
+    return Node(own, SETTINGS, saved, np.random.default_rng(0))
+
+
+@pytest.mark.parametrize(("disk", "is_registered"), [(11, True), (99, False)])
+def test_a_voter_votes_only_with_its_registered_disk(disk: int, is_registered: bool) -> None:
+    (reply,) = answers(with_disk(1, disk), VoteRequest(2, 0, 1, 1, 1, False, True, DISKS))
+    assert isinstance(reply, VoteReply)
+    assert reply.granted == is_registered
+
+
+@pytest.mark.parametrize(("disk", "is_registered"), [(11, True), (99, False)])
+def test_a_candidate_counts_only_votes_from_registered_disks(disk: int, is_registered: bool) -> None:
+    candidate = with_disk(0, 10, entry_of(Config((0, 1, 2), (), DISKS), 1))
+    answers(candidate, TimeoutNow(1, 2, 0))
+    answers(candidate, VoteReply(2, 1, 0, True, False, disk))
+    assert (candidate.lead is not None) == is_registered
 
 
 # 3.8: "new log entries before they are counted towards commitment"

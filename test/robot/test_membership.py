@@ -120,6 +120,12 @@ def test_returning_robots_do_not_move_beside_the_night_shift_that_they_cannot_he
 
 
 @pytest.mark.slow
+def test_a_robot_that_has_left_restarts_as_a_joiner():
+    fleet = ChangingFleet(world(3)).switch_on(0, 1, 2).run(1).shut_down(2).run(1.5)
+    fleet.cut_power(0, 1, 2).switch_on(2).step()
+    assert fleet.status[2].members == (("r2", "joining"),)
+
+
 def test_a_robot_that_hears_all_and_is_heard_by_none_stays():
     fleet = running(4).shut_down(3).run(2)
     fleet.hears = lambda sender, _: sender != 3

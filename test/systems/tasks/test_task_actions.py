@@ -1,0 +1,54 @@
+"""A robot requests an action only while the log keeps the task for it, and never gives a load back."""
+
+from unittest.mock import patch
+
+import pytest
+from experiments.task_runs import boards, delivery, unrecorded, world
+
+from swarm_consensus.agreement.lease import LeaseSettings
+from swarm_consensus.systems.routes.leg import Leg
+from swarm_consensus.systems.tasks.board import Part, TaskBoard
+from swarm_consensus.systems.tasks.client import TaskClient
+from swarm_consensus.systems.tasks.component import TasksComponent
+
+
+def test_the_lease_of_a_task_ends_by_the_holders_own_clock():
+    lease, part = LeaseSettings(), Part(0, 1, "bot_1", token=1, renewed=10)
+    client, held = TaskClient(TaskBoard(), lease, [], 1000, lambda _: ""), []
+    for tick in range(1, 100):
+        client.begin(tick)
+        held += [tick] * client.has_lease(part)
+    assert held == list(range(10, 10 + lease.hold_ticks))
+
+
+def step_until(sim, condition):
+    while not condition():
+        assert not sim.done
+        sim.step()
+
+
+def loading():
+    """Return a run at the tick in which its robot first requests ``load``, and that robot's worker."""
+    sim = unrecorded(world([delivery("order", [1, 1.2], [3, 1.2], robots=["bot_1"])], duration_s=40))
+    worker = sim._loop.agents[0].part(TasksComponent)._worker
+    step_until(sim, lambda: worker.execution and worker.execution.action)
+    return sim, worker
+
+
+@pytest.mark.slow
+def test_a_load_is_requested_only_after_the_log_has_recorded_it():
+    sim, worker = loading()
+    assert boards(sim)[0].held["bot_1"][1].is_loaded
+    step_until(sim, lambda: boards(sim)[0].counts["done"])
+    sim.step()
+    assert worker.execution is None
+
+
+@pytest.mark.slow
+def test_a_robot_that_is_blocked_with_a_load_keeps_its_task():
+    sim, worker = loading()
+    step_until(sim, lambda: worker.execution.progress == 1)
+    entry, part = boards(sim)[0].held["bot_1"]
+    with patch.object(Leg, "update", lambda leg, *_: setattr(leg, "blocked", "a pallet")):
+        step_until(sim, lambda: entry.state != "active")
+    assert (entry.state, entry.parts, part.is_loaded) == ("stranded", [part], True)
