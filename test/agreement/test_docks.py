@@ -129,14 +129,6 @@ class Careless(Robot):
         return True
 
 
-class Forgetful(Robot):
-    """Mutant: after a crash, resumes using a permit that it may have released."""
-
-    def _forget(self) -> None:
-        super()._forget()
-        self._holder = Holder(LEASE)
-
-
 def sail(seed: int, kind: type[Robot] = Robot, sessions: type[Permits] = Permits) -> tuple[Cluster, Dock]:
     """Simulate a period of faults, followed by a period of recovery."""
     cluster, dock = Cluster(seed, Components(sessions=sessions)), Dock()
@@ -176,7 +168,13 @@ def test_fencing_token_exposes_a_holder_that_ignores_lease_expiry() -> None:
     assert any(dock.most > 1 and dock.refused for dock in docks)
 
 
-def test_mutant_that_reuses_a_released_permit_after_a_crash_is_caught() -> None:
-    # About one seed in sixty exposes this mutant; these three do.
-    assert any(sail(seed, Forgetful, OnePermit)[1].most > 1 for seed in (18, 31, 76))
-    assert all(sail(seed, Robot, OnePermit)[1].most == 1 for seed in (18, 31, 76))
+def test_a_permit_that_was_released_before_a_crash_is_not_used_from_an_old_copy_of_the_log() -> None:
+    log, old_copy = Semaphores({"dock": 1}), Semaphores({"dock": 1})
+    for request in (Ask("dock", 0), Ask("dock", 1), Renew("dock", 1, 10)):
+        log.apply(0, pack(request))
+    old_copy.restore(log.snapshot())
+    log.apply(0, pack(GiveBack("dock", 0, 11)))
+    (released,), (successor,) = old_copy.places["dock"].grants, log.places["dock"].grants
+    assert (released.robot, successor.robot) == (0, 1)
+    assert Holder(LEASE, since=1).may_use(13, released.renewed)  # the lease itself has not ended
+    assert not Holder(LEASE, since=12).may_use(13, released.renewed)

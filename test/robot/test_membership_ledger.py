@@ -1,4 +1,4 @@
-"""The ledger's quorum rule, in a model without motion in which any group of robots may meet at any time."""
+"""The ledger's quorum rule: in a model in which any group of robots may meet at any time, and case by case."""
 
 from __future__ import annotations
 
@@ -44,11 +44,11 @@ def test_arbitrary_bytes_are_no_note_and_no_notice(data):
     assert read_note(Raw(msgspec.msgpack.encode(data))) is None
 
 
-def common(kind, ledgers, group):
+def common(ledgers, group):
     """Return the ledger that a group has once its robots have exchanged theirs."""
-    found = kind(ledgers[group[0]].seats)
+    found = Ledger(ledgers[group[0]].seats)
     for robot in group[1:]:
-        Ledger.merge(found, ledgers[robot].seats)
+        found.merge(ledgers[robot].seats)
     return found
 
 
@@ -64,24 +64,24 @@ def shut_down(ledgers, robot, group, second, rng):
     return together
 
 
-def meet(kind, ledgers, group, second, rng):
+def meet(ledgers, group, second, rng):
     """Let a group acknowledge one ledger; only some of its robots learn the result."""
-    met = common(kind, ledgers, group)
+    met = common(ledgers, group)
     for each in group:
         if met.is_gone(each):
             met.announce(each, second)
     for each in group:
-        ledgers[each] = kind(met.seats)
+        ledgers[each] = Ledger(met.seats)
     if met.may_admit(bits_of(group)):
         for each in group[: rng.randint(1, len(group))]:
             ledgers[each].admit(bits_of(group))
 
 
-def two_quorums(kind, seed):
+def two_quorums(seed):
     """Play random starts, departures, meetings and words; return whether two disjoint groups ever have a quorum."""
     rng = random.Random(seed)
     founders, added = rng.randint(2, 5), rng.randint(0, 4)
-    ledgers = [kind([Seat()] * founders + [NEWCOMER] * added) for _ in range(founders + added)]
+    ledgers = [Ledger([Seat()] * founders + [NEWCOMER] * added) for _ in range(founders + added)]
     running = []
     for second in range(1, 70):
         robot, what = rng.randrange(len(ledgers)), rng.random()
@@ -92,77 +92,69 @@ def two_quorums(kind, seed):
             running.append(robot)
             ledgers[robot].announce(robot, second)
         elif robot not in running:  # an operator says that it is away
-            met = ledgers[group[0]] = common(kind, ledgers, group)
+            met = ledgers[group[0]] = common(ledgers, group)
             if met.stage(group[0]) is Stage.MEMBER and met.is_quorum(bits_of(group)):
                 met.remove(robot, Stage.AWAY, second)
         elif what < (0.9 if 25 < second < 40 and seed % 2 else 0.3):
             together = shut_down(ledgers, robot, group, second, rng)
             running = [each for each in running if each not in together]
         else:
-            meet(kind, ledgers, group, second, rng)
+            meet(ledgers, group, second, rng)
         for _ in range(2 if len(running) > 1 else 0):
             order, cut = rng.sample(running, len(running)), rng.randint(1, len(running) - 1)
-            if all(common(kind, ledgers, side).is_quorum(bits_of(side)) for side in (order[:cut], order[cut:])):
+            if all(common(ledgers, side).is_quorum(bits_of(side)) for side in (order[:cut], order[cut:])):
                 return True
     return False
 
 
-class IgnoresMissingJoiners(Ledger):
-    def is_quorum(self, present):
-        return super().is_quorum(present | self.joiners)
-
-
-class JoinersVote(Ledger):
-    def is_quorum(self, present):
-        running = self.members | self.joiners
-        return (running & present).bit_count() > (running & ~present).bit_count()
-
-
-class BreaksNoTie(Ledger):
-    def is_quorum(self, present):
-        return (self.members & present).bit_count() >= max(((self.members | self.joiners) & ~present).bit_count(), 1)
-
-
-class RestartsWithoutMajority(Ledger):
-    def may_admit(self, present):
-        return self.is_quorum(present) if self.members else not self.joiners & ~present
-
-
-class RestartsWithoutJoiner(Ledger):
-    def may_admit(self, present):
-        is_majority = 2 * (self._seated & present).bit_count() > self._seated.bit_count()
-        return self.is_quorum(present) if self.members else is_majority
-
-
-class RemovesAtOnce(Ledger):
-    def remove(self, robot, stage, second):
-        self.change(robot, stage, second)
-
-
-class MergesOnlyDepartures(Ledger):
-    """As if pages were merged one by one, and the page with the departure came first."""
-
-    def merge(self, seats):
-        super().merge([new if new.stage is Stage.LEFT else old for new, old in zip(seats, self.seats, strict=True)])
-
-
 @pytest.mark.slow
 def test_two_disjoint_groups_never_both_have_a_quorum():
-    assert not any(two_quorums(Ledger, seed) for seed in range(600))
+    assert not any(two_quorums(seed) for seed in range(600))
 
 
-@pytest.mark.parametrize(
-    ("mutant", "seed"),  # the first seed that exposes each
-    [
-        (IgnoresMissingJoiners, 0),
-        (JoinersVote, 0),
-        (BreaksNoTie, 0),
-        (RestartsWithoutMajority, 10),
-        (RestartsWithoutJoiner, 1283),
-        (RemovesAtOnce, 179),
-        (MergesOnlyDepartures, 16),
-    ],
-)
-def test_each_rule_is_needed(mutant, seed):
-    assert two_quorums(mutant, seed)
-    assert not two_quorums(Ledger, seed)
+def ledger_of(*stages):
+    return Ledger([Seat(stage=stage) for stage in stages])
+
+
+def test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it():
+    ledger = ledger_of(Stage.MEMBER, Stage.MEMBER, Stage.JOINING, Stage.JOINING)
+    assert not ledger.is_quorum(bits_of([1, 2, 3]))  # the other member wins the tie
+    assert not ledger.is_quorum(bits_of([0]))  # the other member may have admitted the joiners
+    assert ledger.is_quorum(bits_of([0, 1, 2]))
+
+
+def test_only_the_half_with_the_first_robot_is_a_quorum():
+    ledger = ledger_of(*[Stage.MEMBER] * 4)
+    assert ledger.is_quorum(bits_of([0, 3]))
+    assert not ledger.is_quorum(bits_of([1, 2]))
+
+
+def test_a_robot_that_returns_is_a_member_only_once_it_is_admitted():
+    ledger = ledger_of(Stage.MEMBER, Stage.LEFT)
+    ledger.announce(1, 5)
+    assert ledger.stage(1) is Stage.JOINING
+    ledger.admit(bits_of([0, 1]))
+    assert ledger.stage(1) is Stage.MEMBER
+
+
+def test_a_fleet_without_members_restarts_only_with_a_majority_and_all_joiners():
+    assert not ledger_of(Stage.JOINING, Stage.LEFT, Stage.LEFT).may_admit(bits_of([0]))
+    assert ledger_of(Stage.JOINING, Stage.JOINING, Stage.LEFT).may_admit(bits_of([0, 1]))
+    assert not ledger_of(Stage.JOINING, Stage.JOINING, Stage.JOINING).may_admit(bits_of([0, 1]))
+
+
+def test_a_removed_member_counts_until_a_quorum_has_acknowledged_the_removal():
+    ledger = ledger_of(*[Stage.MEMBER] * 3)
+    ledger.remove(2, Stage.AWAY, 5)
+    assert not ledger.is_quorum(bits_of([0]))  # robots 1 and 2 may not know of it, and be a quorum
+    ledger.admit(bits_of([0, 1]))
+    assert ledger.is_quorum(bits_of([0]))
+
+
+def test_a_ledger_that_learns_of_a_departure_also_learns_of_the_return_before_it():
+    behind, ahead = [ledger_of(Stage.MEMBER, Stage.MEMBER, Stage.LEFT) for _ in range(2)]
+    ahead.announce(2, 5)
+    ahead.admit(bits_of([0, 1, 2]))
+    ahead.change(1, Stage.LEFT, 9)
+    behind.merge(ahead.seats)
+    assert behind.seats == ahead.seats

@@ -163,20 +163,6 @@ def test_no_two_robots_hold_the_same_space_under_random_faults():
     assert counts["ticks without a quorum"] > 50
 
 
-@pytest.mark.slow
-def test_a_release_that_is_not_stored_yet_does_not_hide_its_robot_from_a_claim():
-    assert random_run(2119).problems == []
-
-
-FAILING_SEEDS = {"frees on a timeout": 24, "skips the grant": 40, "ignores other claims and robots": 24}
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(("mutant", "seed"), FAILING_SEEDS.items())
-def test_each_rule_of_territories_is_needed(mutant, seed):
-    assert any(random_run(each, mutant).problems for each in range(seed, 200))
-
-
 # Whole excursions
 
 

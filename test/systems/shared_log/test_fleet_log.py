@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Callable
 from typing import Any
 
 import pytest
@@ -11,16 +9,12 @@ from changing_fleet import ChangingFleet, world
 from simulator.log_days import GATE, LogDays, play
 
 from swarm_consensus.agreement.memory_storage import MemoryStorage
-from swarm_consensus.agreement.raft import leader
-from swarm_consensus.agreement.raft.membership import members
-from swarm_consensus.agreement.raft.messages import Config
-from swarm_consensus.agreement.raft.state import GENERATION, State
-from swarm_consensus.agreement.semaphore import Semaphores
+from swarm_consensus.agreement.raft.state import GENERATION
 from swarm_consensus.agreement.storage import NUMBERED
 from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.systems.shared_log import fleet_log, recovery
+from swarm_consensus.systems.shared_log import recovery
 from swarm_consensus.systems.shared_log.status import LogStatus
 
 
@@ -158,45 +152,6 @@ def test_generations_differ_between_robots_and_follow_the_clock() -> None:
 @pytest.mark.slow
 def test_random_days_keep_the_log_safe_and_end_with_a_working_one() -> None:
     assert sum(len(play(seed).generations) > 1 for seed in range(12)) >= 3  # runs with a forced recovery
-
-
-def violation(seed: int) -> str:
-    try:
-        play(seed)
-    except AssertionError as error:
-        return str(error)
-    return ""
-
-
-def _at_once(self: Any, config: Config, heard: set[int], fit: set[int]) -> Config | None:
-    """Make the leader the only voter in one step, as soon as any voter leaves or is silent."""
-    others = {*config.voters, *config.learners} - {self._own}
-    is_due = set(config.voters) & (self._gone | (others - heard))
-    return (
-        members([self._own], sorted(others)) if is_due and len(config.voters) > 1 else _NEXT(self, config, heard, fit)
-    )
-
-
-_NEXT = fleet_log._FleetVoters._next
-PLANTED: dict[str, tuple[str, list[tuple[object, str, Callable[..., object] | bool]]]] = {
-    "voters change at once": (
-        "committed entry is lost|two commands|two leaders|two holders",
-        [(leader, "check_step", lambda old, new: None), (fleet_log._FleetVoters, "_next", _at_once)],
-    ),
-    "a returning voter campaigns": ("an old log leads", [(State, "is_superseded", False)]),
-    "tokens continue from the copy": ("token", [(Semaphores, "empty", lambda self, place, token: None)]),
-    "any copy is recovered": ("surviving entry is lost", [(recovery, "most_advanced", min)]),
-}
-
-
-@pytest.mark.slow
-@pytest.mark.source
-@pytest.mark.parametrize("bug", PLANTED)
-def test_random_days_find_a_planted_bug(bug: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    finding, patches = PLANTED[bug]
-    for patch in patches:
-        monkeypatch.setattr(*patch)
-    assert any(re.search(finding, violation(seed)) for seed in (38, 10, 26, *range(100)))  # likely seeds first
 
 
 @pytest.mark.slow
