@@ -1,0 +1,83 @@
+# Bug fixes, reverted.
+an unstored release hides its territory:
+  file: safety/territories.py
+  old: (*self.table.entries.values(), *self.table.latest.values())
+  new: self.table.latest.values()
+  origin: reverts 268a0c87
+  guarantee: S14
+a territory dates from its claim:
+  file: safety/territories.py
+  old: stage=ClaimStage.HELD, tick=self._tick,
+  new: stage=ClaimStage.HELD,
+  origin: reverts eb13eed7
+a patrol does not plan around one lost robot:
+  file: robot/planning/navigation.py
+  old: tolerated = 0 if len(self._settings[0].points) else 1
+  new: tolerated = 1
+  origin: reverts ebe16f2a
+an idle robot keeps pushing towards its start:
+  file: systems/tasks/worker.py
+  old: self._parking is None or self._parking.blocked else
+  new: self._parking is None else
+  origin: reverts 41e2d9e0
+two poses of one tick discredit the twist:
+  file: robot/tracking/tracking.py
+  old: ' or 0 < pose.odometry.tick == last.odometry.tick'
+  new: ''
+  origin: reverts 8a484e11
+a learner repeats a lost acknowledgement late:
+  file: agreement/raft/follower.py
+  old: agreed != self._index_answered
+  new: agreed > self._index_answered
+  origin: reverts 68c57a57
+a returned fix is trusted at once:
+  file: vehicles/mavlink/place.py
+  old: (telemetry.has_fix and self._had_fix)
+  new: telemetry.has_fix
+  origin: reverts 7c6069b8
+a drone in failsafe hovers for ever:
+  file: robot/sortie/control.py
+  old: must_land = must_land or self._failsafe > _FAILSAFE_S * self._rate
+  new: pass
+  origin: reverts dfb32c5e
+an echo has four reports at most:
+  file: safety/lease.py
+  old: len(reports) < most and
+  new: len(reports) < 4 and
+  origin: reverts e9126b7a
+a rover that starts alone reverses:
+  file: robot/tracking/tracking.py
+  old: ' and not self._has_set_out:'
+  new: ' and False:'
+  origin: reverts 32404268
+the filter has no speed limit:
+  file: safety/constraints.py
+  old: 'if size > self._speed + _VIOLATED:'
+  new: 'if False:'
+  origin: reverts ef4c4f46
+  guarantee: shield
+a parcel that many have relayed does not yield:
+  file: network/mesh.py
+  old: len(track.heard_from) >= WITNESSES
+  new: 'False'
+  origin: reverts 030277fe
+a robot that is behind keeps asking for reads:
+  file: systems/shared_log/log_node.py
+  old: len(replica.node.state.reads) >= UNSERVED
+  new: 'False'
+  origin: reverts 45d89739
+snapshot chunks are repeated under congestion:
+  file: agreement/raft/replication.py
+  old: size=0)
+  new: size=state.settings.message_bytes)
+  origin: reverts 8b66fa1a
+another log is reported at once:
+  file: agreement/raft/named_node.py
+  old: ' or state.now - self._foreign_since < RECENT * self._timeout'
+  new: ''
+  origin: reverts f0081f33
+a slow snapshot causes an election:
+  file: agreement/participant.py
+  old: self._elapsed = min(self._elapsed, self._settings.heartbeat_ticks)
+  new: pass
+  origin: reverts bc4a706a

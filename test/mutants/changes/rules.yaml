@@ -1,0 +1,289 @@
+# Faults that each remove one rule on which a stated guarantee rests.
+the shield ignores a stop:
+  file: safety/shield.py
+  old: ' and (stop is None or stop.regains)'
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: shield
+the shield ignores an announced stop:
+  file: safety/shield.py
+  old: ' and not self.stays and'
+  new: ' and'
+  origin: docs/specification/guarantees.md
+  guarantee: shield
+the shield ignores stale neighbours:
+  file: safety/shield.py
+  old: robot = peers.links.stale(peers.places, tick)
+  new: robot = None
+  origin: docs/specification/guarantees.md
+  guarantee: shield
+a robot moves before it is admitted:
+  file: safety/shield.py
+  old: is_free = self.admitted and is_heard
+  new: is_free = is_heard
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+unacknowledged travel is not limited:
+  file: safety/shield.py
+  old: ', self.travel_limit())'
+  new: ', math.inf)'
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+a drone without a radio travels any distance:
+  file: safety/shield.py
+  old: share = min(share, self._spare / (across * (self._period + silence)))
+  new: pass
+  origin: docs/specification/guarantees.md
+  guarantee: S10
+a drone leaves its column unheard:
+  file: safety/shield.py
+  old: ' and self.in_column is None)'
+  new: )
+  origin: docs/specification/guarantees.md
+  guarantee: S10
+both robots of a pair win the tie:
+  file: safety/shield.py
+  old: first, second = (is_down, landed) if other else (landed, is_down)
+  new: first, second = bool(other), False
+  origin: docs/specification/guarantees.md
+  guarantee: partitions
+links constrain nothing:
+  file: safety/filter.py
+  old: if holds[robot] and max_lengths
+  new: if False and max_lengths
+  origin: docs/specification/guarantees.md
+  guarantee: S1
+walls constrain nothing:
+  file: safety/filter.py
+  old: self._space.keep_clear(into, own, self.clearance, self.horizon, self._gain)
+  new: pass
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+the altitude band has no ceiling:
+  file: safety/filter.py
+  old: 'if into.flies and high < self.horizon:'
+  new: 'if False:'
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+a position error is ignored:
+  file: safety/peer_table.py
+  old: horizontal, vertical = config.roster[robot].localisation
+  new: horizontal, vertical = 0.0, 0.0
+  origin: docs/specification/guarantees.md
+  guarantee: position errors
+uncertainty does not grow with age:
+  file: safety/known_places.py
+  old: 1 + max(tick - ticks[robot], 0)
+  new: '1'
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+uncertainty omits the command timeout:
+  file: safety/known_places.py
+  old: min(age + silent, travel_ticks[robot])
+  new: min(age, travel_ticks[robot])
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+a robot starts without a confirmed view:
+  file: robot/admission/roll_call.py
+  old: return not self._lacking & ~dead and is_majority(self._shared, everybody & ~self._shared, everybody)
+  new: return True
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+a silent robot counts as stationary at once:
+  file: safety/lease.py
+  old: return self._is_quorum(self.witnesses(robot, tick - self._length + 2))
+  new: return True
+  origin: docs/specification/guarantees.md
+  guarantee: motion lease
+a robot does not wait after its lease has lapsed:
+  file: safety/liveness.py
+  old: |
+    self._still_until = tick + self._lost_after
+  new: |
+    self._still_until = tick + 1
+  origin: docs/specification/guarantees.md
+  guarantee: motion lease
+a different world file is accepted:
+  file: robot/radio/world_check.py
+  old: |-
+    if report is not None and report.digest != self._digest:
+                self._differences
+  new: |-
+    if False:
+                self._differences
+  origin: docs/specification/guarantees.md
+  guarantee: world files
+thin obstacles between beams are ignored:
+  file: safety/sensing/view.py
+  old: min(nearest, width / slit)
+  new: nearest
+  origin: docs/specification/guarantees.md
+  guarantee: S11
+people do not walk:
+  file: safety/sensing/people.py
+  old: 'self._walk: float = people.walking_speed'
+  new: 'self._walk: float = 0.0'
+  origin: docs/specification/guarantees.md
+  guarantee: S12
+the view of a teammate is not shrunk:
+  file: safety/sensing/shared_views.py
+  old: buffer(-self._margin(mine, each),
+  new: buffer(0.0,
+  origin: docs/specification/guarantees.md
+  guarantee: S12
+a border constrains nothing:
+  file: safety/territories.py
+  old: border.keep(into, peers.here, segment, clearance, horizon, gain)
+  new: pass
+  origin: docs/specification/guarantees.md
+  guarantee: S14
+a territory grows by narrowing:
+  file: safety/territories.py
+  old: ' and own.shape.covers(entry.shape)'
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: S14
+a holder moves before its release is known:
+  file: safety/territories.py
+  old: 'if peers.is_confined and not (self.holds and self._own in self.borders):'
+  new: 'if False:'
+  origin: docs/specification/guarantees.md
+  guarantee: S14
+frames with unknown territories are used:
+  file: safety/territory_table.py
+  old: return not digest or digest in self._past
+  new: return True
+  origin: docs/specification/guarantees.md
+  guarantee: S14
+a return place constrains nothing:
+  file: safety/territories.py
+  old: 'for entry in () if self.holds else self.keeps:'
+  new: 'for entry in ():'
+  origin: docs/specification/guarantees.md
+  guarantee: reconnection
+a dock has one permit too many:
+  file: agreement/semaphore.py
+  old: Place(permits[name])
+  new: Place(permits[name] + 1)
+  origin: docs/specification/guarantees.md
+  guarantee: S4
+a stale fencing token is admitted:
+  file: agreement/lease.py
+  old: 'if token < max(self.highest, 1):'
+  new: 'if token < 1:'
+  origin: docs/specification/guarantees.md
+  guarantee: S4
+a lease ignores clock drift:
+  file: agreement/lease.py
+  old: ' * (1 - self.clock_drift) / (1 + self.clock_drift)'
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: S4
+a job takes effect twice:
+  file: agreement/trigger.py
+  old: 'if attempt.number <= self.done.get(job, 0):'
+  new: 'if attempt.number < self.done.get(job, 0):'
+  origin: docs/specification/guarantees.md
+  guarantee: S5
+a forged frame is accepted:
+  file: network/seal.py
+  old: 'if not self._check(known, data[:cut], data[cut:]):'
+  new: 'if False:'
+  origin: docs/specification/guarantees.md
+  guarantee: S7
+a frame can be replayed:
+  file: network/replay.py
+  old: return mark > self._last
+  new: return mark >= self._last
+  origin: docs/specification/guarantees.md
+  guarantee: S7
+a forged manifest is accepted:
+  file: network/manifest.py
+  old: 'if not key.verify(PURPOSE, _signed(manifest), manifest.signature):'
+  new: 'if False:'
+  origin: docs/specification/guarantees.md
+  guarantee: S7
+a forged journal head is accepted:
+  file: systems/operators/audit_log.py
+  old: 'elif not key.verify(PURPOSE, _covered(swarm, signed.head, signed.names), signed.signature):'
+  new: 'elif False:'
+  origin: docs/specification/guarantees.md
+  guarantee: S7
+one liar too few is trimmed:
+  file: consensus/resilient.py
+  old: _limits(ranked.shape[-2], liars)
+  new: _limits(ranked.shape[-2], max(liars - 1, 0))
+  origin: docs/specification/guarantees.md
+  guarantee: S8
+an order from before the landing arms a drone:
+  file: robot/sortie/life_cycle.py
+  old: self._spent, self._flown = tick, True
+  new: self._flown = True
+  origin: docs/specification/guarantees.md
+  guarantee: S10
+lent power is still used:
+  file: optimization/loans.py
+  old: left = self._held(times) - self._lent.at(times - GUARD).sum(axis=1)
+  new: left = self._held(times)
+  origin: docs/specification/guarantees.md
+  guarantee: charger's limit
+robots that meet head on do not step aside:
+  file: motion/deadlock/right_hand_rule.py
+  old: 'if blocked and aside:'
+  new: 'if False:'
+  origin: docs/specification/guarantees.md
+  guarantee: L1
+a command passes without a check of its arc:
+  file: robot/tracking/pass_through.py
+  old: 'if allowed.rows:'
+  new: 'if False:'
+  origin: docs/specification/guarantees.md
+  guarantee: commands that pass through
+entries of another log are accepted:
+  file: agreement/raft/named_node.py
+  old: 'if theirs not in (UNCHECKED, state.identity, self._aliases.get(message.sender)):'
+  new: 'if False:'
+  origin: docs/specification/agreement.md
+  guarantee: logs never mix
+checksums ignore the data:
+  file: agreement/storage.py
+  old: return blake2b(b"".join(parts), digest_size=16).digest()
+  new: return bytes(16)
+  origin: docs/specification/agreement.md
+  guarantee: damaged files
+elections never time out apart:
+  file: agreement/raft/election.py
+  old: int(self._rng.integers(least, 2 * least))
+  new: least
+  origin: docs/specification/agreement.md
+  guarantee: a leader emerges
+a loaded task is given to another robot:
+  file: systems/tasks/board.py
+  old: 'if part.is_loaded or (part.due and entry.task.area is None):'
+  new: 'if part.due and entry.task.area is None:'
+  origin: docs/specification/tasks.md
+  guarantee: no load is taken twice
+a load is taken before the log knows:
+  file: systems/tasks/execution.py
+  old: return part.is_loaded and (self._stop.action
+  new: return (self._stop.action
+  origin: docs/specification/tasks.md
+  guarantee: no load is taken twice
+a blocked robot gives its load back:
+  file: systems/tasks/worker.py
+  old: return "stranded" if is_loaded else "blocked"
+  new: return "blocked"
+  origin: docs/specification/tasks.md
+  guarantee: no load is taken twice
+a task update needs no token:
+  file: systems/tasks/board.py
+  old: 'update.token == part.token and '
+  new: ''
+  origin: docs/specification/tasks.md
+  guarantee: actions run once
+the work of a round can be taken:
+  file: systems/tasks/board.py
+  old: 'part is None or part.due:'
+  new: 'part is None:'
+  origin: docs/specification/tasks.md
+  guarantee: rounds keep their work

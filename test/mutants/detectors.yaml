@@ -1,0 +1,175 @@
+# The test that detected each mutant. These tests stay in CI. Written by the benchmark source_mutants.
+a barrier closes without a majority: test/systems/squads/test_parts.py::test_a_barrier_takes_more_than_half_of_the_squads
+a blocked robot gives its load back: test/systems/tasks/test_task_actions.py::test_a_robot_that_is_blocked_with_a_load_keeps_its_task
+a border constrains nothing: test/safety/test_territory_rules.py::test_a_holder_moves_without_a_radio_up_to_its_border
+a broadcast delivers on echoes: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
+a broadcast echoes every value: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
+a broadcast needs only a majority: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
+a claim holds without a grant: test/safety/test_territory_rules.py::test_a_claim_is_held_only_once_it_is_granted_and_dates_from_then
+a claim ignores other claims: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
+a claim ignores robots inside it: test/safety/test_territory_rules.py::test_a_claim_that_contains_another_robot_is_not_held
+a command passes without a check of its arc: test/robot/test_pass_through.py::test_arc_into_a_wall_is_slowed_although_the_heading_is_parallel_to_it
+a decision needs only a majority: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[small_quorum]
+a different world file is accepted: test/robot/test_world_check.py::test_both_sides_stay_and_name_the_robot_and_the_setting_until_the_file_is_corrected[open-file]
+a dock accepts an old release: test/agreement/test_claim.py::test_delayed_release_from_before_a_crash_is_ignored
+a dock does not compare versions: test/agreement/test_claim.py::test_delayed_renewal_does_not_reacquire_a_released_slot
+a dock forgets its claims: test/systems/charging/test_claims.py::test_dock_stores_a_grant_before_it_replies
+a dock has one permit too many: test/agreement/test_semaphore.py::test_first_come_first_served
+a dock holder ignores its clock: test/agreement/test_lease.py::test_lease_runs_from_the_proposal_of_its_renewal
+a dock holder resumes after a crash: test/agreement/test_docks.py::test_a_permit_that_was_released_before_a_crash_is_not_used_from_an_old_copy_of_the_log
+a dock is given away before its title ends: test/systems/squads/test_parts.py::test_absent_squad_keeps_ownership_for_one_term
+a drone arms at its boot: test/robot/test_arm_orders.py::test_a_drone_without_a_position_stays_disarmed
+a drone leaves its column unheard: test/safety/test_shield_rules.py::test_a_drone_leaves_its_column_only_after_a_quorum_has_heard_a_later_state
+a drone that is cut off does not descend: test/safety/test_shield_rules.py::test_a_drone_that_must_land_without_a_radio_descends_and_stays_in_the_region_that_the_others_assume
+a drone without a radio travels any distance: test/safety/test_shield_rules.py::test_a_drone_that_must_land_without_a_radio_descends_and_stays_in_the_region_that_the_others_assume
+a fleet restarts without a joiner: test/robot/test_membership_ledger.py::test_a_fleet_without_members_restarts_only_with_a_majority_and_all_joiners
+a fleet restarts without a majority: test/robot/test_membership_ledger.py::test_a_fleet_without_members_restarts_only_with_a_majority_and_all_joiners
+a forged frame is accepted: test/network/test_seal.py::test_no_bit_may_change_and_no_byte_may_be_missing[identity]
+a forged journal head is accepted: test/systems/operators/test_run_journal.py::test_what_a_robot_wrote_is_sound_and_goes_on_after_a_restart
+a forged manifest is accepted: test/network/test_gossip.py::test_an_invalid_manifest_is_rejected_with_a_reason[change1-the signature does not fit]
+a former task holder keeps its execution: test/systems/tasks/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
+a frame can be replayed: test/network/test_seal.py::test_what_was_sealed_comes_out_once[identity]
+a global change applies where it is asked for: test/systems/squads/test_ownership.py::test_a_global_change_applies_only_once_a_barrier_has_ordered_it
+a holder moves before its release is known: test/safety/test_territory_rules.py::test_a_former_holder_moves_only_once_its_release_is_known
+a job takes effect twice: test/agreement/test_trigger.py::test_executor_rejects_stale_tokens_and_done_occurrences
+a late advertisement replaces a newer one: test/safety/test_shield_rules.py::test_a_link_is_released_only_on_the_report_of_this_epoch[False]
+a lease ignores clock drift: test/agreement/test_lease.py::test_inconsistent_lease_settings_are_rejected
+a link among unmapped walls ignores the tail: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
+a link among unmapped walls trusts old data: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
+a link crosses one wall at most: test/safety/test_shield_rules.py::test_a_link_through_walls_stays_within_the_range_through_them[2-3.414]
+a link ignores the tails: test/safety/test_segment_distances.py::test_links_are_kept
+a link through walls has any length: test/safety/test_shield_rules.py::test_a_link_through_walls_stays_within_the_range_through_them[1-5.843]
+a link trusts old data: test/safety/test_shield_rules.py::test_old_data_ends_the_freedom_to_approach_a_robot_and_to_leave_it[1.5-False]
+a load is taken before the log knows: test/systems/tasks/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
+a loaded task is given to another robot: test/systems/tasks/test_task_board.py::test_load_is_stranded_with_its_place_and_goes_on_when_the_robot_returns
+a member commits without a prepare quorum: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[certificate_first]
+a member votes for every proposal: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[one_vote]
+a minority is a quorum: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
+a parcel that many have relayed does not yield: test/network/test_mesh.py::test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped[8-new]
+a position error is ignored: test/safety/test_shield_rules.py::test_a_position_error_widens_the_separation
+a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
+a proposed value is not validated: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[forges+forges]
+a removal counts at once: test/robot/test_membership_ledger.py::test_a_removed_member_counts_until_a_quorum_has_acknowledged_the_removal
+a repeated command runs again: test/agreement/test_sessions.py::test_a_command_that_comes_again_is_answered_but_not_done_again
+a return place constrains nothing: test/safety/test_territory_rules.py::test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns
+a returned fix is trusted at once: test/vehicles/test_error_bound.py::test_report_between_a_returned_fix_and_the_next_tick_keeps_the_drone_stopped
+a returning voter campaigns: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
+a robot admits itself: test/robot/test_membership_ledger.py::test_a_robot_that_returns_is_a_member_only_once_it_is_admitted
+a robot does not wait after its lease has lapsed: test/safety/test_shield_rules.py::test_a_robot_whose_lease_has_lapsed_waits_until_the_reports_of_its_silence_have_expired
+a robot forgets that it left: test/robot/test_membership.py::test_a_robot_that_has_left_restarts_as_a_joiner
+a robot moves before it is admitted: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason1]
+a robot moves on a link without an echo: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[1-6]
+a robot moves without a lease: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
+a robot starts without a confirmed view: test/robot/test_roll_call.py::test_robots_that_leave_their_start_all_know_each_other
+a robot that is behind keeps asking for reads: test/systems/shared_log/test_reads_while_behind.py::test_reads_that_cannot_be_served_are_asked_for_rarely[500-6]
+a rover that starts alone reverses: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
+a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
+a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
+a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
+a task holder acts without a lease: test/systems/tasks/test_task_actions.py::test_the_lease_of_a_task_ends_by_the_holders_own_clock
+a task update needs no token: test/systems/tasks/test_task_board.py::test_former_holder_cannot_finish_a_task_even_if_it_holds_it_again
+a territory dates from its claim: test/safety/test_territory_rules.py::test_a_claim_is_held_only_once_it_is_granted_and_dates_from_then
+a territory grows by narrowing: test/safety/test_territory_rules.py::test_a_territory_can_only_be_narrowed[2.5-False]
+a tie is a quorum: test/robot/test_membership_ledger.py::test_only_the_half_with_the_first_robot_is_a_quorum
+a timeout frees a territory: test/safety/test_territory_rules.py::test_the_border_of_a_silent_holder_stays_a_wall
+a title to a dock has no end: test/systems/squads/test_ownership.py::test_a_permit_ends_with_the_ownership_of_its_dock_although_it_is_renewed
+a view change omits its certificate: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
+advertisements of any epoch count: test/safety/test_topology_control.py::test_link_graph_stays_connected_while_links_change[1]
+an invalid beam counts as free: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
+an old scan stays current: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[5.0-60-False]
+an order from before the landing arms a drone: test/robot/test_arm_orders.py::test_an_order_counts_only_if_it_is_newer_than_the_last_landing
+an order to arm lasts for two minutes: test/robot/test_arm_orders.py::test_an_order_is_valid_for_ten_seconds
+an unstored release hides its territory: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
+any chunk of a bundle is accepted: test/network/test_gossip.py::test_a_wrong_length_index_or_proof_is_reported_as_forgery[change2]
+any copy is recovered: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
+any link with a witness is released: test/safety/test_topology_control.py::test_ends_that_disagree_about_walls_stay_connected_only_if_they_advertise_their_marks[True]
+both robots of a pair win the tie: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
+checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_is_named_and_refused[UPDATE log SET data = x'93010161' WHERE place = 2-entry 2]
+each vote counts twice: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
+elections never time out apart: test/agreement/test_raft_rules.py::test_no_campaign_before_the_election_timeout
+entries of another log are accepted: test/agreement/test_log_identity.py::test_a_lone_old_log_is_set_aside_whole_and_its_member_joins
+every link through walls counts as short: test/safety/test_shield_rules.py::test_a_link_that_is_too_long_to_pass_a_wall_keeps_its_line_of_sight
+frames with unknown territories are used: test/safety/test_territories.py::test_an_invalid_territory_is_not_stored_and_its_senders_frames_do_not_count[invalid0]
+freshness counts from the last request: test/systems/operators/test_authority.py::test_correct_gate_passes_the_scripted_scenario
+joiners vote: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it
+lent power is still used: test/optimization/test_lent_power.py::test_lent_power_is_used_again_only_after_the_promise_has_ended
+line of sight ignores the tails: test/safety/test_shield_rules.py::test_a_robot_does_not_move_towards_a_wall_that_a_possible_link_touches[0.0-1.25-False]
+line of sight trusts old data: test/safety/test_shield_rules.py::test_a_robot_does_not_move_towards_a_wall_that_a_possible_link_touches[2.0-0.0-False]
+links constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_at_the_end_of_its_link
+missing joiners are ignored: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it
+one clock sets the time of the log: test/agreement/test_clocks.py::test_time_reports_are_not_journalled_and_change_nothing_else
+one liar too few is trimmed: test/consensus/test_resilient.py::test_extremes_are_discarded_on_each_side_of_the_own_value
+only departures are merged: test/robot/test_membership_ledger.py::test_a_ledger_that_learns_of_a_departure_also_learns_of_the_return_before_it
+own links near walls rank higher: test/safety/test_topology_control.py::test_link_graph_stays_connected_with_walls_and_relaying[0]
+people do not walk: test/safety/test_shield_rules.py::test_the_speed_among_people_lets_the_robot_slow_down_before_one_arrives[0.2]
+raft acknowledges before it stores: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[forgotten_entry]
+raft acknowledges before the entries are durable: test/agreement/test_write_behind.py::test_a_vote_and_an_acknowledgement_leave_only_once_they_are_durable
+raft appends without comparing the previous term: test/agreement/test_raft_rules.py::test_append_with_a_missing_previous_entry_is_rejected[previous1]
+raft changes members before its term has a commit: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[change_in_new_term]
+raft commits an older term by counting: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[figure_8]
+raft commits more than was compared: test/agreement/test_raft_rules.py::test_nothing_is_committed_beyond_what_the_message_covers
+raft counts a vote as often as it arrives: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[vote_twice]
+raft counts a vote from another disk: test/agreement/test_raft_rules.py::test_a_candidate_counts_only_votes_from_registered_disks[99-False]
+raft counts a vote of an older term: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[old_vote]
+raft counts an answer of an older term: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[old_answer]
+raft counts learners: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[learners_answer]
+raft cuts the log without a conflict: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[old_append]
+raft forgets its vote in a crash: test/agreement/test_raft_rules.py::test_a_vote_in_a_term_that_is_stored_already_is_persisted_too
+raft founds a log with a majority: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[lost_disk_and_a_late_one]
+raft keeps a configuration that was cut off: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[cut_configuration]
+raft lease counts from the answer: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[late_answer]
+raft lease is broken by a candidate of the same term: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[candidate_of_same_term]
+raft lease is broken by any candidate: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[candidate_in_lease]
+raft lease is forgotten in a crash: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[candidate_after_restart]
+raft lease outlasts the election timeout: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[deposed_reader]
+raft lease outlives a transfer: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[late_transfer]
+raft overlaps membership changes: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[two_changes]
+raft puts the newest configuration into a snapshot: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[snapshot_configuration]
+raft reads before its term has a commit: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[reader_without_commit]
+raft reads without asking anybody: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[deposed_reader]
+raft votes before the vote is durable: test/agreement/test_write_behind.py::test_a_vote_and_an_acknowledgement_leave_only_once_they_are_durable
+raft votes for any log: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[forgotten_entry]
+raft votes twice in a term: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[figure_8]
+raft votes without its disk: test/agreement/test_raft_rules.py::test_a_voter_votes_only_with_its_registered_disk[99-False]
+ready votes do not spread: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
+robots that meet head on do not step aside: test/motion/deadlock/test_right_hand_rule.py::test_blocked_robot_turns_right_and_returns_when_free[0]
+roles are fresh without a read: test/systems/operators/test_authority.py::test_a_robot_that_has_just_started_denies_and_says_why
+roles never become stale: test/systems/operators/test_authority.py::test_a_view_is_fresh_from_the_question_on_for_so_many_ticks
+roles stay fresh twice as long: test/systems/operators/test_authority.py::test_a_view_is_fresh_from_the_question_on_for_so_many_ticks
+scans constrain nothing: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
+separation trusts old data: test/safety/test_shield_rules.py::test_old_data_ends_the_freedom_to_approach_a_robot_and_to_leave_it[1.5-False]
+sessions are left out of snapshots: test/agreement/test_sessions.py::test_a_snapshot_remembers_what_was_done
+shared views hide the shadows: test/robot/test_shared_views.py::test_an_old_view_frees_nothing
+snapshot chunks are repeated under congestion: test/agreement/test_raft_rules.py::test_congestion_holds_snapshot_chunks_back_until_it_clears
+the altitude band has no ceiling: test/safety/test_shield_rules.py::test_a_drone_stays_in_its_altitude_band[1.0-3.0]
+the driver ignores switches: test/vehicles/test_cancelled_orders.py::test_safety_switch_counts_although_the_autopilot_would_arm[SimulatedArduPilot]
+the driver retries after a refusal: test/vehicles/test_cancelled_orders.py::test_repair_does_not_start_the_motors[before the order-refuse-refused-SimulatedArduPilot]
+the ends of a link have more room: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
+the fallback of separation ignores the other tail: test/safety/test_shield_rules.py::test_a_robot_that_is_too_near_a_segment_approaches_neither_of_its_ends
+the filter has no speed limit: test/safety/test_constraints.py::test_the_result_is_within_the_speed_limit_however_fast_the_request
+the lease of a task never expires: test/systems/tasks/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task0-stranded]
+the ledger is not stored: test/robot/test_membership.py::test_a_robot_that_cannot_store_the_ledger_acknowledges_nothing
+the oldest certificate counts: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[newest_binds]
+the region of a lost robot ignores its lease: test/safety/test_shield_rules.py::test_the_region_of_a_lost_robot_is_smaller_only_if_its_last_links_are_known[False]
+the region of a lost robot rests on dropped links: test/safety/test_shield_rules.py::test_the_region_of_a_lost_robot_is_smaller_only_if_its_last_links_are_known[False]
+the robot keeps a cancelled order: test/robot/test_arm_orders.py::test_a_failed_check_cancels_an_earlier_order_but_no_later_one
+the shield ignores a stop: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason3]
+the shield ignores an announced stop: test/safety/test_shield.py::test_an_announced_stop_is_kept_and_cannot_be_shortened
+the shield ignores stale neighbours: test/safety/test_shield.py::test_stale_data_stops_the_setpoint_although_the_caller_names_no_stop
+the tokens of a new owner begin anew: test/systems/squads/test_parts.py::test_acquired_dock_starts_empty_with_higher_tokens_and_a_job_resumes
+the view of a teammate is not shrunk: test/robot/test_shared_views.py::test_an_old_view_frees_nothing
+the wall margin shrinks at once: test/safety/test_wall_margin.py::test_a_measured_error_widens_the_margin_until_it_has_decayed
+the work of a round can be taken: test/systems/tasks/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task1-waiting]
+thin obstacles between beams are ignored: test/safety/test_shield_rules.py::test_a_scan_frees_no_space_in_which_the_thinnest_obstacle_fits_between_two_beams
+tokens continue from the recovered copy: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
+two poses of one tick discredit the twist: test/robot/test_twist_check.py::test_two_poses_with_the_stamp_of_one_tick_do_not_discredit_the_twist
+unacknowledged travel is not limited: test/safety/test_shield_rules.py::test_a_robot_that_is_not_heard_travels_less_than_its_distance_from_a_neighbour
+uncertainty does not grow with age: test/safety/test_shield_rules.py::test_uncertainty_covers_the_age_of_a_state_and_the_own_command_timeout[rover]
+uncertainty omits the command timeout: test/safety/test_shield_rules.py::test_uncertainty_covers_the_age_of_a_state_and_the_own_command_timeout[jackal]
+unheard robots are ignored: test/robot/test_membership.py::test_others_wait_for_a_robot_that_nobody_has_heard_until_it_is_declared_away
+unmapped walls have no certificate: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
+unmapped walls have no fallback: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
+voters change at once: test/agreement/test_settings.py::test_changing_two_voters_or_removing_the_last_is_rejected
+votes are not verified: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[silent+forges]
+wall cells are points: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
+walls constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_before_a_mapped_wall
