@@ -62,13 +62,13 @@ def test_a_follower_goes_on_through_a_door_that_may_touch_its_link_on_both_sides
     assert abs(moved(LINK, jambs, 1j)) < 0.01 * LINK.step
 
 
-def approaches(rule: Rule, trials: int) -> int:
-    """Count the moves that bring a link nearer to a point of a wall that it touches.
+def approaches(rule: Rule) -> bool:
+    """Return whether any of 2,000 moves brings a link nearer to a point of a wall that it touches.
 
     The link leads to any possible position of the other robot, and the wall touches it at any time of the move.
     """
-    rng, count = np.random.default_rng(1), 0
-    for _ in range(trials):
+    rng = np.random.default_rng(1)
+    for _ in range(2000):
         other = cmath.rect(rng.choice([0.8, 1.5, 6.0]) * rng.uniform(0.9, 1.1), rng.uniform(0.0, math.tau))
         tail = other + within(rng, rng.choice([0.0, 0.4]))
         link = replace(LINK, other=other, tail=tail, rho=rng.choice([0.03, 0.1, 0.4]), step=rng.choice([0.03, 0.3]))
@@ -88,18 +88,18 @@ def approaches(rule: Rule, trials: int) -> int:
         gaps = distance(wall, path, end)
         is_apart = np.abs(path - wall) >= ROOM - 1e-9  # the constraints from scans see to that
         touches = is_apart[1:] & is_apart[:-1] & (gaps[:-1] > MARGIN - 1e-9)
-        count += bool((touches & (gaps[1:] < MARGIN - 1e-6)).any())
-    return count
+        if (touches & (gaps[1:] < MARGIN - 1e-6)).any():
+            return True
+    return False
 
 
 @pytest.mark.slow
 def test_no_move_brings_a_possible_link_within_its_margin_of_a_wall() -> None:
-    assert approaches(rows_of, 2000) == 0
+    assert not approaches(rows_of)
 
 
 MUTANTS: dict[str, Rule] = {
     "no fallback": lambda link, cells: [row for row in rows_of(link, cells) if row[1] > 0.0],
-    "no certificate": lambda link, cells: [row for row in rows_of(link, cells) if row[1] == 0.0],
     "fresh data": lambda link, cells: rows_of(replace(link, rho=1e-6), cells),
     "no tail": lambda link, cells: rows_of(replace(link, tail=link.other), cells),
     "cells are points": lambda link, cells: rows_of(replace(link, radius=0.0), cells),
@@ -110,7 +110,16 @@ MUTANTS: dict[str, Rule] = {
 @pytest.mark.slow
 @pytest.mark.parametrize("mutant", MUTANTS)
 def test_a_weaker_rule_lets_a_link_into_a_wall(mutant: str) -> None:
-    assert approaches(MUTANTS[mutant], 400) > 0
+    assert approaches(MUTANTS[mutant])  # about 2 % of the moves or more show it
+
+
+def test_without_the_certificate_one_long_step_takes_a_clear_link_into_a_wall() -> None:
+    def uncertified(link: SightLine, cells: Points) -> list[Row]:
+        return [row for row in rows_of(link, cells) if row[1] == 0.0]
+
+    link, wall = replace(LINK, step=0.3), 0.6 + 0.4j
+    assert distance(wall, moved(link, np.array([wall]), 1j), link.other) >= MARGIN + RADIUS
+    assert distance(wall, moved(link, np.array([wall]), 1j, uncertified), link.other) < MARGIN
 
 
 @pytest.mark.slow

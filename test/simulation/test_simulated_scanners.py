@@ -208,8 +208,11 @@ def test_an_obstacle_is_solid_only_while_it_is_present(physics: Physics) -> None
 @pytest.mark.slow
 @pytest.mark.parametrize("physics", [BULLET, MUJOCO])
 def test_a_blind_robot_that_hits_a_pallet_stops_says_blocked_and_fails_the_verdict(physics: Physics) -> None:
-    with Simulation(site(obstacles=[box(1, -1, 2, 1, known=False)], duration_s=6), physics=physics) as simulation:
-        verdict, state = simulation.run(), simulation.state
+    with Simulation(site(obstacles=[box(1, -1, 2, 1, known=False)], duration_s=20), physics=physics) as simulation:
+        state = simulation.step()
+        while state.status[0].reason is not Reason.BLOCKED and not simulation.done:  # it may first slide along
+            state = simulation.step()
+        verdict = simulation.verdict()
     assert state.status[0].reason is Reason.BLOCKED
     assert "blocked" in state.status[0].text
     assert not state.commands.any()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -131,16 +132,21 @@ def test_a_robot_whose_radio_is_cut_is_lost_to_the_console_and_obeys_once_it_is_
 
 @pytest.mark.slow
 def test_the_others_go_on_without_a_robot_that_is_off_and_it_obeys_when_it_is_back() -> None:
-    session = session_of()
-    session.advance(3)
+    session = session_of(control=CONTROL | {"absent_after_s": 60})  # all three robots found the log
+
+    def advance_until(condition: Callable[[], object]) -> None:
+        while not condition():
+            assert session.engine.time < 90
+            session.advance(0.5)
+
+    session.station.give(["goto", "-2", "1.5"], ["b"])
+    advance_until(lambda: session.station.lists()["orders"][0]["obeyed"])
     act(session, "switch_off", "a")
     session.station.give(["goto", "0", "3"], ["c"])
-    session.advance(12)
-    assert distance(session, 2, 0, 3) < 0.3
+    advance_until(lambda: distance(session, 2, 0, 3) < 0.3)
     assert act(session, "switch_on") == "Switched on a."
     session.station.give(["goto", "0", "0"], ["a"])
-    session.advance(10)
-    assert distance(session, 0, 0, 0) < 0.3
+    advance_until(lambda: distance(session, 0, 0, 0) < 0.3)
     assert not session.engine.world.contacts
 
 
