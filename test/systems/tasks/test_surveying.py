@@ -79,7 +79,10 @@ def test_robot_that_may_not_go_on_finishes_its_lane_and_waits(monkeypatch):
     )
     sim = simulation("copter", [[0, -3, 3]], {"polygon_m": box(0, 0, 22, 9), "swath_m": 5}, duration_s=30)
     assert sim.run().metrics["covered_share"] == pytest.approx(4.75 / 9, abs=0.03)
-    assert sim.state.positions[0, :2] == pytest.approx([22, 2.25], abs=0.7)
+    x, y, _ = sim.state.positions[0]
+    assert y == pytest.approx(2.25, abs=0.2)  # still on the first lane
+    # A lane is finished an eighth of the swath before its end. From 3 m/s, the drone then brakes at 2.9 m/s^2.
+    assert 22 - 5 / 8 < x < 22 + 3**2 / (2 * 2.9)
 
 
 def test_rovers_too_wide_to_pass_on_their_lanes_make_way_and_resume_where_they_left():
