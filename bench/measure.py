@@ -28,7 +28,8 @@ from tables import write_page
 import swarm_consensus
 
 ROOT = BENCH.parent
-CODE = ("--", ".", ":!bench/results", ":!docs", ":!*.md")  # the files that a measurement can depend on
+# The files that a measurement depends on: all but the documentation, and what benchmarks write.
+CODE = ("--", ".", ":!docs", ":!*.md", ":!bench/results", ":!test/mutants/detectors.yaml")
 DATA = "DATA/"
 
 

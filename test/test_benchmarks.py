@@ -121,11 +121,12 @@ def test_benchmarks_page_shows_the_stored_results_and_their_programs_exist() -> 
     assert done.returncode == 0, done.stderr
 
 
-def test_stored_commands_have_options_that_exist() -> None:
+def test_stored_commands_store_a_table_and_have_options_that_exist() -> None:
     assert RESULTS
     for path in RESULTS:
         program, _, arguments = json.loads(path.read_text(encoding="utf-8"))["command"].partition(" ")
         source = (ROOT / "bench" / program).read_text(encoding="utf-8")
+        assert re.search(r"\bstore\(", source), path.name
         assert all(option in source for option in re.findall(r"--[\w-]+", arguments)), path.name
 
 

@@ -14,7 +14,7 @@ import argparse
 import sys
 from collections import Counter
 
-import _support  # noqa: F401
+from _support import store
 from experiments.fleet_changes import (
     MUTANTS,
     random_run,
@@ -47,6 +47,8 @@ def main() -> int:
         print(f"seed {seed}: {result.contacts} contacts; two sides: {result.two_sides or 'no'}")
     print(f"{len(failed)} of {len(results)} runs failed; {sum(each.travelled for each in results):.0f} m travelled")
     print(", ".join(f"{what} {count}" for what, count in sum((each.done for each in results), Counter()).items()))
+    touched, split = sum(bool(each.contacts) for each in results), sum(bool(each.two_sides) for each in results)
+    store({"Runs": len(results), "Contact": touched, "Two sides move": split})
     tried = range(chosen.first, chosen.first + chosen.mutants)
     found = Parallel(chosen.jobs)(delayed(first_failure)(mutant, tried) for mutant in mutants)
     for mutant, failure in zip(mutants, found, strict=True):

@@ -11,7 +11,7 @@ from __future__ import annotations
 import argparse
 import sys
 
-import _support  # noqa: F401
+from _support import store
 from experiments.hostile_commands import (
     JUDGED,
     Hostile,
@@ -37,13 +37,16 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, default=1, help="number of processes (1)")
     chosen = parser.parse_args()
     table, failed = Table("filter", "runs", "failed", *JUDGED, "first seeds"), {}
+    rows = []
     for name, kind, runs in (("on", Hostile, chosen.runs), ("off", Unfiltered, min(chosen.runs, chosen.unfiltered))):
         seeds = range(chosen.first, chosen.first + runs)
         missed = Parallel(chosen.jobs)(delayed(_missed)(seed, kind, chosen.physics) for seed in seeds)
         failed[name] = [seed for seed, names in zip(seeds, missed, strict=True) if names]
         counts = [sum(judged in names for names in missed) for judged in JUDGED]
         table.add_row(name, *map(str, (runs, len(failed[name]), *counts)), ", ".join(map(str, failed[name][:8])))
+        rows.append({"Filter": name, "Runs": runs, "Failed": len(failed[name])})
     Console().print(table)
+    store(*rows)
     return int(bool(failed["on"]))
 
 

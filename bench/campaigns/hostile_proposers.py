@@ -6,7 +6,7 @@ faults: NaN, wrong shapes and types, exceptions, forged messages, and writes to 
 worlds then run without the shield. Exit status 1 if a run with the shield fails, or if its robots hardly move.
 
 Seeds 280 and 742 lose a link if a system can write to the clearances of links. The tests check that both keep their
-links; the published figures of the other 998 were measured without that protection.
+links; the other 998 runs published with 0.4.0 were measured without that protection.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from __future__ import annotations
 import argparse
 import sys
 
-import _support  # noqa: F401
+from _support import store
 from experiments.hostile_commands import JUDGED
 from experiments.hostile_proposers import (
     outcome,
@@ -38,6 +38,7 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, default=1, help="number of processes (1)")
     chosen, columns, is_safe = parser.parse_args(), (*JUDGED, "speed"), True
     table = Table("shield", "runs", "failed", *columns, "mean travel, m", "first seeds")
+    rows = []
     for name, shield, runs in (("on", Shield, chosen.runs), ("off", NoShield, min(chosen.runs, chosen.unshielded))):
         seeds = range(chosen.first, chosen.first + runs)
         found = Parallel(chosen.jobs)(delayed(outcome)(seed, shield) for seed in seeds)
@@ -46,7 +47,9 @@ def main() -> int:
         numbers = map(str, (runs, len(failed), *counts))
         table.add_row(name, *numbers, f"{travel / max(runs, 1):.1f}", ", ".join(map(str, failed[:8])))
         is_safe = is_safe and (name == "off" or (not failed and travel >= LEAST_TRAVEL * runs))
+        rows.append({"Filter": name, "Runs": runs, "Failed": len(failed)})
     Console().print(table)
+    store(*rows)
     return int(not is_safe)
 
 

@@ -18,7 +18,7 @@ import time
 from collections import Counter
 from pathlib import Path
 
-import _support  # noqa: F401
+from _support import store
 from experiments import one_way
 from experiments.campaign import carried_on, options
 from experiments.one_way import (
@@ -79,6 +79,7 @@ def main() -> None:
     console.print(table, f"{sum(each.seconds for each in tallies) / runs:.2f} CPU s per run")
     for line in [line for each in sorted(tallies, key=lambda each: each.first) for line in each.violations][:20]:
         console.print(line)
+    store({"Runs": counts["all runs"], "Contact": counts["all contacts"], "Flagged for A4": counts["all A4"]})
     sys.exit(counts["all contacts"] > 0 or counts["all mm"] < 1000 * LEAST_TRAVEL * runs)
 
 

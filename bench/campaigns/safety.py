@@ -28,10 +28,11 @@ import argparse
 import dataclasses
 import sys
 import time
+from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 
-import _support  # noqa: F401
+from _support import store
 from experiments import baselines
 from experiments.campaign import carried_on, options
 from experiments.random_scenario import Hardship
@@ -46,6 +47,12 @@ from swarm_consensus.evaluation.verdict import Verdict
 TOGETHER = 10  # seeds per recorded batch
 TAUGHT = 100  # runs per baseline; enough to show that these scenarios detect faults
 EXAMPLES = (1, 12, 20011, 20014)  # wide seeds that fingerprint the motion; some include yield requests
+HEADINGS = {
+    "contacts": "Contact",
+    "connected": "Disconnected",
+    "links_kept": "Lost link",
+    "inside_fence": "Geofence violation",
+}
 WIDE = Hardship(robots=(3, 50), loss=0.6, delay=0.5, outages=50)
 MISLED = Hardship(tracking=0.6, duration=25.0)
 
@@ -104,6 +111,13 @@ def table(drawn: str, runs: list[Judged], first: int) -> Table:
     return shown
 
 
+def summary(runs: list[Judged], kind: str) -> dict[str, int]:
+    """Count one controller's runs, and those that fail each guarantee."""
+    mine = [run for run in runs if run.robots == kind]
+    failed = Counter(name for run in mine for names in run.failed.values() for name in names)
+    return {"Runs": sum(run.last - run.first for run in mine)} | {HEADINGS[name]: failed[name] for name in HEADINGS}
+
+
 def main() -> None:
     """Run the remaining batches and print a table for each family."""
     parser = argparse.ArgumentParser(description=__doc__)
@@ -130,6 +144,7 @@ def main() -> None:
     for name, count in counts.items():
         if count:
             Console().print(table(name, runs, chosen.first))
+    store({"Filter": "on"} | summary(runs, "ours"), {"Filter": "off"} | summary(runs, "deaf"))
     sys.exit(any(run.failed and run.robots == "ours" for run in runs))
 
 

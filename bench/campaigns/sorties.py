@@ -20,8 +20,8 @@ import argparse
 import sys
 from collections import Counter
 
-import _support  # noqa: F401
 import yaml
+from _support import store
 from experiments.sorties import (
     MUTANTS,
     _plain,
@@ -55,6 +55,9 @@ def main() -> None:
             print(f"seed {seed}: {', '.join(sorted(failures))}", flush=True)
     kinds = ("starts", "unordered", "contact", "airborne", "excused")
     print(f"{len(seeds)} flights: " + ", ".join(f"{counts[kind]} {kind}" for kind in kinds))
+    failed = {"Start without an order": counts["unordered"], "Not landed": counts["airborne"]}
+    contacts = {"Contact": counts["contact"], "Contact outside the assumptions": counts["excused"]}
+    store({"Sorties": len(seeds)} | failed | contacts)
     sys.exit(any(counts[kind] for kind in kinds[1:4]))
 
 

@@ -18,7 +18,7 @@ import time
 from collections import Counter
 from pathlib import Path
 
-import _support  # noqa: F401
+from _support import store
 from experiments import task_runs
 from experiments.campaign import carried_on, options
 from experiments.records import Tally, fingerprint, read
@@ -58,6 +58,8 @@ def main() -> None:
     print(f"{counts['runs']} runs, {len(violations)} failed; {counts['takeovers']} takeovers")
     print(f"{counts['tasks']} tasks: {counts['done']} done, {counts['open']} open, {counts['failed']} failed")
     print(*violations[:20], sep="\n")
+    tasks = {"Tasks": counts["tasks"], "Stranded or failed": counts["open"] + counts["failed"]}
+    store({"Runs": counts["runs"], "Failed runs": len(violations)} | tasks)
     sys.exit(bool(violations))
 
 

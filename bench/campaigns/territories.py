@@ -20,7 +20,7 @@ import time
 from collections import Counter
 from pathlib import Path
 
-import _support  # noqa: F401
+from _support import store
 from experiments import excursions
 from experiments.campaign import carried_on, options
 from experiments.records import Tally, fingerprint, read
@@ -61,6 +61,7 @@ def main() -> None:
     print(f"{counts['territories']} territories held, {counts['released']} released")
     print(f"{counts['ticks without a quorum']} ticks of holders without a quorum")
     print(*violations[:20], sep="\n")
+    store({"Runs": counts["runs"], "Contact or overlap": len(violations)})
     sys.exit(bool(violations))
 
 

@@ -15,8 +15,8 @@ from __future__ import annotations
 import argparse
 import sys
 
-import _support  # noqa: F401
 import numpy as np
+from _support import store
 from experiments.hostile_commands import JUDGED
 from experiments.unmapped_obstacles import (
     MUTANTS,
@@ -44,6 +44,7 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, default=1, help="number of processes (1)")
     chosen = parser.parse_args()
     table, is_wrong = Table("robot", "runs", "failed", *JUDGED, "m per robot", "first seeds"), False
+    rows = []
     for mutant, name in {"": "as shipped", **(MUTANTS if chosen.mutants else {})}.items():
         seeds = range(chosen.first, chosen.first + (min(chosen.runs, chosen.mutants) if mutant else chosen.runs))
         found = Parallel(chosen.jobs)(delayed(_outcome)(seed, mutant, chosen.physics) for seed in seeds)
@@ -52,7 +53,11 @@ def main() -> int:
         travelled = f"{np.mean([length for _, length in found]):.1f}"
         table.add_row(name, *map(str, (len(seeds), len(failed), *counts)), travelled, ", ".join(map(str, failed[:8])))
         is_wrong |= bool(failed) != bool(mutant)
+        if scanner := {"": "faulty", "blind": "none"}.get(mutant):
+            failures = {"Contact": counts[JUDGED.index("contacts")], "Lost link": counts[JUDGED.index("links_kept")]}
+            rows.append({"Scanner": scanner, "Runs": len(seeds)} | failures)
     Console(width=120).print(table)
+    store(*rows)
     return int(is_wrong)
 
 

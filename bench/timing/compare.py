@@ -27,6 +27,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from _support import store
 from compare_builds import BUILDS, ROOT, ComparisonError, Side, git, sides
 from rich.console import Console
 from rich.table import Table
@@ -145,6 +146,7 @@ def compare_cost(old: Worker, new: Worker, runs: dict[str, dict[str, Any]]) -> i
     """Print the CPU time per simulated second of both sides, and return the exit status."""
     columns = ("world", "s", "old", "new", "new / old", "quartiles of turns", "trajectories")
     table, status = Table(*columns, title="CPU seconds per simulated second"), 0
+    rows = []
     for name, options in runs.items():
         try:
             pairs = list(turns(old, new, options))
@@ -160,7 +162,9 @@ def compare_cost(old: Worker, new: Worker, runs: dict[str, dict[str, Any]]) -> i
         second = first_difference(iter(pairs))
         figures = f"{before:.3f}", f"{after:.3f}", f"{after / before:.2f}", f"{low:.2f} to {high:.2f}"
         table.add_row(name, str(len(timed)), *figures, "identical" if second is None else f"differ by {second} s")
+        rows.append({"World": name, "CPU s per simulated s": figures[1], f"Relative to {old.side.name}": figures[2]})
     Console(width=110).print(table)
+    store(*rows)
     return status
 
 
