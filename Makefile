@@ -45,7 +45,7 @@ endef
 export PYTHONDONTWRITEBYTECODE =
 
 .PHONY: help demo install compile full test slow long test-all test-source other-seeds release-test
-.PHONY: lint docs bench campaign worlds clusters clean
+.PHONY: lint docs bench figures mutants campaign worlds clusters clean
 
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*##/\t/'
@@ -118,6 +118,12 @@ docs: $(VENV)/.docs ## build the manual into build/site; a warning is an error
 
 bench: full ## all benchmark tables
 	$(BIN)/swarm bench
+
+figures: $(EXTRAS) ## measure the tables of docs/benchmarks.md again (over a day; resumable; DATA has the data sets)
+	$(BIN)/python bench/measure.py $(if $(DATA),--data $(DATA))
+
+mutants: $(EXTRAS) ## run the tests of CI against each mutant of test/mutants
+	$(BIN)/python bench/campaigns/source_mutants.py $(ARGS)
 
 # Stored records need bit-identical trajectories. These differed between processors, probably because of AVX-512.
 campaign worlds: export OPENBLAS_CORETYPE = Haswell
