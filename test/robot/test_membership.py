@@ -191,6 +191,23 @@ def test_a_robot_that_is_retired_and_away_is_not_listened_to():
 
 
 @pytest.mark.slow
+def test_a_robot_that_missed_the_whole_shift_of_an_added_one_learns_where_that_stopped():
+    fleet = running(3, added=1).cut_power(2).run(3).switch_on(3).run(4).shut_down(3).run(5)
+    assert fleet.switch_on(2).run(6).movers() == {0, 1, 2}
+    known = fleet.agents[2].neighbours.positions([3])[0]
+    assert np.allclose(known, fleet.positions[3], atol=fleet.robots[3].model.reach)
+
+
+@pytest.mark.slow
+def test_a_robot_that_missed_a_return_and_a_shutdown_learns_the_new_place():
+    fleet = running(4).shut_down(3).run(2)
+    assert fleet.say("away", 3) == DONE
+    fleet.run(1).cut_power(2).run(3).positions[3, :2] = [6, -6]
+    fleet.switch_on(3).run(4).shut_down(3).run(5)
+    assert fleet.switch_on(2).run(6).movers() == {0, 1, 2}
+
+
+@pytest.mark.slow
 def test_the_place_of_a_robot_that_left_is_avoided_until_it_is_away():
     fleet = running(4).shut_down(3).run(20).cut_power(0).switch_on(0).run(4)
     table = fleet.agents[0].neighbours

@@ -239,6 +239,8 @@ class Membership:
                 place = None if seat.place is None else (seat.place[0] / 100, seat.place[1] / 100, seat.place[2] / 100)
                 if place is None:
                     neighbours.forget(robot, tick)
+                elif before is not None and before.boot != seat.boot:  # this robot has missed a whole run of it
+                    neighbours.note_return(robot, min(seat.boot * config.rate, tick))
                 stopped = min((seat.since + 1) * config.rate, tick)
                 neighbours.note_departure(robot, stopped, None if is_scanned(config, robot) else place)
             elif before is None or before.boot != seat.boot or before.stage < Stage.JOINING:
