@@ -122,9 +122,20 @@ class LogJudge(Judge):
             return
         if time - interval.since <= self._settling:
             interval.allowed = max(interval.allowed, commit)
-        elif commit - interval.allowed > self.minority:
-            self.minority = commit - interval.allowed
+            return
+        allowed = interval.allowed
+        if self._is_mute(robot, time):  # it still receives what the majority commits
+            allowed = max([allowed, *self.commit[list(interval.majority)].tolist()])
+        if commit - allowed > self.minority:
+            self.minority = commit - allowed
             self.minority_who = f"{self._names[robot]} at {time:.2f} s"
+
+    def _is_mute(self, robot: int, time: float) -> bool:
+        return any(
+            fault.mute_s is not None and fault.mute_s <= time < (fault.until_s or math.inf)
+            for fault in self._scenario.faults
+            if fault.robot == self._names[robot]
+        )
 
     def _note_wait(self, interval: _Interval, time: float) -> None:
         if time - interval.since > self.slowest:

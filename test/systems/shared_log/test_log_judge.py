@@ -43,8 +43,8 @@ WORLDS = Path(__file__).parents[3] / "worlds"
 class Told:
     """Scripted status reports of five robots; by default they are healthy."""
 
-    def __init__(self) -> None:
-        scenario = parse(TEXT, "five.yaml")
+    def __init__(self, text: str = TEXT) -> None:
+        scenario = parse(text, "five.yaml")
         self.judge = LogJudge(scenario, place(scenario, np.random.default_rng(0)))
         self.commit = [0] * 5
         self.digest = [""] * 5
@@ -127,6 +127,17 @@ def test_what_a_minority_commits_is_found_but_not_what_was_on_its_way() -> None:
     told.say(190)
     assert not told.held()["minority_commits"]
     assert told.judge.minority_who == "b at 9.50 s"
+
+
+@pytest.mark.parametrize(("fault", "is_excused"), [("mute_s", True), ("deaf_s", False)])
+def test_only_a_mute_robot_may_follow_the_majority_and_never_pass_it(fault: str, is_excused: bool) -> None:
+    text = TEXT.replace(", partitions: [{from_s: 4, until_s: 10, groups: [[a, b]]}]", "")
+    told = Told(f"{text}faults: [{{robot: e, {fault}: 4}}]")
+    told.run(190)
+    assert told.held()["minority_commits"] == is_excused
+    told.commit[4] += 1
+    told.say(190)
+    assert not told.held()["minority_commits"]
 
 
 def test_a_part_that_stands_still_is_found_after_the_cut_and_after_the_healing() -> None:
