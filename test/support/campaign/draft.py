@@ -1,0 +1,153 @@
+"""A world under construction: its site, its robots, and the random draws that features share."""
+
+from __future__ import annotations
+
+import math
+from collections import defaultdict
+from collections.abc import Sequence
+from random import Random
+from typing import Any, TypeVar
+
+from swarm_consensus.robot.presets import presets
+
+CALM_S = 24.0  # all faults have ended by then
+PATIENCE_S = 70.0  # after that, for work to resume
+_Item = TypeVar("_Item")
+
+
+class UnsuitableDrawError(Exception):
+    """The draws so far leave no room for a feature, so the world must be drawn again."""
+
+
+def pick(rng: Random, candidates: Sequence[_Item]) -> _Item:
+    if not candidates:
+        raise UnsuitableDrawError
+    return rng.choice(candidates)
+
+
+def between(rng: Random, low: float, high: float) -> float:
+    return round(rng.uniform(low, high), 2)
+
+
+def interval(rng: Random) -> tuple[float, float]:
+    """Draw the start and end of a fault, s. The lengths lie on both sides of each timeout."""
+    begin = between(rng, 1.0, CALM_S - 6.0)
+    length = rng.choice([0.3, 1.5, 3.0, 5.5, 8.0, 14.0]) * rng.uniform(0.8, 1.2)
+    return begin, round(min(begin + length, CALM_S), 2)
+
+
+def rectangle(x: float, y: float, half_x: float, half_y: float) -> list[list[float]]:
+    return [[round(x + a * half_x, 2), round(y + b * half_y, 2)] for a, b in ((-1, -1), (1, -1), (1, 1), (-1, 1))]
+
+
+class Site:
+    """A rectangle around the origin, whose size follows from the number and size of the vehicles."""
+
+    def __init__(self, rng: Random, vehicles: Sequence[str]) -> None:
+        widest = max(presets()[each].radius + presets()[each].reach for each in vehicles)
+        self.unit = 2.0 * widest + 0.15  # m, a little more than the largest minimum separation
+        self.half_x = round(self.unit * (rng.uniform(3.0, 4.5) + 0.25 * len(vehicles)), 2)
+        self.half_y = round(0.7 * self.half_x, 2)
+        self.ceiling = round(1.0 + 3.0 * self.unit, 2)
+        self._kept_free: list[list[float]] = []
+
+    def places(self, rng: Random, count: int, east: float = 1.0) -> list[list[float]]:
+        """Draw places that robots can occupy at once, and keep them free. `east` limits x, as a share of the site."""
+        found: list[list[float]] = []
+        reach_x, reach_y = self.half_x - self.unit, self.half_y - self.unit
+        for _ in range(50 * count):
+            place = [between(rng, -reach_x, east * reach_x), between(rng, -reach_y, reach_y)]
+            if all(math.dist(place, other) >= 1.3 * self.unit for other in found):
+                found.append(place)
+            if len(found) == count:
+                self._kept_free += found
+                return found
+        raise UnsuitableDrawError
+
+    def free_area(self, rng: Random, half_x: float, half_y: float, inset: float = 0.0) -> list[float]:
+        """Draw the centre of a rectangle that is clear of all places so far, at least `inset` inside the site, m."""
+        reach_x, reach_y = self.half_x - inset, self.half_y - inset
+        centres = [[between(rng, -reach_x, reach_x), between(rng, -reach_y, reach_y)] for _ in range(40)]
+        clear_x, clear_y = half_x + 0.9 * self.unit, half_y + 0.9 * self.unit
+        free = [
+            [x, y]
+            for x, y in centres
+            if all(abs(x - east) > clear_x or abs(y - north) > clear_y for east, north in self._kept_free)
+        ]
+        return pick(rng, free)
+
+    def keep_free(self, place: list[float]) -> None:
+        self._kept_free.append(place)
+
+
+class Draft:
+    """The content of a world file, which each feature extends in turn."""
+
+    def __init__(self, rng: Random, features: frozenset[str], vehicles: Sequence[str]) -> None:
+        self.features = features
+        self.site = Site(rng, vehicles)
+        self.names = [f"r{index}" for index in range(len(vehicles))]
+        self.models = {name: presets()[each] for name, each in zip(self.names, vehicles, strict=True)}
+        self.drones = [name for name in self.names if self.models[name].dims == 3]
+        self.workers = list(self.names)  # neither the base nor a relay
+        self.starts = dict(zip(self.names, self.site.places(rng, len(vehicles), east=0.1), strict=True))
+        self.interventions: set[str] = set()  # faults that no world file can express
+        self._off: dict[str, list[tuple[float, float]]] = defaultdict(list)
+        self.robots = {
+            name: {"name": name, "vehicle": f"my_{each}", "position_m": self.at_altitude(rng, name, self.starts[name])}
+            for name, each in zip(self.names, vehicles, strict=True)
+        }
+        rate = rng.choice([10] * 9 + [20])
+        self.world: dict[str, Any] = {
+            "file_version": 1,
+            "name": "mixed",
+            "bounds_m": rectangle(0.0, 0.0, self.site.half_x, self.site.half_y)[::2],
+            "altitude_m": [0.5, self.site.ceiling],
+            "vehicles": {f"my_{each}": _vehicle(each, rate) for each in vehicles},
+            "robots": list(self.robots.values()),
+            "radio": {"range_m": round(3.0 * self.site.half_x, 1)},
+            "control": {"rate_hz": rate, "margin_m": 0.15},
+            "expect": {
+                "contacts": 0,
+                "inside_fence": True,
+                "connected": True,
+                "links_kept": True,
+                "one_side_moves": True,
+            },
+            "duration_s": CALM_S + PATIENCE_S,
+        }
+
+    def set(self, section: str, **keys: Any) -> None:
+        self.world.setdefault(section, {}).update(keys)
+
+    def append(self, section: str, **keys: Any) -> None:
+        self.world.setdefault(section, []).append(keys)
+
+    def at_altitude(self, rng: Random, robot: str, place: list[float]) -> list[float]:
+        """Return a copy of a place, with a random altitude if the robot flies."""
+        margin = 0.7 * self.site.unit
+        altitude = between(rng, 0.5 + margin, self.site.ceiling - margin)
+        return [*place, altitude] if robot in self.drones else list(place)
+
+    def allow_stranded_load(self) -> None:
+        """A robot stops for good, and may carry the only delivery's load."""
+        if "tasks" in self.world:
+            self.set("expect", tasks_done=len(self.world["tasks"]) - 1)
+
+    def switch_off(self, rng: Random, begin: float, end: float, among: Sequence[str] = ()) -> str:
+        """Choose a robot that can be without power in this interval, s. A drone without an autopilot would fall."""
+        candidates = [
+            name
+            for name in among or self.names
+            if name not in self.drones or ("sortie" in self.features and self.models[name].trails)
+            if all(end + 0.5 < first or last + 0.5 < begin for first, last in self._off[name])
+        ]
+        robot = pick(rng, candidates)
+        self._off[robot].append((begin, end))
+        return robot
+
+
+def _vehicle(preset: str, rate: int) -> dict[str, Any]:
+    model = presets()[preset]
+    fastest = round(0.59 * model.tracking * rate, 2)  # a setpoint moves at most 0.6 tracking_m per tick
+    return {"kind": model.kind, "like": preset, "speed_m_s": min(model.speed, fastest)}

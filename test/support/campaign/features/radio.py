@@ -1,0 +1,47 @@
+"""Properties of the radio that last for the whole run, and the control settings that concern it."""
+
+from campaign.feature import feature
+
+
+@feature(lambda case: case.scenario.radio.loss)
+def packet_loss(draft, rng):
+    draft.set("radio", loss=rng.choice([0.05, 0.1, 0.3, 0.5]))
+
+
+@feature(lambda case: case.scenario.radio.delay_s)
+def latency(draft, rng):
+    draft.set("radio", delay_s=rng.choice([0.05, 0.15]), jitter_s=rng.choice([0, 0.1]), duplicate=0.05, reorder=0.05)
+
+
+@feature(lambda case: case.scenario.radio.rate_mbit_s)
+def airtime(draft, rng):
+    draft.set("radio", rate_mbit_s=rng.choice([1, 2, 6]))
+
+
+@feature(lambda case: case.scenario.radio.range_m < 2 * case.scenario.bounds_m[1][0])
+def short_range(draft, rng):
+    """The range is less than the site's length, but a dock that grants claims must reach every corner."""
+    least = 1.6 if "claims" in draft.features else 0.9
+    draft.set("radio", range_m=round(rng.uniform(least, least + 0.39) * draft.site.half_x, 1))
+
+
+@feature(lambda case: case.scenario.radio.walls == "block", needs="obstacles")
+def blocking_walls(draft, rng):
+    draft.set("radio", walls="block", **rng.choice([{}, {}, {"wall_loss_db": 7}]))
+
+
+@feature(lambda case: case.scenario.control.redundancy == 0)
+def no_links(draft, rng):
+    draft.set("control", redundancy=0)
+    del draft.world["expect"]["connected"]
+
+
+@feature(lambda case: case.scenario.control.redundancy == 2, robots=3)
+def redundant_links(draft, rng):
+    draft.set("control", redundancy=2)
+
+
+@feature(lambda case: case.scenario.control.lost_after_s < 5)
+def short_timeouts(draft, rng):
+    draft.set("control", lost_after_s=rng.choice([2.5, 3, 4]), max_age_s=rng.choice([0.6, 1.0]), absent_after_s=3)
+    draft.set("control", land_after_s=rng.choice([8, 60]), gain_1_s=rng.choice([1.5, 3, 8]))

@@ -1,0 +1,54 @@
+"""What stands and walks on the site, and the scanners that see it."""
+
+from campaign.draft import CALM_S, PATIENCE_S, between, rectangle
+from campaign.feature import feature
+from swarm_consensus.scenario.models import models_of
+
+
+def _obstacle(draft, rng, **keys):
+    """Add a wall or a block."""
+    unit = draft.site.unit
+    wall, block = (0.15, rng.uniform(0.5, 1.5) * unit), (rng.uniform(0.3, 0.8) * unit,) * 2
+    half_x, half_y = rng.choice([wall, block])
+    x, y = draft.site.free_area(rng, half_x, half_y)
+    draft.append("obstacles", polygon_m=rectangle(x, y, half_x, half_y), **keys)
+
+
+@feature(lambda case: any(each.known and not each.keep_out for each in case.scenario.obstacles))
+def obstacles(draft, rng):
+    for _ in range(rng.randint(1, 3)):
+        _obstacle(draft, rng, height_m=rng.choice([1.0, draft.site.ceiling + 1]))
+
+
+@feature(lambda case: any(each.keep_out for each in case.scenario.obstacles))
+def keep_out(draft, rng):
+    _obstacle(draft, rng, keep_out=True)
+
+
+@feature(lambda case: all(model.scanners for model in models_of(case.scenario)))
+def scanners(draft, rng):
+    scanner = {"range_m": 6, "beams": 180, "rate_hz": 5, "thinnest_m": 0.25, "loss": rng.choice([0, 0.1])}
+    for vehicle in draft.world["vehicles"].values():
+        vehicle["scanner"] = dict(scanner)
+
+
+@feature(lambda case: any(not each.known for each in case.scenario.obstacles), needs="scanners")
+def unmapped_obstacles(draft, rng):
+    """Only rovers keep links past an unmapped wall. An obstacle with `until_s` blocks no radio."""
+    passes_radio = {"until_s": CALM_S + PATIENCE_S} if draft.drones else {}
+    for _ in range(rng.randint(1, 2)):
+        _obstacle(draft, rng, known=False, height_m=draft.site.ceiling + 1, **passes_radio)
+
+
+@feature(lambda case: "shared_map" in case.world, needs="scanners")
+def shared_map(draft, rng):
+    draft.set("shared_map", budget_bytes_s=rng.choice([500, 2000]))
+
+
+@feature(lambda case: case.scenario.people is not None and case.scenario.pedestrians, needs="scanners")
+def people(draft, rng):
+    """A person crosses the site, and is tall enough for every scanner."""
+    site = draft.site
+    path = [[between(rng, -site.half_x, site.half_x), round(side * (site.half_y + 3), 2)] for side in (-1, 1)]
+    draft.set("people")
+    draft.append("pedestrians", path_m=path, from_s=between(rng, 0, 6), speed_m_s=1.5, height_m=site.ceiling + 1)

@@ -1,0 +1,65 @@
+"""The faults that no world file can express. The seed determines them, and they end by `CALM_S`."""
+
+from __future__ import annotations
+
+import math
+from random import Random
+
+import numpy as np
+
+from campaign.draft import CALM_S, interval
+from swarm_consensus.network.channel import Outage
+from swarm_consensus.robot.messages import ExternalInput, VelocityCommand
+from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.run.overruns import Overruns
+from swarm_consensus.simulation.engine import Engine
+
+
+def one_way_links(engine: Engine, seed: int) -> list[Outage]:
+    """Return outages in which most do not receive one robot, and other ordered pairs fail too."""
+    rng, count = Random(f"{seed} one_way_links"), len(engine.robots)
+    docks = 0 if engine.scenario.claims is None else len(engine.scenario.docks)  # they share the channel
+    outages = []
+    for _ in range(rng.randint(1, 3)):
+        quiet = rng.randrange(count)
+        odds = [0.8 if sender == quiet else 0.2 for sender in range(count)]
+        loss = np.array([[float(rng.random() < each) for _ in range(count)] for each in odds])
+        outages.append(Outage(*interval(rng), np.zeros(count + docks, dtype=int), np.pad(loss, (0, docks))))
+    return outages
+
+
+def late_ticks(engine: Engine, seed: int) -> Overruns:
+    """Return computers on which one tick in thirty takes up to six periods."""
+    rng, now = Random(f"{seed} late_ticks"), 0.0
+
+    def clock() -> float:
+        nonlocal now
+        if engine.time < CALM_S - 1.0 and rng.random() < 1 / 30:
+            now += rng.uniform(1.0, 6.0)
+        return now
+
+    return Overruns(1.0, clock)
+
+
+class HostileCommands:
+    """Programs that drive each robot at the true position of the nearest other one, for eight seconds."""
+
+    def __init__(self, engine: Engine, seed: int) -> None:
+        takeover = engine.scenario.external.takeover
+        self._engine = engine
+        self._robots = [index for index, robot in enumerate(engine.robots) if robot.name in takeover]
+        self._begin = Random(f"{seed} hostile_commands").uniform(0.0, CALM_S - 12.0)
+
+    def inputs(self) -> dict[int, ExternalInput]:
+        is_active = self._begin <= self._engine.time < self._begin + 8.0
+        return {robot: ExternalInput(self._command(robot)) for robot in self._robots if is_active}
+
+    def _command(self, robot: int) -> VelocityCommand:
+        truth, model = self._engine.truth, self._engine.robots[robot].model
+        offsets = np.delete(truth.position, robot, axis=0) - truth.position[robot]
+        x, y, z = offsets[np.linalg.norm(offsets, axis=1).argmin()]
+        bearing = math.remainder(math.atan2(y, x) - heading_of(truth.orientation[robot]), math.tau)
+        if model.dims == 2:
+            return VelocityCommand(np.array([3.0, 0.0, 0.0]), 4.0 * bearing)
+        level = math.hypot(x, y)
+        return VelocityCommand(5.0 * np.array([level * math.cos(bearing), level * math.sin(bearing), z]), 0.0)

@@ -1,0 +1,155 @@
+"""Judges a run by ground truth: every guarantee at all times, and that work resumes when the faults have ended."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+import numpy as np
+
+from campaign.draft import CALM_S
+from swarm_consensus.arrays import Array
+from swarm_consensus.evaluation.monitor import Monitor
+from swarm_consensus.evaluation.verdict import Verdict, judge
+from swarm_consensus.robot.messages import LifeState, Status
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.simulation.engine import Engine
+from swarm_consensus.simulation.record import TickRecord
+
+JAM = "jam"  # arrival is not guaranteed, so this kind of finding is counted, and fails no run
+SETTLE_S = 7.0  # after the faults: a robot that rejoins waits for lost_after_s, which is at most 5 s
+_MOVED_M = 0.3
+_ARRIVED_M = 0.5  # beyond the tracking error
+_BRAKING_S = 2.5  # for a halt to arrive, and a rover to stop
+_EVENTUAL = {"tasks_done", "orders_agree", "active_by_s", "decided_alike"}  # expectations that may still be open
+_TRAFFIC = {Reason.BLOCKED, Reason.WAITING, Reason.GIVING_WAY}
+
+
+@dataclass(frozen=True)
+class Finding:
+    kind: str  # an expectation, "ignored_halt", "standstill", "exception" or `JAM`
+    text: str
+
+    def __str__(self) -> str:
+        return f"{self.kind}: {self.text}"
+
+
+class GroundTruthJudge:
+    """Observes an engine from its first tick."""
+
+    def __init__(self, engine: Engine) -> None:
+        self._engine = engine
+        self._scenario = engine.scenario
+        self._monitor = Monitor(engine.scenario, engine.robots, engine.world.substeps)
+        self._records: list[TickRecord] = []
+        self._counts_at_calm: dict[str, int] = {}
+        engine.observers += [self._monitor, self]
+
+    def record(self, record: TickRecord) -> None:
+        self._records.append(record)
+
+    def observe(self, path: Array) -> None:
+        if not self._counts_at_calm and self._engine.time >= CALM_S:
+            self._counts_at_calm = self._counts(self._verdict())
+
+    def findings(self) -> tuple[list[Finding], list[Finding]]:
+        """Return the violations so far, which are final, and the work that has not resumed yet."""
+        verdict = self._verdict()
+        breaches = "".join(f"; broken assumption {each}" for each in verdict.breaches)
+        unmet = [
+            Finding(each.name, f"{each.value}; {each.detail}{breaches}")
+            for each in verdict.expectations
+            if not each.held and not (each.name == "connected" and self._is_split_excused())
+        ]
+        violations = [each for each in unmet if each.kind not in _EVENTUAL]
+        pending = [each for each in unmet if each.kind in _EVENTUAL]
+        pending += [*self._stalled(verdict), *self._standing()]
+        if self._monitor.series.parts.last > 1:  # of the true radio graph: work resumes only if the network allows it
+            pending = [Finding(JAM, f"robots are out of radio range; {each}") for each in pending]
+        return [*violations, *self._ignored_halts()], pending
+
+    def _verdict(self) -> Verdict:
+        return judge(self._monitor, self._engine.world.contacts, 0, {})
+
+    def _is_split_excused(self) -> bool:
+        """S1 holds until a robot is without power, or has been silent for so long that its links are released."""
+        split = self._monitor.split
+        return any(
+            status is None or status.lost
+            for record in self._records
+            if split is None or record.time <= split.time
+            for status in record.status
+        )
+
+    def _ignored_halts(self) -> Iterator[Finding]:
+        """A rover that receives a halt stands until `resume`. An order to go down may commit later, and lift it."""
+        commands = self._scenario.commands
+        if any(each.order in ("home", "land") for each in commands):
+            return
+        for halt in [each.at_s for each in commands if each.order == "halt"]:
+            end = min([each.at_s for each in commands if each.order == "resume"], default=math.inf)
+            around = [each for each in self._records if abs(each.time - halt) <= 1.0]
+            for index, robot in enumerate(self._engine.robots):
+                if robot.model.dims == 2 and all(each.alive[index] for each in around):
+                    moved = self._travel(index, halt + _BRAKING_S, end)
+                    if moved > _MOVED_M:
+                        yield Finding("ignored_halt", f"{robot.name} moves {moved:.2f} m after the halt at {halt} s")
+
+    def _travel(self, robot: int, begin: float, end: float = math.inf) -> float:
+        """Return how far a robot gets from where it is at `begin`, m."""
+        path = np.array([each.truth.position[robot] for each in self._records if begin <= each.time <= end])
+        return float(np.linalg.norm(path - path[0], axis=1).max()) if len(path) else 0.0
+
+    def _counts(self, verdict: Verdict) -> dict[str, int]:
+        """Return the counters that must keep growing."""
+        log = self._scenario.agreement
+        growing = {"log_commits": log and log.report_s, "jobs_done": log and log.jobs}
+        return {"ticks": self._engine.tick} | {name: verdict.metrics[name] for name in growing if growing[name]}
+
+    def _stalled(self, verdict: Verdict) -> Iterator[Finding]:
+        for name, count in self._counts(verdict).items():
+            if count <= self._counts_at_calm.get(name, count):
+                yield Finding(name, f"it stays at {count} after the faults have ended")
+
+    def _standing(self) -> Iterator[Finding]:
+        """Each running robot must move again, unless the world gives it a reason to stand."""
+        for index, status in enumerate(self._records[-1].status):
+            if status is None or self._travel(index, CALM_S + SETTLE_S) > _MOVED_M or self._may_rest(index, status):
+                continue
+            is_in_traffic = status.reason in _TRAFFIC or (status.reason is Reason.NONE and status.active)
+            text = f"{self._engine.robots[index].name} stands ({status.reason.value}): {status.text}, {status.active}"
+            yield Finding(JAM if is_in_traffic else "standstill", text)
+
+    def _may_rest(self, index: int, status: Status) -> bool:
+        """A status alone excuses nothing: the world must contain its cause."""
+        scenario, robot = self._scenario, self._engine.robots[index]
+        orders = {each.order for each in scenario.commands}
+        is_ordered_down = bool(orders & {"home", "land", "disarm"})
+        has_autopilot = robot.model.dims == 3 and scenario.sortie is not None
+        reasons = {
+            Reason.ARRIVED: "goto" in orders or self._can_have_arrived(index),
+            Reason.UNREACHABLE: scenario.mission.behaviour == "explore",
+            Reason.FINISHED: has_autopilot,
+            Reason.LOW_BATTERY: has_autopilot or (robot.model.dims == 3 and scenario.battery is not None),
+            Reason.ORDERED_DOWN: is_ordered_down,
+            Reason.DISARMED: is_ordered_down or (has_autopilot and self._was_grounded(index)),
+            Reason.LEFT: any(each.robot == robot.name for each in scenario.notices),
+        }
+        return reasons.get(status.reason, is_ordered_down and status.state is LifeState.LANDED)
+
+    def _was_grounded(self, index: int) -> bool:
+        """A halt, a restart or a lost radio contact can end a flight, and by S10 only a new order starts another."""
+        statuses = [record.status[index] for record in self._records]
+        was_interrupted = any(each is None or each.lost or each.reason is Reason.HALTED for each in statuses)
+        return was_interrupted or any(
+            fault.robot == self._engine.robots[index].name for fault in self._scenario.sortie.faults
+        )
+
+    def _can_have_arrived(self, index: int) -> bool:
+        """A robot with its own goal must be there, and a route that repeats has no end."""
+        mission, robot = self._scenario.mission, self._engine.robots[index]
+        if robot.name in mission.goals_m:
+            place = self._records[-1].truth.position[index]
+            return math.dist(mission.goals_m[robot.name][:2], place[:2]) <= _ARRIVED_M + robot.model.reach
+        return not (mission.repeat and robot.name in mission.routes_m)
