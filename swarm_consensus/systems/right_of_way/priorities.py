@@ -2,7 +2,9 @@
 
 The robot takes the shortest path if that conflicts with no robot of higher priority. Otherwise it searches for the
 fastest trajectory that does not, which may wait, take a detour, back out or step aside. If a robot is in another's
-path and has no such trajectory, it *escapes*: it inherits the other's priority until it is off that path.
+path and has no such trajectory, it *escapes*: it inherits the other's priority until it is off that path. Its way
+out may lead through other robots, which must yield in turn. One that cannot escapes in the opposite direction. That is
+the signal to backtrack: the first robot then prefers a way out that does not lead through it.
 
 The scheme follows M. Cap et al., "Prioritized planning algorithms for trajectory coordination of multiple mobile
 robots", 2015, and the inheritance K. Okumura et al., "Priority inheritance with backtracking", 2022.
@@ -33,6 +35,8 @@ HORIZON: Final = 60.0  # m, the longest trajectory
 _STAGE: Final = 15.0  # m by which the end of a long trip's trajectory advances at a time
 _BESIDE: Final = 0.08  # m, planned beyond the minimum separation from a robot that does not move
 _TOLL: Final = 12.0  # s per metre through a robot that would have to make way
+_BACKTRACK: Final = 60.0  # s per metre, added to that toll whenever the robot pushes back with an escape
+_TRAPPED: Final = 2  # times that one robot must push back until any refuge will do
 _SOON: Final = 2.5  # m from its target, within which a robot is about to rest there
 _KEPT: Final = 2.0  # s after which a trajectory without conflicts is planned again
 _WORTH: Final = 4.0  # s that squeezing past an oncoming robot must save
@@ -40,6 +44,7 @@ _BARGAIN: Final = 3.0  # s between attempts to go ahead of another robot
 _GAIN: Final = 3.0  # s that this must save in all
 _ESCAPE: Final = 30.0  # s, the longest escape
 _PINNED: Final = 3.0  # s after which a robot that cannot avoid an escaping one escapes in turn
+_BEHIND: Final = 0.06  # m by which a robot at rest must lag behind its plan to count as blocked
 _CLEAR: Final = 0.7  # share of the clearance that a course must keep; the filter slides the robot along the rest
 _REMAPPED: Final = 5.0  # s after which the roadmap follows a change of the sensed obstacles that blocks no course
 
@@ -89,12 +94,14 @@ class PrioritisedPlanner:
         self._bargained = -math.inf  # s, time of the last attempt to go ahead of another robot
         self._pinned = math.inf  # s, since when it has no trajectory
         self._escape: _Escape | None = None
+        self._pushed_back: dict[int, int] = {}  # by robot: how often its escape has forced this one to escape
         self.course: Trajectory | None = None  # to follow instead of the behaviour
         self.blocker = NOBODY  # the robot because of which it does not take the shortest path
 
     def clear(self) -> None:
         """Leave the robot to its behaviour."""
         self.course, self._found, self._escape, self.blocker, self._pinned = None, None, None, NOBODY, math.inf
+        self._pushed_back.clear()
 
     def keep_to(self, points: list[list[float]] | None, returns: bool) -> None:
         """Keep to a user's plan, with the arguments of `PlanField`; without `points`, to the shortest path."""
@@ -165,7 +172,12 @@ class PrioritisedPlanner:
         if not pushers or not self._must_escape(self._found, reserved, (direct[-1][1], direct[-1][2]), pushers):
             return None
         paths = {other.robot: other.plan.trajectory for other in pushers if other.plan is not None}
-        rank = min([other.plan.rank for other in pushers if other.plan is not None]) - 1
+        first, robot, escapes = min(
+            [(other.plan.rank, other.robot, other.plan.escapes) for other in pushers if other.plan is not None]
+        )
+        if escapes:
+            self._pushed_back[robot] = self._pushed_back.get(robot, 0) + 1
+        rank = first - 1
         escape = _Escape(rank, reserved.now + _ESCAPE, paths)
         if not (yield from self._go_on_escaping(escape, trip, direct, speed, others)):
             return None
@@ -230,7 +242,8 @@ class PrioritisedPlanner:
                 on_target = shared is not None and math.hypot(x - shared[0], y - shared[1]) < other.apart - THERE
                 reserved.add_disc(robot, x, y, radius, math.inf if plan.rank == FIXED or on_target else _TOLL)
             elif plan is not None and (plan.rank < rank or (plan.rank == rank and robot < self._index)):
-                reserved.add_trajectory(robot, plan.trajectory, plan.stays, other.apart + other.margin, other.stands)
+                trajectory = _postponed(plan.trajectory, reserved.now, x, y) if other.stands else plan.trajectory
+                reserved.add_trajectory(robot, trajectory, plan.stays, other.apart + other.margin, other.stands)
                 self.known.budget.spent += 3 * len(plan.trajectory)
             elif other.obstructs:
                 reserved.add_disc(robot, x, y, radius, _TOLL)
@@ -293,7 +306,14 @@ class PrioritisedPlanner:
         blockers = {reserved.first_conflict(delayed(direct, now, 0.2 * k * lost), stays, MARGIN) for k in range(5)}
         ranks = [other.plan.rank for other in others if other.plan is not None and other.robot in blockers]
         field = yield from finish(lambda: self._field_along(direct))
-        for rank in [rank for rank in sorted(ranks, reverse=True) if trip.may_overtake(rank)][:3]:
+        # The plan of an escaping robot does not show whom it makes way for, so the cost of delaying it is unknown.
+        escapes = [
+            other.plan.rank
+            for other in others
+            if other.plan is not None and other.plan.escapes and other.plan.rank <= trip.rank
+        ]
+        limit = max(escapes, default=FIXED)
+        for rank in [rank for rank in sorted(ranks, reverse=True) if rank > limit and trip.may_overtake(rank)][:3]:
             reserved = self._reserve(direct[0], rank - 1, others, shared)
             better = yield from self._fastest(field, reserved, speed, stays, cost - _GAIN)
             if better is not None and better.complete:
@@ -348,16 +368,20 @@ class PrioritisedPlanner:
         """Set `course` to the nearest refuge. Return False if the robot is there, or the escape has failed."""
         now, x, y = direct[0]
         paths, bodies, ends = Reservations(now, x, y), Reservations(now, x, y), []
+        # As a last resort, it accepts a refuge from which its target lies behind that of another robot.
+        is_trapped = any(self._pushed_back.get(robot, 0) >= _TRAPPED for robot in escape.paths)
         for other in others:
             plan, radius = other.plan, other.apart + other.margin
-            toll = math.inf if plan is not None and plan.rank == FIXED else _TOLL
+            toll = _TOLL + _BACKTRACK * self._pushed_back.get(other.robot, 0)
+            if plan is not None and plan.rank == FIXED:
+                toll = math.inf
             bodies.add_disc(other.robot, other.x, other.y, other.apart + _BESIDE, toll)
             if plan is not None and other.robot in escape.paths:
                 paths.add_path(other.robot, escape.paths[other.robot], True, radius)
                 yield from finish(lambda: self.known.budget.charge(self._goal_cost))
                 wanted = self.direct(now, other.x, other.y, plan.target, speed)
                 paths.add_path(other.robot, _first(wanted, HORIZON, speed), True, radius)
-                if math.dist(plan.target, trip.target) > radius:
+                if math.dist(plan.target, trip.target) > radius and not is_trapped:
                     ends.append(Disc(other.robot, plan.target[0], plan.target[1], other.apart, math.inf))
         field = yield from finish(lambda: self._field_along(direct))
         search = yield from finish(lambda: Search(self._roadmap, field, bodies, speed))
@@ -379,6 +403,19 @@ class PrioritisedPlanner:
 def _first(direct: Trajectory, length: float, speed: float) -> Trajectory:
     """Return the first `length` metres of a trajectory at full speed."""
     return timed([[x, y] for _, x, y in direct], direct[0][0], speed, length)
+
+
+def _postponed(trajectory: Trajectory, now: float, x: float, y: float) -> Trajectory:
+    """Return the trajectory of a robot at rest at (x, y): from `now` on, if it should have set off and has not.
+
+    A blocked robot keeps announcing that it leaves at once. Taken literally, each announcement puts it past the robot
+    that blocks it by the time that one decides, so that one would see no reason to move.
+    """
+    began, u, v = trajectory[0]
+    a, b = position_at(trajectory, now)
+    if math.hypot(a - x, b - y) <= math.hypot(u - x, v - y) + _BEHIND:
+        return trajectory
+    return [(time + now - began, east, north) for time, east, north in trajectory]
 
 
 def _is_at(waypoint: tuple[float, float, float], place: tuple[float, float], within: float = THERE) -> bool:
