@@ -9,7 +9,7 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, law
 from swarm_consensus.motion.potential import attracted, shortened
 
 GAIN: Final = 0.8  # 1/s, attraction gain: full speed beyond about 1 m
-WIDTH: Final = 0.4  # m, range of the repulsion beyond the separation
+WIDTH: Final = 0.4  # m, range of the repulsion beyond the separation and the standoff
 
 
 @law("rendezvous")
@@ -27,11 +27,15 @@ def rendezvous(situation: Situation) -> PreferredVelocity:
     x, y, z = attracted(here, aim if ahead is goal else spatial(ahead), aim, GAIN, speed)
     if not widest:  # no other robots
         return PreferredVelocity(velocity=vector(x, y, z, dims), arrived=True)
+    standoff = situation.standoff
     if ahead is goal:
-        u, v, w = situation.repulsion(WIDTH, 0.5 * speed)
+        # The filter holds vehicles with a command timeout farther apart. Unless the repulsion begins that much earlier,
+        # they never feel it: they only press on each other, and the outer ones cannot slide into the gaps.
+        width = WIDTH + standoff
+        u, v, w = situation.repulsion(width, 0.5 * speed * (width / WIDTH))
         x, y, z = shortened(x + u, y + v, z + w, speed)
     # the disc that `count` discs of the largest spacing fill at a packing density of one half
-    spacing = widest + situation.standoff
+    spacing = widest + standoff
     packed = spacing * spacing * float(situation.count) / 2.0
     u, v, w = aim[0] - here[0], aim[1] - here[1], aim[2] - here[2]
     return PreferredVelocity(
