@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 from experiments.standstill import Watch
 from experiments.traffic import PLACES, passed
+from settled import late_seeds, missed, settled_run
 
 from swarm_consensus.motion.behaviour import MAKERS, Briefing, PreferredVelocity, Situation
 from swarm_consensus.motion.potential import attraction
@@ -71,14 +72,8 @@ duration_s: 55
 """
 
 
-def _missed(world: str, seed: int) -> list[object]:
-    verdict = judged_run(parse(HEAD + world, "lane"), seed)
-    return [each for each in verdict.expectations if not each.held]
-
-
-@pytest.mark.slow
-def test_two_robots_that_meet_in_a_door_both_pass() -> None:
-    assert _missed(DOOR, 0) == []
+def _missed(world: str, seed: int) -> list[tuple[str, str]]:
+    return list(missed(settled_run(parse(HEAD + world, "lane"), seed)).items())
 
 
 def test_robots_deadlock_without_right_of_way(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -87,8 +82,9 @@ def test_robots_deadlock_without_right_of_way(monkeypatch: pytest.MonkeyPatch) -
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.release_after(4)
 @pytest.mark.parametrize("world", [DOOR, AISLES, BAY, AT_HOME], ids=["door", "aisles", "bay", "at_home"])
+@pytest.mark.parametrize("seed", range(3))
 def test_all_arrive_where_only_one_fits(world: str, seed: int) -> None:
     assert _missed(world, seed) == []
 
@@ -189,12 +185,19 @@ CASES = {
 }
 
 
+RATED = ("lane_with_bays", "rendezvous_of_large_and_small_robots")
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("case", CASES)
+@pytest.mark.parametrize("case", [case for case in CASES if case not in RATED])
 def test_every_robot_gets_its_turn(case: str) -> None:
-    # The lane jams in a few seeds. In 2 of 10, the second large robot stays 3.1 m out, which is within the disc that
-    # `rendezvous` counts as arrived.
-    assert _missed(CASES[case], int(case in ("lane_with_bays", "rendezvous_of_large_and_small_robots"))) == []
+    assert _missed(CASES[case], 0) == []
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("case", RATED)
+def test_all_arrive_in_19_of_20_runs(case: str) -> None:
+    assert len(late_seeds(parse(HEAD + CASES[case], "lane"), range(20))) <= 1
 
 
 class ThroughTheDoor:
@@ -256,4 +259,4 @@ duration_s: 180
 
 @pytest.mark.slow
 def test_docking_robot_passes_a_door_and_the_others_continue() -> None:
-    assert _missed(DOCK, 0) == []
+    assert missed(judged_run(parse(HEAD + DOCK, "lane"), 0)) == {}
