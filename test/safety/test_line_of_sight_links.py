@@ -9,6 +9,7 @@ import pytest
 import shapely
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from settled import late_seeds
 
 from swarm_consensus.motion.deadlock.homotopy import HomotopyAlignment, Network, chain_of, windings
 from swarm_consensus.motion.deadlock.right_hand_rule import RightHandRule
@@ -18,6 +19,8 @@ from swarm_consensus.robot.peers.link_state import LinkState
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 
 FENCE = np.array([[-8.0, -6.0], [8.0, -6.0], [8.0, 6.0], [-8.0, 6.0]])
@@ -81,6 +84,38 @@ def test_only_taut_links_matter_if_the_radio_passes_walls() -> None:
     company.held_back.add(1)
     assert company.followed(SOUTH, network([SOUTH, NORTH]), GOAL) == 1
     assert company.followed(SOUTH, network([SOUTH, NORTH]), GOAL) == 1  # no oscillation
+
+
+def _followed_while_held(company: HomotopyAlignment, held: Iterable[bool]) -> list[int | None]:
+    found = []
+    for is_held in held:
+        company.held_back.update([1] if is_held else [])
+        found.append(company.followed(SOUTH, network([SOUTH, NORTH]), GOAL))
+    return found
+
+
+def test_robot_with_its_own_goal_follows_only_a_link_that_keeps_holding_it_back() -> None:
+    company = HomotopyAlignment(0, WAYS, [Prism(PILLAR, 3.0)], patient=True)
+    assert _followed_while_held(company, [False, True, True, False, True, True]) == [None] * 6
+    assert _followed_while_held(company, [True, False, False]) == [1, 1, 1]  # following slackens the link
+
+
+def test_robot_with_its_own_goal_stops_following_once_that_link_is_gone() -> None:
+    company = HomotopyAlignment(0, WAYS, [Prism(PILLAR, 3.0)], patient=True)
+    assert _followed_while_held(company, [True] * 3)[-1] == 1
+    relinked = network([SOUTH, NORTH, np.array([-2.0, 1.8, 0.0])], [(0, 2), (2, 1)])
+    assert followed(0, relinked) == 2
+    assert company.followed(SOUTH, relinked, GOAL) is None
+
+
+@pytest.mark.parametrize(("behaviour", "follows"), [("rendezvous", True), ("go_to", False)])
+def test_slack_link_diverts_only_a_robot_that_shares_its_goal(behaviour: str, follows: bool) -> None:
+    text = world([SOUTH[:2], (-3.0, 2.0)], 9.0, [tuple(corner) for corner in PILLAR.tolist()], "[5, 0]")
+    scenario = parse(text.replace("rendezvous", behaviour), "pillar.yaml")
+    config = agent_configs(scenario, place(scenario, np.random.default_rng(0)))[0]
+    planner = PathPlanner(config, 0.3)
+    planner.reconfigure(config.task, config.fence, 3.0)
+    assert (planner._company.followed(SOUTH, network([SOUTH, NORTH]), GOAL) == 1) == follows
 
 
 def test_result_is_cached_per_network() -> None:
@@ -173,8 +208,8 @@ HOOK = world(
 )
 
 
-def missed(text: str, seed: int = 0) -> list[str]:
-    return [each.name for each in judged_run(parse(text, "pillar.yaml"), seed).expectations if not each.held]
+def missed(text: str) -> list[str]:
+    return [each.name for each in judged_run(parse(text, "pillar.yaml"), 0).expectations if not each.held]
 
 
 @pytest.mark.slow
@@ -196,13 +231,13 @@ def test_two_robots_deadlock_without_homotopy_alignment(monkeypatch: pytest.Monk
     assert missed(text) == ["arrived_within_m"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_change_sides_round_a_wall() -> None:
     places = [(4.0 * np.cos(angle), 4.0 * np.sin(angle)) for angle in (0.3 + np.pi / 3.0 * np.arange(6)).tolist()]
     goals = ", ".join(f"r{i}: [{-x:.2f}, {-y:.2f}]" for i, (x, y) in enumerate(places))
     swap = world(places, 9.0, block(0.8, 0.8), "[0, 0]").replace("arrived_within_m: 3", "arrived_within_m: 0.7")
     swap = swap.replace("behaviour: rendezvous, goal_m: [0, 0]", f"behaviour: go_to, goals_m: {{{goals}}}")
-    assert missed(swap, seed=3) == []  # in time in 7 of the first 10 seeds: see the known limit of L1
+    assert len(late_seeds(parse(swap, "pillar.yaml"), range(20))) <= 2  # see the known limit of L1
 
 
 @pytest.mark.slow

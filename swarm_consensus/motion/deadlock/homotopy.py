@@ -8,6 +8,9 @@ the same side. This also unwinds a chain that is wrapped around a wall, even if 
 
 Where walls do not block the radio, the rule applies only to a robot that is held back by a link at its maximum length.
 
+Robots that travel to separate goals do not share a path, and most links between them are pruned as they pass a wall.
+Such a robot follows only a neighbour whose link has held it back for some seconds, and no other after that.
+
 Robots with different goals can each be the nearest to its own. In a swarm with scanners, which meets obstacles that its
 goals were not chosen for, the robot with the higher index follows if a link holds both back for some seconds.
 
@@ -32,7 +35,7 @@ from swarm_consensus.safety.tangents import Pieces, pieces_of
 if TYPE_CHECKING:
     from swarm_consensus.motion.planning.sensed_paths import SensedPaths
 
-_PATIENCE: Final = 3  # updates of the network for which a link must hold a robot back until the index decides
+_PATIENCE: Final = 3  # updates of the network for which a link must hold a robot back until it counts as tied
 _SAMPLES: Final = 200  # of the sensed obstacles, that are tested against a loop
 
 
@@ -49,7 +52,8 @@ class HomotopyAlignment:
 
     `guidance` is its path planner, and `walls` are those that a link can catch on. If the radio passes `through` walls,
     only links that hold the robot back are considered. `sensed` adds the obstacles that scanners have seen. The robot
-    nearest to the goal is chosen without them, so that robots with different maps choose the same one.
+    nearest to the goal is chosen without them, so that robots with different maps choose the same one. A robot that
+    is `patient` considers only links that keep holding it back.
     """
 
     def __init__(
@@ -59,7 +63,10 @@ class HomotopyAlignment:
         walls: Sequence[Prism],
         through: bool = False,
         sensed: SensedPaths | None = None,
+        patient: bool = False,
     ) -> None:
+        self._patient = patient
+        self._held_by: dict[int, int] = {}  # by robot: successive updates for which its link has held this one back
         self._sensed = sensed
         self._own = own
         self._through = through
@@ -79,6 +86,7 @@ class HomotopyAlignment:
         """
         if network is not self._network:
             self._network = network
+            self._held_by = {robot: self._held_by.get(robot, 0) + 1 for robot in self.held_back}
             self._followed = self._find_followed(position, network, goal)
             if self._sensed is not None:
                 self._follow_by_index(position, network, goal)
@@ -106,9 +114,12 @@ class HomotopyAlignment:
         return chain[1] if self._is_split(position, network.places[chain[1:]], goal) else None
 
     def _holding_up(self, network: Network) -> NDArray[np.bool_]:
-        """Return which links are relevant, (n,). Once a robot is following, all its links stay relevant."""
+        """Return which links are relevant, (n,). While a robot follows, all are, or if it is patient, that one."""
         linked = network.links[self._own] > 0.0
-        if self._through and self._followed is None:
+        if self._patient:
+            tied = [robot for robot, updates in self._held_by.items() if updates >= _PATIENCE]
+            linked &= np.isin(np.arange(len(linked)), tied if self._followed is None else [*tied, self._followed])
+        elif self._through and self._followed is None:
             linked &= np.isin(np.arange(len(linked)), [*self.held_back])
         return np.asarray(linked)
 

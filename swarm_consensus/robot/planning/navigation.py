@@ -154,7 +154,8 @@ class PathPlanner:
         self._paths = self._among_dead() if walled else None
         blocks = bool(config.blocking) or (sensed is not None and config.walls_block)
         is_through = not blocks or bool(config.wall_ranges)
-        self._company = HomotopyAlignment(config.index, known, config.obstacles, is_through, sensed)
+        is_patient = task.behaviour == "go_to" and not is_through and sensed is None
+        self._company = HomotopyAlignment(config.index, known, config.obstacles, is_through, sensed, is_patient)
 
     @property
     def lasting_guidance(self) -> PathGuide:
