@@ -89,7 +89,7 @@ def test_all_arrive_where_only_one_fits(world: str, seed: int) -> None:
     assert _missed(world, seed) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("kind", PLACES)
 def test_all_robots_pass_random_narrow_layouts(kind: str) -> None:
     run = passed(kind, max(each for each in PLACES[kind] if each != 5), 0)  # five robots take a minute
@@ -228,7 +228,7 @@ def test_users_behaviour_gets_right_of_way_and_an_idle_robot_returns(monkeypatch
     assert not physics.contacts
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_platoons_form_in_a_long_aisle() -> None:
     """With fixed priorities these six rovers cross alternately, and take four times as long as one alone."""
     assert passed("aisle", 3, 1).ratio < 3.0
@@ -257,6 +257,6 @@ duration_s: 180
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_docking_robot_passes_a_door_and_the_others_continue() -> None:
     assert missed(judged_run(parse(HEAD + DOCK, "lane"), 0)) == {}
