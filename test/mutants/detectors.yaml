@@ -33,6 +33,7 @@ a global change applies where it is asked for: test/systems/squads/test_ownershi
 a holder moves before its release is known: test/safety/test_territory_rules.py::test_a_former_holder_moves_only_once_its_release_is_known
 a job takes effect twice: test/agreement/test_trigger.py::test_executor_rejects_stale_tokens_and_done_occurrences
 a late advertisement replaces a newer one: test/safety/test_shield_rules.py::test_a_link_is_released_only_on_the_report_of_this_epoch[False]
+a learner repeats a lost acknowledgement late: test/agreement/test_learner_turns.py::test_a_learner_whose_acknowledgement_was_lost_repeats_it_within_a_short_cycle
 a lease ignores clock drift: test/agreement/test_lease.py::test_inconsistent_lease_settings_are_rejected
 a link among unmapped walls ignores the tail: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
 a link among unmapped walls trusts old data: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
@@ -131,6 +132,39 @@ raft votes before the vote is durable: test/agreement/test_write_behind.py::test
 raft votes for any log: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[forgotten_entry]
 raft votes twice in a term: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[figure_8]
 raft votes without its disk: test/agreement/test_raft_rules.py::test_a_voter_votes_only_with_its_registered_disk[99-False]
+random 1.01: test/robot/test_membership.py::test_others_wait_for_a_robot_that_nobody_has_heard_until_it_is_declared_away
+random 1.02: test/safety/test_territories.py::test_a_frame_counts_only_once_the_senders_table_is_durable
+random 1.03: test/safety/test_cylinder.py::test_drones_that_chase_each_other_keep_their_distance
+random 1.04: test/safety/sensing/test_seen_space.py::test_a_wire_that_only_some_scans_hit_is_remembered[10-True]
+random 1.05: test/safety/test_shield_rules.py::test_a_report_of_silence_counts_only_if_it_is_later_than_the_end_of_the_lease[1-False]
+random 1.07: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason0]
+random 1.08: test/safety/test_sight_cells.py::test_a_cell_within_the_other_robots_own_clearance_does_not_hold_the_link
+random 1.09: test/safety/test_wall_pieces.py::test_distance_in_2d_matches_shapely
+random 1.11: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
+random 1.12: test/safety/test_shield_rules.py::test_a_drone_stays_in_its_altitude_band[-1.0-1.0]
+random 1.14: test/robot/test_robot_parts.py::test_a_robot_stays_out_of_the_fleet_only_if_it_is_both_retired_and_gone[True-False]
+random 1.19: test/robot/test_stall_monitor.py::test_robot_at_an_unmapped_obstacle_stops_pushing_and_goes_on_once_it_is_gone[wheels stall-rover]
+random 1.20: test/robot/test_arm_orders.py::test_a_robot_does_not_cruise_before_its_life_cycle_says_so
+random 1.21: test/robot/test_pass_through.py::test_step_to_the_speed_limit_is_corrected_once_and_never_upwards
+random 1.22: test/robot/test_robot_parts.py::test_the_name_of_a_robot_is_drawn_above_its_body
+random 1.25: test/agreement/test_raft_rules.py::test_no_campaign_before_the_election_timeout
+random 1.26: test/agreement/test_lease.py::test_a_client_uses_only_renewals_since_its_first_tick
+random 1.28: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[silent+silent]
+random 1.29: test/agreement/test_byzantine.py::test_a_prepare_vote_without_its_proposal_is_not_counted
+random 1.30: test/agreement/test_byzantine.py::test_message_counts_are_those_of_the_formulas[4-36-24]
+random 1.31: test/agreement/test_byzantine.py::test_message_counts_are_those_of_the_formulas[4-36-24]
+random 1.32: test/agreement/test_raft_rules.py::test_congestion_holds_snapshot_chunks_back_until_it_clears
+random 1.33: test/agreement/test_pipeline.py::test_overtaking_batch_waits_and_is_repeated_at_once
+random 1.34: test/agreement/test_semaphore.py::test_malformed_request_or_unknown_resource_returns_zero
+random 1.35: test/agreement/test_byzantine.py::test_message_counts_are_those_of_the_formulas[4-36-24]
+random 1.36: test/agreement/test_pipeline.py::test_full_queue_and_oversized_command_are_rejected
+random 1.38: test/systems/tasks/test_surveying.py::test_drone_holds_the_altitude_faces_along_the_lanes_and_triggers_by_distance
+random 1.39: test/systems/tasks/test_task_validation.py::test_bad_task_is_refused_in_the_file_and_at_submission[content0-.stops[0].at_m is [4.5, 3], inside obstacles[0]]
+random 1.41: test/systems/tasks/test_lanes.py::test_an_area_narrower_than_the_swath_has_one_lane_along_its_middle
+random 1.42: test/systems/tasks/test_task_runs.py::test_verdict_rejects_a_task_that_only_the_log_has_as_done
+random 1.44: test/systems/operators/test_signed_tasks.py::test_endings_finds_and_stranded_loads_are_journalled_alike_from_a_snapshot_too
+random 1.45: test/systems/tasks/test_lanes.py::test_a_rectangle_is_swept_back_and_forth
+random 1.48: test/systems/tasks/test_task_board.py::test_first_find_ends_a_search_but_no_survey
 ready votes do not spread: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 robots that meet head on do not step aside: test/motion/deadlock/test_right_hand_rule.py::test_blocked_robot_turns_right_and_returns_when_free[0]
 roles are fresh without a read: test/systems/operators/test_authority.py::test_a_robot_that_has_just_started_denies_and_says_why

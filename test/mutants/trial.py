@@ -26,6 +26,7 @@ _WALL = 20  # wall time per CPU time, at which a trial that only waits ends
 _LIBRARIES = ("hypothesis.strategies", "joblib", "nacl.signing", "scipy.optimize", "scipy.sparse.csgraph", "shapely")
 # These tests plant a fault of their own and expect its effect, so their failure shows nothing about the product.
 _PLANTS_A_FAULT = re.compile(r"(?<!un)mutant|planted|is_needed|weaker_rule")
+_NO_FAILURES = (pytest.skip.Exception, pytest.xfail.Exception)
 
 
 class Outcome(msgspec.Struct, frozen=True):
@@ -47,6 +48,7 @@ class _LazyRun:
         self._pipe = pipe
         self._folders: dict[Path, pytest.Collector] = {}
         self._test = ""
+        self._abandoned: str | None = None
         self._began = 0.0
         self._longest = 0.0  # s of CPU time for one case; 0: no limit
         self._passed = 0
@@ -98,18 +100,22 @@ class _LazyRun:
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_call(self) -> Generator[None, None, None]:
-        signal.signal(signal.SIGVTALRM, lambda *_: pytest.skip("too long for a quick search"))
+        signal.signal(signal.SIGVTALRM, self._abandon)
         signal.setitimer(signal.ITIMER_VIRTUAL, self._longest)
         try:
             return (yield)
         finally:
             signal.setitimer(signal.ITIMER_VIRTUAL, 0.0)
 
+    def _abandon(self, *_: object) -> None:
+        self._abandoned = self._test  # a property test may turn the interruption into a failure
+        pytest.skip("too long for a quick search")
+
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_makereport(self, call: pytest.CallInfo[None]) -> None:
         if call.excinfo is None:
             self._passed += call.when == "call"
-        elif not call.excinfo.errisinstance((pytest.skip.Exception, pytest.xfail.Exception)):
+        elif self._test != self._abandoned and not call.excinfo.errisinstance(_NO_FAILURES):
             self.end("failed", call.excinfo.exconly())
 
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
