@@ -181,6 +181,12 @@ def test_only_conflicting_signed_votes_prove_equivocation() -> None:
     assert not is_proof(Conflict(forged, vote()), NOTARY)
 
 
+def test_a_prepare_vote_without_its_proposal_is_not_counted() -> None:
+    member, prepare = decider(1), cast(NOTARY.signer(2), "prepare", b"x", 0, digest_of(b"a"), 2)
+    member.step(prepare)
+    assert prepare not in member.votes
+
+
 def test_prepare_exposes_an_equivocating_primary() -> None:
     group = {number: decider(number) for number in (1, 2)}
     for number, value in ((1, b"a"), (2, b"b")):

@@ -55,3 +55,9 @@ def test_a_learner_answers_out_of_turn_when_the_leader_waits() -> None:
     assert learner.answers(5, previous=half + 9)  # a rejection
     assert learner.answers(5, previous=half, entries=9)
     assert not learner.answers(7, previous=half + 9)
+
+
+def test_a_learner_whose_acknowledgement_was_lost_repeats_it_within_a_short_cycle() -> None:
+    learner = Listener(6, 95)  # its turns are the multiples of 6, and of 48 while it is idle
+    assert learner.answers(6, entries=1)
+    assert learner.answers(12, previous=0)  # the leader's heartbeat shows that it does not know of the entry

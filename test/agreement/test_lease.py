@@ -8,6 +8,7 @@ from hypothesis import strategies as st
 
 from swarm_consensus.agreement.errors import SettingsError
 from swarm_consensus.agreement.lease import Grantor, Holder, LeaseSettings, TokenGate
+from swarm_consensus.agreement.lease_client import LeaseClient
 from swarm_consensus.agreement.semaphore import Ask, GiveBack, Renew, Semaphores, pack
 
 SETTINGS = LeaseSettings(lease_ticks=20, renew_ticks=3, delay_ticks=5, clock_drift=0.1)
@@ -111,3 +112,15 @@ def test_holder_stops_before_the_grantor_reclaims(
 
 def test_a_holder_that_counts_from_the_answer_does_not_stop_in_time() -> None:
     assert longest_overlap("answer", 2, 0.9, 1.1, 0.0, 10) > 0
+
+
+def test_a_client_uses_only_renewals_since_its_first_tick() -> None:
+    settings, semaphores = LeaseSettings(), Semaphores({"dock": 1})
+    client = LeaseClient(0, settings, semaphores, final=False, strict=False)
+    for request in (Ask("dock", 0), Renew("dock", 1, 9)):
+        semaphores.apply(0, pack(request))
+    client.begin(10)
+    client.begin(12)
+    assert client.valid_grant("dock", 12) is None
+    semaphores.apply(0, pack(Renew("dock", 1, 11)))
+    assert client.valid_grant("dock", 12) is not None

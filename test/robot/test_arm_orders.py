@@ -38,3 +38,11 @@ def test_an_order_counts_only_if_it_is_newer_than_the_last_landing():
 
 def test_a_drone_without_a_position_stays_disarmed():
     assert motors(5, {0: READY, 6: READY}, located=False) == "disarmed"
+
+
+def test_a_robot_does_not_cruise_before_its_life_cycle_says_so():
+    orders, inputs = ActiveOrders(Task("wait")), LifeCycleInputs()
+    assert not orders.cruises
+    inputs.located, inputs.vehicle = True, FLYING
+    LifeCycle(orders, RATE, flies=True).step(0, inputs)
+    assert orders.cruises

@@ -119,6 +119,15 @@ def test_the_region_of_a_lost_robot_is_smaller_only_if_its_last_links_are_known(
     assert robot.peers.places.rho[2] == pytest.approx(ticks * config.period * config.roster[2].speed, abs=0.002)
 
 
+@pytest.mark.parametrize(("late", "counts"), [(1, False), (2, True)])
+def test_a_report_of_silence_counts_only_if_it_is_later_than_the_end_of_the_lease(late, counts):
+    robot = LoneShield()
+    robot.run(1)
+    robot.tick += robot.config.lost_after + late
+    robot.hear(1, messages=(echo(3, {2: 1}, robot.tick),))
+    assert robot.peers.lease.is_stationary(2, robot.tick) == counts
+
+
 def drone():
     return LoneShield([[0, 8], [2, 8]], "copter_450", (0, 0, 4), altitude_m=[1.5, 8], control={"margin_m": 0.4})
 

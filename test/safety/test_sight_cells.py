@@ -49,6 +49,12 @@ def test_a_wall_behind_either_end_does_not_hold_the_link() -> None:
         assert moved(LINK, np.concatenate((wall, 4 - wall)), preferred) == pytest.approx(LINK.step * preferred)
 
 
+def test_a_cell_within_the_other_robots_own_clearance_does_not_hold_the_link() -> None:
+    link = SightLine(0j, 4 + 0j, 4 + 0j, rho=0.01, step=0.05, margin=0.2, rooms=(0.5, 0.5), radius=0.07)
+    assert is_clear(link, np.array([4.1 + 0.25j]))
+    assert not is_clear(link, np.array([3.0 + 0.25j]))
+
+
 def test_a_robot_that_knows_nothing_stops_unless_the_other_has_announced_a_stop() -> None:
     assert moved(LINK, NOTHING_KNOWN, 1) == pytest.approx(0, abs=1e-9)
     resting = replace(LINK, rho=0.0, tail=4 + 0.1j)
