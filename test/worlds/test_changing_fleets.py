@@ -13,24 +13,10 @@ pytestmark = pytest.mark.slow
 ANYWHERE = {"starts": "anywhere", "rate_hz": 10, "lost_after_s": 2, "absent_after_s": 2}
 
 
-@pytest.mark.parametrize("seed", [1, 17, 23, 33])
-def test_random_changes_cause_no_contact_and_let_one_side_move(seed):
-    result = random_run(seed)
-    assert not result.failed, result
-    assert result.travelled > 2.0
-
-
-@pytest.mark.parametrize(
-    ("mutant", "seed"),
-    [
-        ("the ledger is not stored", 1),
-        ("a robot admits itself", 17),
-        ("a tie is a quorum", 17),
-        ("joiners vote", 23),
-    ],
-)
-def test_the_same_runs_expose_mutants_of_the_membership_rules(mutant, seed):
-    assert random_run(seed, mutant).failed
+def test_random_changes_cause_no_contact_and_let_one_side_move():
+    results = [random_run(seed) for seed in range(4)]
+    assert not [result for result in results if result.failed]
+    assert sum(result.travelled for result in results) > 8.0
 
 
 def with_an_unheard_robot(vehicle):

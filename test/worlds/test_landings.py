@@ -8,16 +8,25 @@ import numpy as np
 import pytest
 from experiments import sorties
 
+from swarm_consensus.network.channel import Outage
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.messages import LifeState
+from swarm_consensus.run.experiment import parse_values
+from swarm_consensus.run.memory import TickLoop
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Sortie
+from swarm_consensus.scenario.placement import place
+from swarm_consensus.simulation.engine import Engine
+from swarm_consensus.simulation.physics.kinematic import KinematicWorld
+from swarm_consensus.simulation.sortie import LOW_CHARGE
 from swarm_consensus.vehicles.mavlink.tuning import Traffic
 
 pytestmark = pytest.mark.slow
 CONTACT = 0.72  # m, between the centres of two copter_450
-READY_S = Sortie().boot_s + 2.5  # an earlier `arm` is cancelled
 PLAIN_GPS = {"gnss_error_m": [1.0, 2.5], "barometer_drift_m": 0.5, "placement_error_m": 2.0}
 
 
-def world(pads, goals=None, faults=(), vehicle=None, **more):
+def world(pads, goals=None, vehicle=None, **more):
     names = [f"c_{i + 1}" for i in range(len(pads))]
     return {
         "file_version": 1,
@@ -29,54 +38,110 @@ def world(pads, goals=None, faults=(), vehicle=None, **more):
         "robots": [{"name": n, "vehicle": "copter", "position_m": [*p, 5]} for n, p in zip(names, pads, strict=True)],
         "mission": {"behaviour": "go_to", "goals_m": dict(zip(names, goals or pads, strict=True))},
         "armed": False,
-        "sortie": {"faults": list(faults)},
+        "sortie": {},
         "duration_s": 200,
     } | more
 
 
-def fly(given, *orders, **more):
-    """Arm all drones when they are ready, then give further orders, each as (time, order, *robots)."""
-    names = [robot["name"] for robot in given["robots"]]
-    return sorties.fly(given, [(at, order, to or names) for at, order, *to in ((READY_S, "arm"), *orders)], **more)
+class Flight:
+    """A run in which orders and faults follow conditions, not times. Drones are named by their index."""
 
+    def __init__(self, given, mutant="", seed=0):
+        scenario = parse_values(given)
+        place_rng, run_rng = np.random.default_rng(seed).spawn(2)
+        robots = place(scenario, place_rng)
+        self.engine = Engine(scenario, robots, KinematicWorld(scenario, robots), run_rng)
+        self._loop = TickLoop(self.engine, make_agent=sorties.MUTANTS.get(mutant, Agent))
+        self._names = [robot.name for robot in self.engine.robots]
+        self._orders = [(0.0, "arm", [])]  # the referee goes on while the last order is `arm`
+        agents = dict(zip(self._names, self._loop.agents, strict=True))
+        self.referee = sorties.Referee(self.engine, self._orders, agents, log=False)
+        self.engine.observers.append(self.referee)
+        self._outputs = self._loop.step()
 
-def ends(referee):
-    assert referee.finish() == set()
-    return referee.positions[-1, :, :2]
+    @property
+    def positions(self):
+        return self.engine.truth.position
+
+    def firmware(self, drone):
+        return self.engine._drones.drones[drone].firmware
+
+    def until(self, condition):
+        while not condition():
+            assert not self.engine.done, [each and each.status.text for each in self._outputs]
+            self._outputs = self._loop.step()
+        return self
+
+    def status(self, drone):
+        return self._outputs[drone].status
+
+    def _until_each(self, drones, condition):
+        drones = drones or range(len(self._names))
+        return self.until(lambda: all(condition(self.status(drone)) for drone in drones))
+
+    def arrive(self, *drones):
+        return self._until_each(drones, lambda status: status.reason is Reason.ARRIVED and status.speed < 0.2)
+
+    def stand(self, *drones):
+        """Wait until the drones are on the ground, and ready for an order to arm."""
+        return self._until_each(drones, lambda status: status.state in (LifeState.READY, LifeState.LANDED))
+
+    def order(self, order, *drones):
+        self._orders.append((self.engine.time, order, [self._names[drone] for drone in drones] or self._names))
+        return self
+
+    def arm(self, *drones):
+        return self.stand(*drones).order("arm", *drones)
+
+    def drain(self, drone):
+        """Trigger a drone's battery failsafe."""
+        self.firmware(drone).charge, self.firmware(drone).battery_critical = LOW_CHARGE, True
+        return self
+
+    def finish(self):
+        """Run until all motors are off or the time is over, and return the referee's failed checks."""
+        return self.until(lambda: self.engine.done).referee.finish()
+
+    def ends(self):
+        assert self.finish() == set()
+        return self.positions[:, :2]
 
 
 def test_drones_return_to_pads_that_are_close_together_twice():
     pads = [[3.0 * i, 0.0] for i in range(4)]
-    referee = fly(world(pads, [[9 - x, 14] for x, _ in pads]), (35, "home"), (85, "arm"), (115, "home"))
-    assert referee.starts == 8
-    assert ends(referee) == pytest.approx(np.array(pads), abs=0.6)  # a spot counts as reached within 0.3 m, twice
+    names = [f"c_{i + 1}" for i in range(4)]
+    orders = [(Sortie().boot_s + 2.5, "arm", names), (35, "home", names), (85, "arm", names), (115, "home", names)]
+    referee = sorties.fly(world(pads, [[9 - x, 14] for x, _ in pads]), orders)
+    assert (referee.finish(), referee.starts) == (set(), 8)
+    # a spot counts as reached within 0.3 m, twice
+    assert referee.positions[-1, :, :2] == pytest.approx(np.array(pads), abs=0.6)
 
 
 def test_a_crowd_that_has_gathered_at_several_altitudes_lands_apart():
     pads = [[5.0 * (i % 4), 5.0 * (i // 4)] for i in range(8)]
-    referee = fly(world(pads, mission={"behaviour": "rendezvous", "goal_m": [5, 25]}), (40, "disarm"))
-    assert referee.starts == 8
-    assert ends(referee)[:, 1].min() > 12.0  # near where they were, not at home
+    flight = Flight(world(pads, mission={"behaviour": "rendezvous", "goal_m": [5, 25]})).arm().arrive()
+    assert flight.order("disarm").ends()[:, 1].min() > 12.0  # near where they were, not at home
+    assert flight.referee.starts == 8
 
 
 def test_a_drone_above_a_parked_one_lands_beside_it():
-    given = world([[0, 0], [6, 0]], [[0, 0], [0, 0, 7]])
-    referee = sorties.fly(given, [(READY_S, "arm", ["c_2"]), (25, "disarm", ["c_1", "c_2"])])
-    assert referee.positions[25 * 20, 1, :2] == pytest.approx([0, 0], abs=0.3)
-    assert math.dist(*ends(referee)) >= CONTACT + 1.0  # plus both tracking error bounds
+    flight = Flight(world([[0, 0], [6, 0]], [[0, 0], [0, 0, 7]])).arm(1).arrive(1)
+    assert flight.positions[1, :2] == pytest.approx([0, 0], abs=0.3)
+    assert math.dist(*flight.order("disarm").ends()) >= CONTACT + 1.0  # plus both tracking error bounds
 
 
 def test_a_drone_whose_pad_is_taken_lands_beside_it():
-    given = world([[0, 0], [8, 0], [16, 0]], [[0, 10], [0, 0], [16, 0]])
-    first, second, _ = ends(fly(given, (30, "land", "c_2"), (36, "home", "c_1", "c_3")))
+    flight = Flight(world([[0, 0], [8, 0], [16, 0]], [[0, 10], [0, 0], [16, 0]])).arm().arrive()
+    flight.order("land", 1).until(lambda: flight.positions[1, 2] < 2.0)
+    first, second, _ = flight.order("home", 0, 2).ends()
     assert second == pytest.approx([0, 0], abs=0.3)
     assert CONTACT + 1.0 <= math.hypot(*first) <= 5.0
 
 
 def test_a_drone_does_not_land_on_an_obstacle():
     wall = {"polygon_m": [[-12, 10], [12, 10], [12, 14], [-12, 14]], "height_m": 5.5}
-    given = world([[0, 0], [6, 0]], [[0, 24], [6, 12, 8]], obstacles=[wall])
-    first, second = ends(fly(given, (45, "home", "c_1"), (45, "land", "c_2")))
+    flight = Flight(world([[0, 0], [6, 0]], [[0, 24], [6, 12, 8]], obstacles=[wall])).arm().arrive()
+    first, second = flight.order("home", 0).order("land", 1).ends()
     assert first == pytest.approx([0, 0], abs=0.3)
     assert abs(second[1] - 12.0) >= 2.0 + 0.36
 
@@ -86,30 +151,28 @@ STACK = [[0, 0], [6, 0], [-10, 0]], [[0, 0, 3], [0, 0, 7], [-10, 0, 3]]
 
 @pytest.mark.parametrize(("mutant", "failures"), [("", set()), ("ignores_columns", {"contact"})])
 def test_the_column_below_a_failsafe_landing_is_cleared(mutant, failures):
-    fault = {"robot": "c_2", "kind": "low_battery", "at_s": 28, "failsafe": True}
-    assert fly(world(*STACK, [fault]), (50, "disarm"), mutant=mutant).finish() == failures
+    flight = Flight(world(*STACK), mutant).arm().arrive().drain(1)
+    assert flight.until(lambda: flight.positions[1, 2] < 0.2).order("disarm").finish() == failures
 
 
 @pytest.mark.parametrize(("mutant", "failures"), [("", set()), ("stays_alone", {"airborne"})])
 def test_the_last_drone_lands_although_it_has_no_link(mutant, failures):
-    fault = {"robot": "c_2", "kind": "low_battery", "at_s": 18, "failsafe": True}
-    given = world([[0, 0], [8, 0]], faults=[fault], duration_s=70)
-    assert fly(given, (35, "disarm"), mutant=mutant).finish() == failures
+    flight = Flight(world([[0, 0], [8, 0]], duration_s=70), mutant).arm().arrive().drain(1)
+    assert flight.until(lambda: not flight.firmware(1).armed).order("disarm").finish() == failures
 
 
-@pytest.mark.parametrize("groups", [[["c_2"]], [["c_2"], ["c_1"]]])
+@pytest.mark.parametrize("groups", [[0, 1, 0], [2, 1, 0]])
 def test_partitioned_drone_above_another_lands(groups):
-    radio = {"range_m": 150, "partitions": [{"from_s": 25, "until_s": 200, "groups": groups}]}
-    referee = fly(world(*STACK, radio=radio, control={"land_after_s": 10}), (85, "disarm"))
-    ends(referee)
-    assert referee.positions[85 * 20, 1, 2] < 0.2  # before the order
+    flight = Flight(world(*STACK, control={"land_after_s": 10})).arm().arrive()
+    flight.engine.outages.append(Outage(flight.engine.time, math.inf, np.array(groups)))
+    flight.until(lambda: flight.positions[1, 2] < 0.2).order("disarm").ends()
 
 
 def test_a_pad_next_to_a_drone_that_is_switched_off_can_be_reached():
     pads = [[0, 0], [5, 0], [10, 0]]
-    given = world(pads, [[x, 20] for x, _ in pads]) | {"faults": [{"robot": "c_2", "crash_s": 20}]}
-    referee = sorties.fly(given, [(READY_S, "arm", ["c_1", "c_3"]), (35, "home", ["c_1", "c_3"])])
-    assert ends(referee) == pytest.approx(np.array(pads), abs=0.3)
+    flight = Flight(world(pads, [[x, 20] for x, _ in pads], faults=[{"robot": "c_2", "crash_s": 20}])).arm(0, 2)
+    flight.until(lambda: "c_2" in flight.status(0).lost).arrive(0, 2)
+    assert flight.order("home", 0, 2).ends() == pytest.approx(np.array(pads), abs=0.3)
 
 
 @pytest.mark.parametrize("seed", range(2))
@@ -117,21 +180,25 @@ def test_drones_with_plain_gps_cross_in_at_most_twice_the_time(seed):
     circle = np.array([[16, 0], [0, 16], [-16, 0], [0, -16]])
 
     def crossing(near, **more):
-        referee = fly(world(circle.tolist(), (-circle).tolist(), duration_s=65, **more), seed=seed)
-        assert referee.failures == set()
-        path = referee.positions
-        away = (np.linalg.norm(path[:, :, :2] + circle, axis=2) > near).any(axis=1)
-        assert not away[-1]
-        return np.flatnonzero(away)[-1] - np.flatnonzero((path[:, :, 2] > 4.0).all(axis=1))[0]
+        flight = Flight(world(circle.tolist(), (-circle).tolist(), **more), seed=seed).arm()
+        start = flight.until(lambda: flight.positions[:, 2].min() > 4.0).engine.time
+        flight.until(lambda: np.linalg.norm(flight.positions[:, :2] + circle, axis=1).max() <= near)
+        assert flight.referee.failures == set()
+        return flight.engine.time - start
 
     perfect = crossing(0.5, sortie={"gnss_accuracy_m": 0.0})
     assert crossing(0.5 + 2.5, sortie=PLAIN_GPS, vehicle={"localisation_m": [2.5, 0.7]}) <= 2 * perfect
 
 
 def test_a_failsafe_that_ends_after_the_touchdown_is_no_contact():
-    referee = sorties.fly(*sorties.draw(260), 260)  # PX4 regains its position before it has detected the ground
-    assert referee.positions[39 * 20, 2, 2] < 0.2
-    assert referee.finish() == set()
+    flight = Flight(world([[0, 0]], vehicle={"like": "px4_quad"}, sortie={"autopilot": "px4"})).arm().arrive()
+    firmware, ground = flight.firmware(0), flight.referee.positions[0, 0, 2]
+    firmware.estimator.jammed = True
+    flight.until(lambda: flight.positions[0, 2] < ground + 0.01)
+    firmware.estimator.jammed = False  # PX4 regains its position before it has detected the ground
+    flight.until(lambda: firmware.truth.mode == "OFFBOARD")
+    assert firmware.armed
+    flight.order("disarm").ends()
 
 
 @pytest.mark.parametrize("seed", range(8))
@@ -143,15 +210,18 @@ def test_random_sorties_fail_with_the_logic_of_version_0_2():
     assert any("unordered" in sorties.judge(seed, "released")[0] for seed in range(8))
 
 
-@pytest.mark.parametrize("orders", [[], [(30, "home")]], ids=["no order", "home"])
-def test_a_drone_that_its_link_keeps_stopped_lands(orders, monkeypatch):
-    take = Traffic.take
+@pytest.mark.parametrize("goes_home", [False, True])
+def test_a_drone_that_its_link_keeps_stopped_lands(goes_home, monkeypatch):
+    flight, take = Flight(world([[0, 0]], [[0, 10]])).arm().arrive(), Traffic.take
 
     def late(self, message, telemetry, now):
         take(self, message, telemetry, now)
-        self.delay += 1.5 * (now > 25 and self.delay < 1.5)
+        self.delay += 1.5 * (self.delay < 1.5)
 
     monkeypatch.setattr(Traffic, "take", late)
-    referee = fly(world([[0, 0]], [[0, 10]], duration_s=100), *orders)
-    assert referee.positions[50 * 20, 0, 2] > 4.0
-    assert referee.positions[-1, 0, 2] < 0.2  # 30 s stopped, 15 s without progress, and 10 s of descent
+    stopped = flight.until(lambda: flight.status(0).state is LifeState.FAILSAFE).engine.time
+    if goes_home:
+        flight.order("home")
+    assert flight.until(lambda: flight.positions[0, 2] < 4.0).engine.time > stopped + 30.0
+    # 30 s stopped, 15 s without progress, and the descent
+    assert flight.until(lambda: flight.positions[0, 2] < 0.2).engine.time < stopped + 75.0

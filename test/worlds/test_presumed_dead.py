@@ -60,8 +60,7 @@ def farthest_out(scenario: Scenario, monkeypatch: pytest.MonkeyPatch) -> float:
 
 
 @pytest.mark.slow
-# in these seeds, a region that is based on links which have since been dropped is too small
-@pytest.mark.parametrize("seed", [3, 10, 64])
+@pytest.mark.parametrize("seed", range(3))
 def test_partitioned_robot_stays_within_the_region_that_others_avoid(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -6,7 +6,9 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
+from small_world import small_world
 
+from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.reading.find import load
@@ -29,13 +31,24 @@ def test_with_authentication_an_attack_leaves_the_trajectories_bit_identical(sea
 
 
 @pytest.mark.slow
-def test_without_authentication_the_same_attack_does_harm() -> None:
-    believing = replace(STRANGER, security=Security(seal="none"))
-    # whether a link breaks or rovers collide depends on the seed; each of six seeds gave one or both
-    verdicts = [judged_run(believing, seed) for seed in (0, 1)]
-    broken = {each.name for verdict in verdicts for each in verdict.expectations if not each.held}
-    assert broken & {"links_kept", "contacts"}
-    assert any(note.startswith("security.seal is none: frames are not authenticated") for note in verdicts[0].notes)
+@pytest.mark.parametrize("seal", ["identity", "none"])
+def test_forged_positions_make_two_rovers_collide_only_without_authentication(seal: str) -> None:
+    """The rovers swap places head on. Forged frames put each far from where it is, in whichever direction."""
+    world = small_world(
+        radio={"range_m": 15},
+        control={"redundancy": 0},
+        robots=[
+            {"name": "west", "vehicle": "rover", "position_m": [-1.5, 0]},
+            {"name": "east", "vehicle": "rover", "position_m": [1.5, 0], "heading_rad": 3.14},
+        ],
+        mission={"behaviour": "go_to", "goals_m": {"west": [3, 0], "east": [-3, 0]}},
+        security={"seal": seal},
+        attackers=[{"name": "mallory", "position_m": [0, 3], "does": ["forge"], "packets": 8, "from_s": 0.5}],
+        duration_s=6,
+    )
+    verdict = judged_run(parse_values(world), 0)
+    is_warned = any(note.startswith("security.seal is none: frames are not authenticated") for note in verdict.notes)
+    assert (verdict.metrics["contacts"] > 0) == is_warned == (seal == "none")
 
 
 @pytest.mark.slow
