@@ -101,7 +101,7 @@ def package_of(path: Path) -> str:
     return path.relative_to(ROOT).parts[0].removesuffix(".py")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_packages_import_only_from_lower_layers() -> None:
     imports = {
         (module_name(path), package_of(path), name.split(".")[1])
@@ -118,7 +118,7 @@ def test_packages_import_only_from_lower_layers() -> None:
     assert upwards == set()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_core_has_no_clock_no_socket_and_no_global_randomness() -> None:
     impure = {"time", "datetime", "random", "socket", "threading", "asyncio", "subprocess", "swarm_consensus.datagram"}
     users = {
@@ -168,6 +168,7 @@ def test_the_rest_imports_the_research_layer_only_through_the_registry_and_the_e
     assert {name: found for name, path in suspects.items() if (found := research_imports(path.read_text()))} == {}
 
 
+@pytest.mark.slow
 def test_the_files_of_the_robot_have_no_import_cycle() -> None:
     graph = {module_name(path): set(imported(path)) for path in (ROOT / "robot").rglob("*.py")}
     assert len(list(TopologicalSorter(graph).static_order())) >= len(graph) > 30  # raises CycleError
@@ -209,7 +210,7 @@ def test_a_folder_cycle_is_found_although_no_files_form_one(imports: dict[str, s
     assert set(folder_cycle({parent / one: [parent / other] for one, other in imports.items()}, parent)) == nodes
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_folders_have_no_import_cycle_at_any_depth() -> None:
     files = [path for path in modules() if path != ROOT / "__init__.py"]  # it re-exports names from all layers
     imports = {path: [PATHS[name] for name in imported(path) if name in PATHS] for path in files}
@@ -219,7 +220,7 @@ def test_folders_have_no_import_cycle_at_any_depth() -> None:
     assert {parent: cycle for parent, cycle in cycles.items() if cycle} == {}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_package_imports_no_module_by_its_old_path() -> None:
     names = {name for path in modules() for name in imported(path) if name.startswith("swarm_consensus.")}
     assert {name for name in names if successor(name)} == set()
@@ -236,6 +237,7 @@ def test_a_module_of_a_moved_package_is_loaded_once(old: str) -> None:
     assert import_module(name) is import_module(successor(name))
 
 
+@pytest.mark.slow
 def test_the_top_level_names_load_on_first_use() -> None:
     program = """
 import sys, swarm_consensus as sc
@@ -247,7 +249,7 @@ assert run is run_world and "rclpy" not in sys.modules and "Member" in dir(sc) a
     assert subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False).stderr == ""
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_each_class_has_a_name_of_its_own() -> None:
     names = Counter(
         node.name for path in modules() for node in ast.parse(path.read_text()).body if isinstance(node, ast.ClassDef)
@@ -255,6 +257,7 @@ def test_each_class_has_a_name_of_its_own() -> None:
     assert [name for name, count in names.items() if count > 1] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("world", ["swap", "docks", "captured"])
 def test_a_robot_loads_neither_a_simulator_nor_an_evaluator(world: str) -> None:
     packages = {name.split(".")[1] for name in loaded(world) if "." in name}
@@ -286,7 +289,7 @@ for name in {names!r}:
     return result.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("module", ["rclpy", "pybullet", "mujoco"])
 def test_everything_but_its_own_package_imports_without(module: str) -> None:
     assert importable_without(module, [*CORE, "run", "cli"]) == ""

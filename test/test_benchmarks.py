@@ -75,6 +75,7 @@ def test_every_benchmark_is_in_one_of_the_four_folders_and_has_a_name_of_its_own
     assert len(SCRIPTS) == sum(path.stem not in SHARED for path in FILES)
 
 
+@pytest.mark.slow
 def test_tests_do_not_import_from_bench() -> None:
     """What both need belongs in test/support. Three files start benchmarks as programs; no other knows the path."""
     assert not [entry for entry in sys.path if Path(entry).resolve().is_relative_to(ROOT.resolve() / "bench")]
@@ -92,7 +93,7 @@ def test_every_file_has_a_docstring_and_every_benchmark_a_main(path: Path) -> No
     assert all(ast.get_docstring(main) for main in mains)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     "name", ["file_distribution", "dock_reservations", "fuzz", "byzantine_agreement", "safety", "worlds"]
 )
@@ -104,6 +105,7 @@ def test_invalid_argument_is_reported_without_a_traceback(name: str) -> None:
     assert "Traceback" not in done.stderr
 
 
+@pytest.mark.slow
 def test_built_benchmarks_page_gives_the_command_and_purpose_of_every_benchmark() -> None:
     hook = runpy.run_path(str(ROOT / "docs" / "hooks.py"))["on_page_markdown"]
     built = hook(PAGE, SimpleNamespace(file=SimpleNamespace(src_uri="benchmarks.md")))
@@ -196,7 +198,7 @@ def test_check_finds_an_edited_figure_and_a_missing_program(checkout: Path) -> N
     assert "count.py is missing" in run_tool(checkout, "tables", "--check").stderr
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "counts"), [("clusters", (50, 52)), ("worlds --world swap --physics kinematic", (2, 3))]
 )
@@ -212,7 +214,7 @@ def test_campaign_in_two_processes_resumes_from_its_record(name: str, counts: tu
         assert len(record.read_text().splitlines()) >= lines
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_swap_record_round_trips(tmp_path: Path) -> None:
     run = standstill.crossed("code", "swap, 2 robots", 2, 0)
     records.add(tmp_path / "record.jsonl", run)

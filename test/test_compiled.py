@@ -36,7 +36,7 @@ def told(package: Path, **environment: str) -> list[str]:
     return done.stdout.split()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.skipif(not is_current(), reason="not compiled: python setup.py build_ext --inplace")
 def test_the_compiled_form_and_its_source_give_the_same_bits() -> None:
     form, digest = told(PACKAGE)
@@ -52,7 +52,7 @@ def test_user_program_can_construct_a_compiled_path_planner() -> None:
     assert done.stdout.split() == ["0.5", "0.5"], done.stderr  # m, from the corner that the path goes around
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_one_percent_gain_change_runs_from_source_and_changes_the_digest(tmp_path: Path) -> None:
     copied = shutil.copytree(PACKAGE, tmp_path / PACKAGE.name)
     before = told(PACKAGE)
@@ -66,7 +66,7 @@ def test_one_percent_gain_change_runs_from_source_and_changes_the_digest(tmp_pat
     assert digest != before[1]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.skipif(not is_current(), reason="not compiled: python setup.py build_ext --inplace")
 @pytest.mark.parametrize("seed", range(4))
 def test_a_random_sortie_is_the_same_in_both_forms(seed):

@@ -60,7 +60,7 @@ def test_build_is_named_or_its_absence_is_explained(
     assert (found["BUILD"], found["RUNS"]) == (build, build.startswith("compiled"))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("mypyc", "reason"),
     [("raise ImportError('100% absent')", "100% absent"), ("raise SystemExit(1)", "mypyc rejected"), (BAD_C, "failed")],

@@ -27,7 +27,7 @@ def test_random_runs_cover_every_shipped_behaviour() -> None:
     assert set(random_digests.MISSIONS) == shipped
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @compiled_only
 def test_random_runs_are_bit_identical_in_both_forms() -> None:
     def digests(form: str) -> list[str]:

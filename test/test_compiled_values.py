@@ -75,6 +75,7 @@ def run(folder: Path, mission: str) -> str:
     return (folder / "run" / "verdict.json").read_text()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "mission",
     [
@@ -87,10 +88,12 @@ def test_missions_that_ask_for_a_line_of_sight_run_without_obstacles(tmp_path: P
     run(tmp_path, mission)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("law", ["numpy_values", "NumpyValues"])
 def test_numpy_values_from_a_behaviour_are_converted(tmp_path: Path, law: str) -> None:
     assert "its behaviour" not in run(tmp_path, f'{{behaviour: "own_laws:{law}", goal_m: [0, 0, 1]}}')
 
 
+@pytest.mark.release
 def test_value_that_cannot_be_converted_stops_the_robot_with_the_reason(tmp_path: Path) -> None:
     assert "its behaviour returned note=[1, 2], must be" in run(tmp_path, '{behaviour: "own_laws:list_note"}')

@@ -17,7 +17,7 @@ from swarm_consensus.scenario.reading.loading import dump, parse
 EXAMPLES = Path(__file__).parents[1] / "examples"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("path", sorted(EXAMPLES.glob("*.yaml")), ids=lambda path: path.stem)
 def test_an_example_holds(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.syspath_prepend(str(EXAMPLES))
@@ -27,7 +27,7 @@ def test_an_example_holds(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert min(verdict.metrics["path_length_m"].values()) > 1.0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_three_robots_share_a_dock_a_log_and_a_job() -> None:
     result = subprocess.run([sys.executable, str(EXAMPLES / "share.py")], capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stderr
@@ -47,14 +47,14 @@ def spills(monkeypatch: pytest.MonkeyPatch) -> str:
     return (EXAMPLES / "spills.yaml").read_text()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_one_robot_reports_the_spill_and_all_learn_of_it_through_the_log(spills: str) -> None:
     metrics = judged_run(parse(spills, ""), 0).metrics
     assert metrics["spills_known"] == [{"seen": seen, "reported": 1} for seen in (0, 1, 0)]
     assert 0.0 < metrics["spill_clearance_m"] < 1.0  # it goes round, and not far round
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_its_constraint_the_robot_drives_through_the_spill(
     spills: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -63,7 +63,7 @@ def test_without_its_constraint_the_robot_drives_through_the_spill(
     assert [each.name for each in verdict.expectations if not each.held] == ["spills"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("hook", "replacement", "message"),
     [

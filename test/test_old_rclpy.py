@@ -14,6 +14,7 @@ from swarm_consensus.installed import OLDEST_RCLPY, outdated_rclpy
 ROOT = Path(__file__).parents[1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("program", ["ros.robot_node", "ros.deadman", "cli preflight sortie"])  # no toy vehicles
 def test_program_ends_with_one_sentence_and_status_2(tmp_path: Path, program: str) -> None:
     pytest.importorskip("std_msgs", reason="ROS is not installed: pip install '.[ros]'")

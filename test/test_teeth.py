@@ -15,6 +15,7 @@ WORLDS = Path(__file__).parents[1] / "worlds"
 PROMISES = {"links_kept", "contacts", "inside_fence", "one_log", "over_places", "connected"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["swap", "corridor", "outage", "docks", "jobs", "formation"])
 def test_world_keeps_its_guarantees_in_the_first_seconds(name: str) -> None:
     verdict = judged_run(with_duration(load(WORLDS / f"{name}.yaml"), 4.0), 0)
@@ -24,6 +25,7 @@ def test_world_keeps_its_guarantees_in_the_first_seconds(name: str) -> None:
     assert min(verdict.metrics["path_length_m"].values()) > 0.1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [0, 9, 10])
 def test_random_run_meets_its_expectations(seed: int) -> None:
     verdict = random_run(seed)

@@ -101,6 +101,7 @@ def checkout(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("examples").symlink_to(ROOT / "examples")
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.usefixtures("checkout")
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
@@ -203,6 +204,7 @@ tutorials/your-behaviour tutorials/your-robot tutorials/your-world vehicles worl
 """
 
 
+@pytest.mark.slow
 def test_every_released_page_remains_or_redirects_to_a_page_that_does() -> None:
     hook = runpy.run_path(str(ROOT / "docs" / "hooks.py"))["on_page_markdown"]
     for name in RELEASED.split():

@@ -98,7 +98,7 @@ def test_one_member_decides_by_itself() -> None:
 # whole runs
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("first", range(0, 150, 50))
 def test_no_two_honest_members_decide_differently_and_all_decide(first: int) -> None:
     for seed in range(first, first + 50):
@@ -124,7 +124,7 @@ def test_a_seed_gives_the_same_run_again() -> None:
     assert broadcasts.run(5).sent == broadcasts.run(5).sent
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_runs_are_not_idle() -> None:
     runs = [captured.run(seed) for seed in range(500, 530)]
     assert sum(run.tally["views"] for run in runs) > 15
@@ -143,6 +143,7 @@ def test_protocol_passes_each_scripted_attack(play: Callable[[captured.Component
     play(captured.Components())
 
 
+@pytest.mark.release_after(9)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", byzantine_agreement.DECIDERS)
 def test_a_planted_bug_in_decisions_is_found(name: str) -> None:

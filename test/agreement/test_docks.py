@@ -145,7 +145,7 @@ def sail(seed: int, kind: type[Robot] = Robot, sessions: type[Permits] = Permits
     return cluster, dock
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("sessions", [Permits, OnePermit])
 def test_never_more_robots_at_the_dock_than_places(sessions: type[Permits]) -> None:
     for seed in range(12):
@@ -154,7 +154,7 @@ def test_never_more_robots_at_the_dock_than_places(sessions: type[Permits]) -> N
         assert dock.robots > 1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_tokens_never_go_backwards_at_a_single_dock() -> None:
     for seed in range(12, 20):
         cluster, dock = sail(seed, sessions=OnePermit)
@@ -162,7 +162,7 @@ def test_tokens_never_go_backwards_at_a_single_dock() -> None:
         assert sum(entry.kind == COMMAND for entry in cluster.checks.applied.values()) > 20
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_fencing_token_exposes_a_holder_that_ignores_lease_expiry() -> None:
     docks = (sail(seed, Careless, OnePermit)[1] for seed in range(24))
     assert any(dock.most > 1 and dock.refused for dock in docks)

@@ -403,7 +403,7 @@ def storm(seed: int) -> None:
 SEEDS = range(16)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_jobs_keep_their_promises_under_random_faults() -> None:
     for seed in SEEDS:
         storm(seed)
@@ -428,6 +428,7 @@ def dropping(self: trigger.Foreman, *arguments: Any, late: Any = trigger.Foreman
     return found
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("target", "name", "mutant", "violation"),

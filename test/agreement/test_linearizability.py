@@ -93,7 +93,7 @@ def by_hand(history: list[Operation]) -> bool:
     return False
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=400, deadline=None)
 @given(histories())
 def test_it_agrees_with_trying_all_orders(history: list[Operation]) -> None:

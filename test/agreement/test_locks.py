@@ -111,7 +111,7 @@ def work(seed: int, *, checks: bool) -> Number:
 SEEDS = [seed for seed in range(20) if len(Cluster(seed).hosts) == 5][:2]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_with_the_token_checked_no_update_is_lost() -> None:
     for seed in SEEDS:
         number = work(seed, checks=True)
@@ -120,6 +120,7 @@ def test_with_the_token_checked_no_update_is_lost() -> None:
         assert number.refused > 0, f"seed {seed}"
 
 
+@pytest.mark.slow
 def test_updates_are_lost_without_fencing() -> None:
     for seed in SEEDS:
         number = work(seed, checks=False)

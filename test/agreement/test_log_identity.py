@@ -61,11 +61,13 @@ def test_a_lone_old_log_is_set_aside_whole_and_its_member_joins(tmp_path: Path) 
     assert site.voters("a") == set(FIVE)
 
 
+@pytest.mark.slow
 def test_without_the_identity_check_the_logs_mix() -> None:
     sites = (one_old_log(NamedSite(seed, kind=CredulousMember)).start(FIVE, ["e"]).run(100) for seed in range(5))
     assert any(("e", "old") in site.lines("e") and site["e"].state.leader is not None for site in sites)
 
 
+@pytest.mark.slow
 def test_an_earlier_file_that_was_set_aside_is_not_overwritten(tmp_path: Path) -> None:
     site = one_old_log(NamedSite(folder=tmp_path))
     old = (tmp_path / "e.sqlite").read_bytes()

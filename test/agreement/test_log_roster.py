@@ -175,6 +175,7 @@ def test_replicas_agree_and_tokens_increase_after_a_dock_was_renamed() -> None:
     assert restored.opening(THREE, (), 600) == []
 
 
+@pytest.mark.slow
 def test_compaction_returns_the_space_to_the_file_system(tmp_path: Path) -> None:
     config = members([0])
     disk, entries = Storage(tmp_path / "a.sqlite", "a", config), (Entry(1, COMMAND, bytes(1000)),) * 8000

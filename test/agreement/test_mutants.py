@@ -21,6 +21,7 @@ def test_a_planted_bug_is_found(name: str) -> None:
     assert raft_mutants.killing_scene(parts) or raft_mutants.killing_seed(parts, range(100))
 
 
+@pytest.mark.slow
 def test_each_scene_detects_a_mutant() -> None:
     found = {
         scene.__name__: any(raft_mutants.killing_scene(parts, (scene,)) for parts in raft_mutants.MUTANTS.values())

@@ -78,6 +78,7 @@ class Yard:
             assert len(self.until) <= 1, f"members {sorted(self.until)} are on the dock at tick {self.now}"
 
 
+@pytest.mark.release_after(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_mutual_exclusion_holds_under_loss_partitions_and_crashes(seed: int) -> None:
@@ -104,7 +105,7 @@ def crowded(kind: type[LogParticipant]) -> None:
         assert yard.turns
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_mutant_that_trusts_its_replica_violates_mutual_exclusion() -> None:
     crowded(LogParticipant)
     with pytest.raises(AssertionError, match="are on the dock"):

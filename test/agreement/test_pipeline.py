@@ -213,7 +213,7 @@ def stores(disk: MemoryStorage, line: bytes) -> bool:
     return line in saved.snapshot.state or any(line in entry.data for entry in saved.entries)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(4))
 def test_locks_and_lines_hold_under_kills_pauses_partitions_and_lost_or_full_disks(seed: int) -> None:
     storm = Storm(seed)
@@ -250,6 +250,7 @@ class Careless(LogParticipant):
     lock_client = Forgetful
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(("kind", "violation"), [(Hasty, "before a majority"), (Careless, "mutual exclusion")])
 def test_storm_finds_planted_bugs(kind: type[LogParticipant], violation: str) -> None:
@@ -258,6 +259,7 @@ def test_storm_finds_planted_bugs(kind: type[LogParticipant], violation: str) ->
             Storm(seed, kind).rage()
 
 
+@pytest.mark.slow
 def test_lease_is_renewed_while_the_queue_of_lines_is_always_full() -> None:
     storm = Storm(0)
     storm.run(80)

@@ -117,6 +117,7 @@ REQUESTS = st.one_of(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(REQUESTS, max_size=40))
 def test_never_more_holders_than_permits_none_twice_and_tokens_grow(requests: list[Request]) -> None:
     semaphores, newest = Semaphores({"a": 1, "b": 2}), 0

@@ -10,13 +10,14 @@ from swarm_consensus.agreement.raft.messages import MEMBERS
 SEEDS = 80
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("first", range(0, SEEDS, 10))
 def test_nothing_is_violated_and_everybody_recovers(first: int) -> None:
     for seed in range(first, first + 10):
         run(seed)
 
 
+@pytest.mark.slow
 def test_a_late_copy_of_an_answer_is_no_answer_to_the_next_read() -> None:
     """Regression, seed 5843: a client whose read was delayed accepted the reply to its previous read."""
     run(5843)
@@ -30,7 +31,7 @@ def test_a_seed_gives_the_same_run_again() -> None:
     assert one.network.sent == two.network.sent
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_runs_are_not_idle() -> None:
     """The runs must exercise elections, membership changes, snapshot transfers and session expiry."""
     clusters: list[Cluster] = [run(seed) for seed in range(100, 112)]

@@ -105,6 +105,7 @@ REQUESTS = st.one_of(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(REQUESTS, max_size=30))
 def test_done_occurrence_never_restarts_and_at_most_one_attempt_is_open(requests: list[Request]) -> None:
     triggers, done = Triggers(["a"]), 0
@@ -459,7 +460,7 @@ def work(seed: int, executor: type[Executor] = Executor, sessions: type[Jobs] = 
 SEEDS = range(10)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_each_occurrence_takes_effect_exactly_once_and_in_order() -> None:
     refused = 0
     for seed in SEEDS:
@@ -476,5 +477,6 @@ def test_executor_without_checks_repeats_effects(executor: type[Executor]) -> No
     assert any(len(effects) > len(set(effects)) for effects in (work(seed, executor)[1].effects for seed in SEEDS))
 
 
+@pytest.mark.slow
 def test_without_another_attempt_a_lost_outcome_ends_the_job() -> None:
     assert any(work(seed, sessions=Abandoning)[1].effects[-1:] < [BAD + 200] for seed in SEEDS)

@@ -190,6 +190,7 @@ for kind in ("log", "file"):
 """
 
 
+@pytest.mark.slow
 def test_a_full_file_system_is_named_and_loses_nothing(tmp_path: Path) -> None:
     mounted = ["unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o size=1m none "$0" && exec "$@"', str(tmp_path)]
     if not shutil.which("unshare") or subprocess.run([*mounted, "true"], capture_output=True, check=False).returncode:

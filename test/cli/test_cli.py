@@ -57,7 +57,7 @@ def test_help_lists_every_subcommand(capsys: pytest.CaptureFixture[str]) -> None
     assert all(verb in out for verb in SUBCOMMANDS)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_world_is_run_with_another_vehicle(world: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     folder = tmp_path / "run"
     arguments = ("run", str(world), "--vehicle", "outdoor_rover", "--duration", "2", *MEMORY, "--out", str(folder))
@@ -115,6 +115,7 @@ def loaded_by(program: str) -> set[str]:
 HEAVY = {"scipy", "rclpy", "pybullet", "mujoco", "matplotlib", "rosbags", "joblib", "rich"}
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("program", "needless"),
@@ -131,7 +132,7 @@ def test_nothing_heavy_is_loaded_where_it_is_not_needed(program: str, needless: 
     assert not loaded_by(program) & needless
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_ros_message_generators_are_not_imported() -> None:
     pytest.importorskip("rclpy")
     loaded = loaded_by("import swarm_consensus.ros.station.ground_station")
@@ -196,7 +197,7 @@ def test_os_error_is_reported_in_one_line(capsys: pytest.CaptureFixture[str], mo
     assert capsys.readouterr().err == "swarm: /closed/worlds: permission denied\n"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_other_files_in_a_worlds_folder_are_skipped(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -218,6 +219,7 @@ def test_an_interrupted_command_ends_with_130(monkeypatch: pytest.MonkeyPatch) -
     assert status("worlds") == 130
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("arguments", [("worlds",), ("graph", "swap")], ids=["words", "a table"])
 def test_broken_pipe_gives_no_traceback(arguments: tuple[str, ...]) -> None:
@@ -229,7 +231,7 @@ def test_broken_pipe_gives_no_traceback(arguments: tuple[str, ...]) -> None:
     assert (result.returncode, result.stderr) == (141, "")  # 128 + SIGPIPE, as of any other command
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_passing_run_exits_with_0_and_writes_a_run_folder(
     world: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -242,7 +244,7 @@ def test_passing_run_exits_with_0_and_writes_a_run_folder(
     assert names >= {"verdict.json", "recording.mcap", "metadata.yaml", "report.html", "world.yaml", "log.txt"}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_failing_run_exits_with_1(world: Path, tmp_path: Path) -> None:
     world.write_text(WORLD.replace("arrived_within_m: 1.0", "arrived_within_m: 0.2"))  # they keep 0.72 m apart
     assert status("run", str(world), *MEMORY, "--out", str(tmp_path / "out")) == 1
@@ -267,7 +269,7 @@ def test_an_occupied_run_folder_is_refused(world: Path, tmp_path: Path, capsys: 
     assert status("run", str(world), *MEMORY, "--out", str(world)) == 2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_a_folder_named_each_run_gets_its_own(
     world: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -315,13 +317,13 @@ def test_utm_coordinates_are_diagnosed(tmp_path: Path, capsys: pytest.CaptureFix
     assert "a UTM coordinate? Measure in metres from a point on the site" in capsys.readouterr().err
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_worlds_lists_what_ships(capsys: pytest.CaptureFixture[str]) -> None:
     assert status("worlds") == 0
     assert "rendezvous" in capsys.readouterr().out
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_report_is_made_from_the_run_folder_alone(world: Path, tmp_path: Path) -> None:
     out = tmp_path / "out"
     status("run", str(world), *MEMORY, "--out", str(out))
@@ -333,6 +335,7 @@ def test_a_report_is_made_from_the_run_folder_alone(world: Path, tmp_path: Path)
     assert not re.search(r"(src|href)=.https?:|@import|url\(.?https?:", again)  # nothing is fetched
 
 
+@pytest.mark.slow
 def test_sweep_names_the_failed_seeds(world: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert status("sweep", str(world), "--seeds", "0..2", "--jobs", "1") == 0
     shown = capsys.readouterr().out
@@ -393,7 +396,7 @@ def test_bad_keys_input_prints_an_error_and_changes_nothing(
     assert sorted(path.name for path in tmp_path.iterdir()) == before
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_piped_output_does_not_truncate_names(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

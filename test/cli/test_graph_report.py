@@ -80,6 +80,7 @@ def test_report_shows_that_a_well_connected_graph_is_not_robust(trap: Path, caps
     assert "0.333333" in row("fastest")  # lambda 2, 4, 6 of the product: best of two weights has norm 1/3
 
 
+@pytest.mark.release_after(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(("ending", "start"), [("svg", b"<?xml"), ("png", b"\x89PNG"), ("pdf", b"%PDF")])
 @pytest.mark.parametrize("source", ["list", "swap"])

@@ -27,13 +27,13 @@ def validator() -> Validator:
     return kind(found)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("path", WORLDS, ids=lambda path: path.stem)
 def test_every_world_that_ships_is_valid_by_the_schema(path: Path) -> None:
     validator().validate(yaml.safe_load(path.read_text()))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_schema_rejects_what_the_loader_rejects_structurally() -> None:
     world = yaml.safe_load((ROOT / "worlds" / "swap.yaml").read_text())
     for wrong in ({"radius": 3}, {"duration_s": -1}, {"radio": {"range_m": "8 m"}}, {"robots": None}):
@@ -41,6 +41,7 @@ def test_schema_rejects_what_the_loader_rejects_structurally() -> None:
             validator().validate(world | wrong)
 
 
+@pytest.mark.slow
 def test_command_prints_the_schema_with_field_descriptions(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["schema"]) == 0
     told = json.loads(capsys.readouterr().out)
@@ -48,6 +49,7 @@ def test_command_prints_the_schema_with_field_descriptions(capsys: pytest.Captur
     assert told["$defs"]["Scenario"]["properties"]["obstacles"]["type"] == "array"
 
 
+@pytest.mark.slow
 def test_schema_accepts_degrees_for_positions_but_not_for_offsets() -> None:
     world = yaml.safe_load((ROOT / "worlds" / "swap.yaml").read_text())
     place = {"latitude_deg": 52.0, "longitude_deg": 4.0}

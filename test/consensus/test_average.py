@@ -27,7 +27,7 @@ def test_a_complete_network_is_done_in_one_round() -> None:
     assert average.rounds_needed(0.0, 1e-9) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @given(st.integers(0, 2**32))
 def test_each_round_shrinks_the_distance_by_rho_and_keeps_the_mean(seed: int) -> None:
     rng = np.random.default_rng(seed)

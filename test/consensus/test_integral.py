@@ -42,7 +42,7 @@ def test_without_bias_all_meet_at_the_mean() -> None:
     np.testing.assert_allclose(x, np.broadcast_to(first.mean(axis=0), (10, 2)), atol=1e-9)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_proportional_rule_is_left_with_the_pseudoinverse_of_the_bias() -> None:
     rng = np.random.default_rng(0)
     for _ in range(20):

@@ -120,6 +120,7 @@ def test_it_matches_the_algorithm_in_the_paper(own: int, said: list[tuple[float,
     assert resilient.step(np.array([float(own)]), values, mask, f)[0] == pytest.approx(expected, abs=1e-12)
 
 
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(st.integers(0, 2**32), st.integers(0, 3))
 def test_no_honest_value_leaves_the_honest_interval_on_any_network(seed: int, f: int) -> None:
@@ -137,6 +138,7 @@ def test_no_honest_value_leaves_the_honest_interval_on_any_network(seed: int, f:
     assert (moved <= everyone.max(axis=0)).all()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ADVERSARIES)
 @pytest.mark.parametrize("f", [1, 2])
 def test_honest_robots_meet_in_their_interval_on_robust_networks(name: str, f: int) -> None:

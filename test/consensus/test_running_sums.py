@@ -80,6 +80,7 @@ def test_two_linked_robots_converge() -> None:
     assert worst(robots, np.array([0.5])) < 1e-12
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5))
 def test_the_average_is_exact_over_the_worst_radio_on_a_graph_that_changes_every_round(seed: int) -> None:
     """50 % loss, delay up to 5 rounds, reordering, duplication; `swarm bench averaging` counts the rounds."""

@@ -28,7 +28,7 @@ from swarm_consensus.station.fleet.changes import add
 from swarm_consensus.station.fleet.folders import GROUND, make
 from swarm_consensus.station.fleet.starter import Starting
 
-pytestmark = [pytest.mark.slow, pytest.mark.dds, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
+pytestmark = [pytest.mark.release, pytest.mark.dds, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 
 RATE = 20
 SWARM = [sys.executable, "-m", "swarm_consensus.cli"]

@@ -38,7 +38,7 @@ def has_fence(console: DeskConsole) -> bool:
     return shown == [("bob", FENCE, True)]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_console_shows_preflight_and_anothers_fence_and_changes_the_fleet(days: Days) -> None:
     first, second = days.founders
     days.deploy()

@@ -87,6 +87,7 @@ def places(domain: int, count: int) -> ExitStack:
     return taken
 
 
+@pytest.mark.slow
 @pytest.mark.skipif("fastrtps" not in middleware(), reason="the profiles are for Fast DDS")
 @pytest.mark.parametrize(
     ("reach", "profile", "robots"),
@@ -104,6 +105,7 @@ def test_any_client_can_halt_a_robot(robot: int, reach: str, profile: str, robot
     assert called.stdout == "True\n", called.stderr
 
 
+@pytest.mark.slow
 def test_our_client_finds_a_robot_among_many_with_any_dds(robot: int) -> None:
     environment = {
         name: value for name, value in os.environ.items() if name not in (profile_variable(), "CYCLONEDDS_URI")
@@ -116,7 +118,7 @@ def test_our_client_finds_a_robot_among_many_with_any_dds(robot: int) -> None:
     assert called.stdout == "True\n", called.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_publisher_with_default_settings_reaches_a_robot_that_takes_inputs() -> None:
     with local_domain(inputs=True) as domain:
         environment = {name: value for name, value in os.environ.items() if name != profile_variable()}

@@ -46,7 +46,7 @@ for size in sys.stdin:
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("profile", "copies"), [(AIR, 1), (PROFILE, LISTENERS)])
 def test_frame_is_one_datagram_for_all_subscribers(profile: Path, copies: int) -> None:
     """The second profile, for simulated swarms, shows Fast DDS's default behaviour."""

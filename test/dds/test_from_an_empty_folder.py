@@ -43,7 +43,7 @@ def site(tmp_path: Path) -> Iterator[Site]:
         lab.close()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_three_robots_start_by_the_tutorial_pass_preflight_gather_and_are_updated_one_at_a_time(site: Site) -> None:
     end = time.monotonic() + PATIENCE_S
     (site.folder / DESK / "site.yaml").write_text(block("# site.yaml"))

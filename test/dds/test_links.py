@@ -29,7 +29,7 @@ def wire(tmp_path: Path) -> Iterator[Wire]:
         yield make
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("link", LINKS)
 def test_node_joins_when_its_address_appears_and_when_it_changes(wire: Wire, link: str) -> None:
     fleet = wire(LINKS[link])
@@ -48,7 +48,7 @@ def test_node_joins_when_its_address_appears_and_when_it_changes(wire: Wire, lin
     assert [fleet.processes[name].wait(30) for name in fleet.names] == [0, 0]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_udp_fleet_sends_only_staggered_frames_and_obeys_the_desk(wire: Wire) -> None:
     fleet = wire(LINKS["udp"])
     for name in fleet.names:

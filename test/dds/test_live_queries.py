@@ -166,7 +166,7 @@ class Stranger(Node):
             self._told.publish(frame_to_ros(pack_page(told, PrivateKey(b"x" * 32), b"asked")))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_queries_succeed_despite_forger_and_partition_and_leave_trajectory_unchanged(hosted: Hosted) -> None:
     due: list[tuple[str, Wanted]] = [("a", "log"), ("c", "log"), ("a", "journal"), ("a", "log")]
     calls: list[Call] = []
@@ -262,7 +262,7 @@ def test_robot_is_queried_by_name_from_the_command_line(hosted: Hosted) -> None:
     assert "signed by" in told[0][0]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_absent_robot_gives_an_error_and_status_2(world: Path) -> None:
     with local_domain() as domain:
         process = swarm("jobs", "a", "--live", str(world), "--seal", "simulated", "--wait", "1", domain=domain)

@@ -51,6 +51,7 @@ def in_memory(tmp_path_factory: pytest.TempPathFactory) -> str:
     return digest(tmp_path_factory.mktemp("memory") / "run", "--transport", "memory")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("processes", ["one", pytest.param("each", marks=pytest.mark.slow)])
 def test_trajectory_matches_in_memory_runner(tmp_path: Path, in_memory: str, processes: str) -> None:
     # one robot dies at 4 s, another one at 6 s and comes back at 10 s
@@ -90,7 +91,7 @@ def agreed(folder: Path, *arguments: str) -> tuple[str, str]:
     return metrics["trajectory_sha256"], metrics["values_sha256"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_agreed_values_match_in_memory_runner(tmp_path: Path) -> None:
     in_memory = agreed(tmp_path / "memory", "--transport", "memory")
     for processes in ("one", "each"):
@@ -133,7 +134,7 @@ def shared(folder: Path, *arguments: str) -> tuple[str, list[Saved]]:
     return verdict(folder / "run")["metrics"]["trajectory_sha256"], disks
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_log_matches_in_memory_runner_after_a_robot_is_killed(tmp_path: Path) -> None:
     in_memory = shared(tmp_path / "memory", "--transport", "memory")
     for processes in ("one", "each"):
@@ -142,7 +143,7 @@ def test_log_matches_in_memory_runner_after_a_robot_is_killed(tmp_path: Path) ->
     assert len(in_memory[1][0].entries) > 30
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_dead_process_is_reported_and_the_run_continues(tmp_path: Path) -> None:
     folder = tmp_path / "run"
     arguments = ("run", "swap", "--physics", "kinematic", "--transport", "dds", "--duration", "9", "--out", str(folder))
@@ -155,7 +156,7 @@ def test_dead_process_is_reported_and_the_run_continues(tmp_path: Path) -> None:
     assert found["metrics"]["alive_at_end"] == 3
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_hung_process_is_killed_and_reported(tmp_path: Path) -> None:
     folder = tmp_path / "run"
     arguments = ("run", "swap", "--physics", "kinematic", "--transport", "dds", "--duration", "4", "--out", str(folder))
@@ -165,7 +166,7 @@ def test_hung_process_is_killed_and_reported(tmp_path: Path) -> None:
     assert found["metrics"]["ticks"] == 80
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("processes", ["one", "each"])
 def test_ctrl_c_ends_every_child_and_leaves_a_complete_run_folder(tmp_path: Path, processes: str) -> None:
     folder = tmp_path / "run"
@@ -182,7 +183,7 @@ def test_ctrl_c_ends_every_child_and_leaves_a_complete_run_folder(tmp_path: Path
     assert processes_that_name(str(folder)) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robot_processes_exit_when_the_run_is_killed(tmp_path: Path) -> None:
     folder = tmp_path / "run"
     arguments = ("run", "swap", "--physics", "kinematic", "--transport", "dds", "--out", str(folder))
@@ -192,7 +193,7 @@ def test_robot_processes_exit_when_the_run_is_killed(tmp_path: Path) -> None:
         assert time.monotonic() < until, left
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_reach_the_goal_in_real_time(tmp_path: Path) -> None:
     folder = tmp_path / "run"
     arguments = ("run", "swap", "--physics", "kinematic", "--transport", "dds", "--pace", "realtime", "--duration", "6")
@@ -204,7 +205,7 @@ def test_robots_reach_the_goal_in_real_time(tmp_path: Path) -> None:
     assert min(moved.values()) > 0.5
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_scans_over_dds_match_in_memory_runner(tmp_path: Path) -> None:
     scanners = [{"dropout": 0.05, "field_of_view_rad": 4}, {"heading_rad": 3.14, "field_of_view_rad": 3, "rate_hz": 7}]
     world = tmp_path / "site.yaml"
@@ -236,7 +237,7 @@ duration_s: 13
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_changing_fleet_matches_the_in_memory_runner(tmp_path: Path) -> None:
     (world := tmp_path / "changing.yaml").write_text(CHANGING)
     found = []

@@ -38,7 +38,7 @@ def swarm(tmp_path: Path) -> Iterator[tuple[dict[str, Member], Node]]:
         loop.close()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_lock_is_shared_between_a_service_client_and_a_direct_caller(swarm: tuple[dict[str, Member], Node]) -> None:
     robots, node = swarm
     client = node.create_client(SetBool, "/scout/lock/dock")

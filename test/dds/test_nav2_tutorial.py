@@ -19,7 +19,7 @@ PAGE = (Path(__file__).parents[2] / "docs" / "tutorials" / "nav2.md").read_text(
 PATIENCE_S = 120.0  # of wall time, for what takes 10 to 20 s
 RUN = "swarm run yard.yaml --pace realtime"
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 
 @contextmanager

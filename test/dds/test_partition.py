@@ -149,7 +149,7 @@ def swarm(tmp_path: Path) -> Iterator[Swarm]:
         lab.close()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_partition_and_killed_leader_lose_no_write_and_tokens_increase(swarm: Swarm) -> None:
     swarm.wait("all up", lambda: all(swarm.lines(name, "up") for name in (EXECUTOR, *ROBOTS)), UP_S)
     first = swarm.wait("a leader", lambda: swarm.leader(*ROBOTS))

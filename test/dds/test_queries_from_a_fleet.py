@@ -23,7 +23,7 @@ agreement: {}
 duration_s: 30
 """
 LIST = "task list bot --live world.yaml --wait 0.1"
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 
 @pytest.fixture(autouse=True)

@@ -27,7 +27,7 @@ def days(tmp_path: Path) -> Iterator[Days]:
         yield made
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("link", ["dds", "udp"])
 def test_robot_beyond_one_hop_passes_preflight_is_shown_and_takes_an_order(days: Days, link: str) -> None:
     near, far = days.founders

@@ -21,7 +21,7 @@ def days(tmp_path: Path) -> Iterator[Days]:
         yield made
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_fleet_shuts_down_starts_elsewhere_changes_and_keeps_its_log(days: Days) -> None:
     days.first_day()
     days.evening()

@@ -45,12 +45,13 @@ def flown(folder: Path, *options: str) -> dict[str, Any]:
     return dict(json.loads((folder / "run" / "verdict.json").read_text())["metrics"])
 
 
+@pytest.mark.slow
 def test_lockstep_sortie_matches_in_memory_runner(tmp_path: Path) -> None:
     in_memory = flown(tmp_path / "memory", "--transport", "memory")
     assert "lowest flight altitude, 0.5 m" in (tmp_path / "memory" / "run" / "report.html").read_text()
     assert flown(tmp_path / "dds", "--transport", "dds")["trajectory_sha256"] == in_memory["trajectory_sha256"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_sortie_flies_in_real_time(tmp_path: Path) -> None:
     assert flown(tmp_path / "dds", "--transport", "dds", "--pace", "realtime")["arming"]["starts"] == 1

@@ -133,7 +133,7 @@ def run(tmp_path: Path) -> Iterator[SteppedRun]:
             process.wait(PATIENCE_S)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_lock_is_mutually_exclusive_under_crash_and_partition(run: SteppedRun, tmp_path: Path) -> None:
     turns: list[Turn] = []
     with session():

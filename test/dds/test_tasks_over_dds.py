@@ -90,7 +90,7 @@ def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
     assert capfd.readouterr().out.count("are identical") == 4
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_signed_tasks_are_sent_one_by_one(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "tasks.yaml").write_text(TASKS.replace("rover_1", "rover_0"))
     filed = [{"name": "parcel", "stops": [{"at_m": [-7, -3], "stay_s": 999}]}]

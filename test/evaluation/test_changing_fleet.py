@@ -61,6 +61,7 @@ def test_a_robot_that_is_still_shutting_down_need_not_arrive() -> None:
     assert verdict_of([0, 3], expect={"arrived_within_m": 0.3}, mission=mission, faults=faults, duration_s=1).held
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("alone", [False, True])
 def test_two_moving_sides_are_found(alone: bool) -> None:
     def believing_itself_alone(config: AgentConfig, **parts: Any) -> Agent:

@@ -50,6 +50,7 @@ def test_zero_or_one_robot_has_no_formation_error() -> None:
     assert judge_of().error(PLACE + 7.0, np.array([True, False, False, False])) == pytest.approx(0.0)
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(
     order=st.permutations(range(4)),
@@ -75,7 +76,7 @@ def test_altitude_counts_for_those_that_fly_only() -> None:
     assert judge_of().error(level, ALL) == pytest.approx(0.375)  # 0.5 less a quarter of it
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("vehicle", ["multirotor", "rover"])
 @pytest.mark.parametrize("goal", [None, [2.0, 2.0]])
 def test_a_square_forms_with_and_without_a_goal(vehicle: str, goal: list[float] | None) -> None:
@@ -85,7 +86,7 @@ def test_a_square_forms_with_and_without_a_goal(vehicle: str, goal: list[float] 
     assert verdict.held, verdict.expectations
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_the_one_that_died_the_others_form_and_stay() -> None:
     given = scenario(
         "rover",
@@ -98,7 +99,7 @@ def test_without_the_one_that_died_the_others_form_and_stay() -> None:
     assert verdict.held, verdict.expectations
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_swarm_that_gathers_is_no_formation() -> None:
     verdict = judged_run(scenario(mission=Mission(behaviour="go_to", goal_m=[2.0, 2.0], slots_m=SLOTS)), 0)
     assert [e.name for e in verdict.expectations if not e.held] == ["formation_error_m"]

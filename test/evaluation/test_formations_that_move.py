@@ -61,21 +61,21 @@ def wrong(world: str, seed: int) -> list[str]:
     return [f"{each.name} {each.value} {each.detail}" for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("world", [LED, UPRIGHT, CHANGING], ids=["led", "upright", "changing"])
 def test_all_stand_in_their_places(world: str, seed: int) -> None:
     assert wrong(world, seed) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_that_was_off_during_a_shape_change_adopts_the_current_shape() -> None:
     faults = "faults: [{robot: rover_2, crash_s: 12, restart_s: 17}]\nexpect"
     late = CHANGING.replace("expect", faults).replace("duration_s: 35", "duration_s: 45")
     assert wrong(late.replace("at_s: 15", "at_s: 14"), 0) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_when_the_leader_dies_the_others_stay_in_shape() -> None:
     fault = "faults: [{robot: guide, crash_s: 9}]\nexpect"
     assert wrong(LED.replace("expect", fault).replace("by_s: 12", "by_s: 19"), 0) == []

@@ -239,6 +239,7 @@ def test_units_are_shown_as_they_are_written() -> None:
     assert "speed, $_$" in svg(lambda axes: axes.set_ylabel("speed, $_$"))
 
 
+@pytest.mark.slow
 @drawn(st.integers(0, 2**32), st.integers(1, 9), st.floats(0.5, 4.0))
 @settings(deadline=None, max_examples=60)
 def test_trees_are_as_short_as_those_of_scipy_and_part_the_network_alike(seed: int, count: int, reach: float) -> None:
@@ -256,7 +257,7 @@ def test_trees_are_as_short_as_those_of_scipy_and_part_the_network_alike(seed: i
     assert ((part[robots][:, None] == part[robots]) == (labels[:, None] == labels)).all()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("steps", [1, 4])
 def test_what_is_looked_at_together_is_found_as_step_by_step(steps: int) -> None:
     """Robots wander in and out of reach, by a wall and past each other."""

@@ -65,7 +65,7 @@ def test_many_changes_are_thinned_out_and_end_in_the_same_state(tmp_path: Path) 
     np.testing.assert_array_equal(found["map_tiles"], tiles[found["map_changes"][:, 0]])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_long_series_is_read_in_pieces(tmp_path: Path) -> None:
     path = np.zeros((500_000, 2, 3))
     reduced(tmp_path, len(path), path=path)

@@ -88,6 +88,7 @@ def test_a_drone_passes_over_a_person_but_may_not_descend_on_one() -> None:
     assert [touch.at_fault for touch in judged((0, 0, -0.3), {"path_m": [[0, 0]]}, z=3).touches] == [True]
 
 
+@pytest.mark.slow
 def test_a_blind_robot_that_drives_into_a_person_fails_without_any_expectation() -> None:
     with Simulation(site(pedestrians=[STANDS], expect={}, duration_s=3)) as simulation:
         verdict, rows = simulation.run(), simulation.series()["pedestrian_contacts"]
@@ -96,6 +97,7 @@ def test_a_blind_robot_that_drives_into_a_person_fails_without_any_expectation()
     assert [event.time for event in verdict.events if "pedestrian_0" in event.what] == [rows[0, 0]]
 
 
+@pytest.mark.slow
 def test_a_robot_that_holds_its_position_is_not_at_fault() -> None:
     walkers = [{"path_m": [[x, y], [-x, -y]], "repeat": True} for x, y in ((1, 0), (0, 0.8), (-0.7, 0.6))]
     world = site(pedestrians=walkers, mission={"behaviour": "go_to", "goal_m": [0, 0]}, duration_s=8)

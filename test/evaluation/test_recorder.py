@@ -51,6 +51,7 @@ def in_one(odometry: Sequence[Odometry]) -> np.ndarray:
     return np.array([np.concatenate(part) for part in parts])
 
 
+@pytest.mark.slow
 def test_values_of_quantities_and_their_spread_are_recorded_at_every_tick(tmp_path: Path) -> None:
     first = record(0, np.random.default_rng(0))
     status = replace(first.status[0], values=(Value("heat", np.array([1.5]), 2.0),))
@@ -125,6 +126,7 @@ def test_a_part_of_a_long_recording_is_found_by_its_time(tmp_path: Path) -> None
     assert found == [tick * 50_000_000 for tick in range(20, 40) for _ in range(20)]
 
 
+@pytest.mark.slow
 def test_statuses_of_any_length_read_back(tmp_path: Path) -> None:
     names, two = ["a", "bb", "ccc", "dddd", "é"], record(0, np.random.default_rng(0))
     statuses = tuple(replace(two.status[0], mode=name, lambda2=10.0**number) for number, name in enumerate(names))
@@ -210,7 +212,7 @@ def test_a_killed_recording_loses_two_seconds_at_most(tmp_path: Path) -> None:
     assert ticks_in(tmp_path) == list(range(80))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("tail", [b"", bytes(100)], ids=["cut", "zeros after a power failure"])
 def test_a_recording_is_recovered_wherever_it_ends(tmp_path: Path, tail: bytes) -> None:
     grid = Grid((0.0, 0.0), 0.1, np.ones((4, 4), dtype=np.uint8))

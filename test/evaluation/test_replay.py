@@ -48,6 +48,7 @@ def played(folder: Path) -> dict[str, Any]:
     return replay(*read_run(folder))
 
 
+@pytest.mark.slow
 def test_places_are_those_of_the_run_to_the_centimetre(folder: Path, played: dict[str, Any]) -> None:
     path = read_run(folder)[2]["path"]
     every = round(played["step"] * 10)

@@ -67,7 +67,7 @@ def test_what_is_no_run_folder_is_refused_by_the_name_of_what_is_missing(tmp_pat
         write_report(tmp_path)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_page_shows_expectations_events_and_plots_and_escapes_users_text(folder: Path) -> None:
     page = (folder / "report.html").read_text()
     assert "Three &lt;b&gt;bold&lt;/b&gt; rovers &amp; a wall." in page
@@ -92,6 +92,7 @@ def test_the_page_shows_expectations_events_and_plots_and_escapes_users_text(fol
     assert "<td>deviation_energy_end<td>none" in page  # no spacing is asked for
 
 
+@pytest.mark.slow
 def test_what_robots_estimate_is_drawn_beside_the_truth(folder: Path) -> None:
     series = load_series(folder)
     alive = ~np.isnan(series["goal"][-1])
@@ -106,13 +107,13 @@ def test_what_robots_estimate_is_drawn_beside_the_truth(folder: Path) -> None:
         assert f">{label}<" in picture
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_page_is_made_from_the_folder_alone_and_equal_to_the_byte(folder: Path) -> None:
     before = (folder / "report.html").read_bytes()
     assert write_report(folder).read_bytes() == before
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_failed_or_interrupted_run_is_labelled(folder: Path) -> None:
     kept = (folder / "verdict.json").read_bytes()
     verdict = from_json(kept)
@@ -163,6 +164,7 @@ def test_no_link_is_drawn_through_a_wall_that_blocks_the_radio() -> None:
     assert plots.final_links(scenario, series) == [(0, 1)]  # above its top
 
 
+@pytest.mark.slow
 def test_only_failed_robots_are_marked(folder: Path) -> None:
     scenario, series = load(folder / "world.yaml"), load_series(folder)
     picture = svg(lambda axes: plots.ground_plan(axes, scenario, series))
@@ -194,7 +196,7 @@ duration_s: 0.3
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.filterwarnings("error")
 def test_more_robots_than_a_legend_holds_are_drawn_without_a_warning(tmp_path: Path) -> None:
     (tmp_path / "many.yaml").write_text(MANY)

@@ -33,16 +33,19 @@ def filled(places: np.ndarray) -> list[int]:
     return np.where(away.min(axis=1) < 0.25, away.argmin(axis=1), -1).tolist()
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.slow)])
 def test_a_spare_takes_the_slot_of_a_failed_robot(seed):
     assert {*filled(run(seed, "", 50)[-1])} == {0, 2, 3, 4}  # all but r_2
 
 
+@pytest.mark.slow
 def test_a_restarted_robot_becomes_the_spare():
     assert {*filled(run(0, ", restart_s: 35", 60)[-1])} == {0, 2, 3, 4}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_last_robot_in_the_roster_is_the_spare():
     path = run(0, ", restart_s: 4.1", 50)
     assert {*filled(path[-1])} == {0, 1, 2, 3}

@@ -165,6 +165,7 @@ def visit(goals: dict[str, Sequence[float]], duration: float) -> dict[str, Any]:
     return rovers(starts, radio={"range_m": 2.5}, control=control, mission=mission, duration_s=duration)
 
 
+@pytest.mark.release
 @pytest.mark.usefixtures("unrendered_plots")
 def test_a_visit_holds_and_is_in_the_replay(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(run_record, "CHECKPOINT_TICKS", 50)
@@ -178,6 +179,7 @@ def test_a_visit_holds_and_is_in_the_replay(tmp_path: Path, monkeypatch: pytest.
     assert released["rings"] == []
 
 
+@pytest.mark.release
 def test_mutant_that_never_turns_back_is_overdue(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ExcursionControl, "_return_in_time", lambda *_: None)
     assert "a is overdue" in failures(sc.Simulation(visit({"a": [4, 0]}, 30)).run())["connected"]

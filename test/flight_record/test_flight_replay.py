@@ -77,6 +77,7 @@ def segment(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return record(small(), tmp_path_factory.mktemp("records"))[1].segments[0]
 
 
+@pytest.mark.release_after(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("world", ["commanded", "sortie", "pallet", "traitors"])
 def test_commands_and_frames_are_identical_and_no_secret_is_stored(world: str, tmp_path: Path) -> None:
@@ -115,6 +116,7 @@ def test_calls_between_ticks_storage_failures_and_a_restart_are_replayed(tmp_pat
     assert stopped[1].reason == "halted"  # it has read that from its disk
 
 
+@pytest.mark.slow
 def test_only_calls_from_outside_the_agent_are_events(tmp_path: Path) -> None:
     def between(loop: TickLoop) -> None:
         if loop.engine.tick == 5:  # the robot checks this goal too, within the tick
@@ -163,6 +165,7 @@ def test_a_difference_has_exit_status_1_and_names_other_versions(
     assert "processor m68k" in said
 
 
+@pytest.mark.slow
 @pytest.mark.source
 def test_the_tick_that_raised_is_recorded_and_raises_again(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
@@ -179,6 +182,7 @@ def test_the_tick_that_raised_is_recorded_and_raises_again(
     assert "tick 7, 0.35 s after the first: the robot raised ZeroDivisionError" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 def test_a_plugin_is_imported_only_with_consent(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -197,6 +201,7 @@ def test_a_plugin_is_imported_only_with_consent(
     assert "recorded_plugin" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_a_group_key_must_be_supplied(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     class Keyed(Disks):
         def _secrets(self, *arguments: Any) -> Any:
@@ -242,7 +247,7 @@ def test_a_cut_or_a_gap_ends_the_replay_and_damage_is_an_error(
     assert [main(["replay", str(each)]) for each in (tmp_path, tmp_path / "none", __file__)] == [2, 2, 2]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_changed_bytes_under_valid_checksums_never_give_a_traceback(tmp_path: Path) -> None:
     rng = np.random.default_rng(0)
     source = record(small(security={"seal": "identity"}, agreement={}), tmp_path, 0.25)[0].segments[0]

@@ -188,7 +188,7 @@ def fill_and_free(path: Path) -> None:
     assert (result.ticks > 0, "were dropped" in result.gap) == (True, True)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_small_disk_keeps_its_reserve_and_recording_resumes_after_it_was_full(tmp_path: Path) -> None:
     mounted = ["unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o size=4m none "$0" && exec "$@"', str(tmp_path)]
     if not shutil.which("unshare") or subprocess.run([*mounted, "true"], capture_output=True, check=False).returncode:

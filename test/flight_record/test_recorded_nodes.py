@@ -44,7 +44,7 @@ def leaked_keys(sessions: list[FlightSession], keys: list[Path], scratch: Path) 
     return leaks(scratch, seeds)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_day_of_real_nodes_replays_bit_for_bit(
     tmp_path: Path, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -35,6 +35,7 @@ def optimum(links: np.ndarray) -> float:
 
 # path: cos(pi/10). ring, Petersen: best constant by symmetry of all links, with lambda 2 - 2 cos(pi/5) and 4, or 2, 5:
 # (4 - l2) / (4 + l2), 3/7. star: best constant by symmetry, with lambda 1 and 10: 9/11. complete: one round.
+@pytest.mark.release_after(5)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("links", "truth"),
@@ -51,7 +52,7 @@ def test_the_fastest_weights_of_known_graphs(links: np.ndarray, truth: float) ->
     assert norm(fastest(links)) == pytest.approx(truth, abs=2e-6)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     "links",
     [
@@ -81,6 +82,7 @@ def proved(method: Method, links: np.ndarray) -> tuple[float, float]:
     return norm(edges.averaging(weight)), Projection(edges).least_norm(multiplier)
 
 
+@pytest.mark.release_after(6)
 @pytest.mark.slow
 @pytest.mark.parametrize(("method", "gap"), [(interior_point, 2e-6), (split, 6e-5)])
 @pytest.mark.parametrize(("count", "radius", "seed"), [(40, 0.3, 0), (40, 0.6, 1), (60, 0.45, 2), (60, 0.9, 3)])
@@ -104,6 +106,7 @@ HARD = {
 }
 
 
+@pytest.mark.release_after(7)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", HARD)
 def test_the_optimum_is_proved_on_graphs_of_many_links(name: str) -> None:
@@ -122,7 +125,7 @@ def test_dense_graphs_use_splitting_and_sparse_ones_do_not(monkeypatch: pytest.M
     assert asked == ["interior_point", "split"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_anderson_acceleration_saves_most_iterations(monkeypatch: pytest.MonkeyPatch) -> None:
     """Without it the same graph needs over 50 % more checks of the gap."""
     splitting = import_module("swarm_consensus.graph.weights.splitting")
@@ -162,7 +165,7 @@ def test_no_weights_are_nearer_than_the_projection(links: np.ndarray, seed: int)
         assert np.linalg.norm(matrix - nearest) <= np.linalg.norm(matrix - other)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @given(networks(2))
 @settings(max_examples=40, deadline=None)
 def test_both_methods_agree_on_graphs_of_few_links_too(links: np.ndarray) -> None:

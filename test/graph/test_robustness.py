@@ -59,7 +59,7 @@ def test_a_disconnected_graph_is_0_robust_and_reports_its_components() -> None:
     assert (report.r, report.s, report.exact, report.weakest) == (0, (), True, ((0, 1, 2), (3, 4, 5)))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @given(networks())
 @settings(max_examples=60, deadline=None)
 def test_exact_numbers_are_those_of_the_definition(links: np.ndarray) -> None:

@@ -38,7 +38,7 @@ def test_weights_are_symmetric_sum_to_one_and_stay_on_the_links(rule: Rule, link
     assert not weights[(links == 0) & ~np.eye(len(links), dtype=bool)].any()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @given(networks())
 @settings(max_examples=50, deadline=None)
 def test_no_rule_is_faster_than_the_fastest(links: np.ndarray) -> None:

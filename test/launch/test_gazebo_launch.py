@@ -36,7 +36,7 @@ sys.exit(service.run())
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.dds
 @pytest.mark.skipif(not os.environ.get(transport.VARIABLE), reason=f"{transport.VARIABLE} names no Gazebo installation")
 @pytest.mark.skipif(find_spec("launch_ros") is None, reason="launch and launch_ros are not installed")

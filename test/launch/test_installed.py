@@ -30,12 +30,13 @@ def prefix(tmp_path_factory: pytest.TempPathFactory, copied: Callable[[Path], No
     return prefix
 
 
+@pytest.mark.slow
 def test_the_package_is_in_the_index(prefix: Path) -> None:
     assert (prefix / "share/ament_index/resource_index/packages/swarm_consensus").is_file()
     assert (prefix / "share/swarm_consensus/package.xml").is_file()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("folder", "pattern"), [("launch", "*.launch.py"), ("config", "*.*"), ("worlds", "*.yaml")])
 def test_every_file_of_a_folder_is_installed(prefix: Path, folder: str, pattern: str) -> None:
     installed = {path.name for path in (prefix / "share/swarm_consensus" / folder).glob(pattern)}

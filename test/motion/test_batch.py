@@ -132,6 +132,7 @@ def walked(dims: int) -> tuple[float, float]:
     return float(least), float(most)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("dims", [2, 3])
 def test_a_swarm_keeps_apart_and_together_and_without_the_filter_does_not(
     dims: int, monkeypatch: pytest.MonkeyPatch
@@ -160,6 +161,6 @@ def test_programs_that_ask_for_the_compiled_step_get_it() -> None:
     assert compiled.swarm_step is step.swarm_step
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_example_runs() -> None:
     assert doctest.testmod(step).failed == 0

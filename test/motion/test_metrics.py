@@ -113,6 +113,7 @@ def test_nothing_depends_on_the_frame(values: np.ndarray, angle: float, shift: f
     assert deviation_energy(turned + shift, links, 2.0) == pytest.approx(deviation_energy(values, links, 2.0), abs=1e-9)
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(st.integers(2, 8), st.integers(0, 2**32 - 1))
 def test_relative_connectivity_is_a_rank(count: int, seed: int) -> None:

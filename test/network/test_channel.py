@@ -196,6 +196,7 @@ def test_loss_rate_matches_the_model(chance: float) -> None:
     assert air.channel.counts["lost"] == 6000 - delivered
 
 
+@pytest.mark.slow
 def test_loss_and_delay_are_independent() -> None:
     heard = Air(replace(PERFECT, loss=0.5, jitter=2 * PERIOD), seed=14).run(1000, silence=3)
     ages = [k - sent for k, everybody in enumerate(heard) for mine in everybody for _, sent in mine]
@@ -208,6 +209,7 @@ def test_receivers_lose_independently() -> None:
     assert surely(both, 1000, 0.25)
 
 
+@pytest.mark.slow
 def test_duplicates_come_twice_and_later() -> None:
     air = Air(replace(PERFECT, delay=PERIOD, duplicate=0.2), seed=13)
     heard = air.run(1000, silence=2)
@@ -258,6 +260,7 @@ def test_one_seed_gives_one_run(model: ChannelModel, seed: int) -> None:
     assert Air(model, position, seed).run(10) == Air(model, position, seed).run(10)
 
 
+@pytest.mark.slow
 @given(models, st.integers(0, 2**32))
 @settings(deadline=None, max_examples=30)
 def test_no_frame_is_delivered_in_its_sending_tick(model: ChannelModel, seed: int) -> None:

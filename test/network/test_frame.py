@@ -169,6 +169,7 @@ def test_huge_declared_sizes_and_deep_nesting_are_cheap(payload: bytes) -> None:
 # --- properties
 
 
+@pytest.mark.slow
 @given(frames())
 @settings(deadline=None)
 def test_what_is_encoded_is_decoded(frame: Frame) -> None:

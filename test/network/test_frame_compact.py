@@ -73,6 +73,7 @@ USUAL = Frame(
 )
 
 
+@pytest.mark.slow
 @given(
     st.builds(Frame, ROBOTS, TICKS, st.just(2**53), POINTS, st.tuples(*[st.floats(-9, 9)] * 3), BITMAPS, st.booleans()),
     st.lists(MESSAGES, max_size=4, unique_by=type),

@@ -65,6 +65,7 @@ def test_an_invalid_manifest_is_rejected_with_a_reason(change: dict[str, object]
         check(manifest, [KEY.public])
 
 
+@pytest.mark.slow
 def test_an_empty_bundle_and_a_huge_one_are_not_signed() -> None:
     with pytest.raises(BundleFault, match="has 0 bytes"):
         sign("map", 1, b"", KEY)
@@ -75,6 +76,7 @@ def test_an_empty_bundle_and_a_huge_one_are_not_signed() -> None:
 # Merkle proofs
 
 
+@pytest.mark.slow
 @given(st.integers(1, 70), st.data())
 def test_the_path_to_the_root_matches_the_rfc(size: int, data: st.DataObject) -> None:
     """An independent oracle: `merkle.MerkleTree.inclusion` follows RFC 9162."""
@@ -87,7 +89,7 @@ def test_the_path_to_the_root_matches_the_rfc(size: int, data: st.DataObject) ->
     assert nodes.depth(index) == 0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None)
 @given(st.integers(1, 70), st.randoms(use_true_random=False))
 def test_only_the_needed_proof_hashes_are_sent_in_any_order(size: int, random: object) -> None:
@@ -168,6 +170,7 @@ def crossing(kind: type[Transfer], loss: float, hops: int, seed: int) -> int:
     raise AssertionError("it never came")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("hops", [2, 4])
 @pytest.mark.parametrize("loss", [0.2, 0.35])
 def test_a_bundle_crosses_a_bad_radio_without_waiting_for_lost_pieces(loss: float, hops: int) -> None:
@@ -176,11 +179,13 @@ def test_a_bundle_crosses_a_bad_radio_without_waiting_for_lost_pieces(loss: floa
     assert max(crossing(Transfer, loss, hops, seed) for seed in range(4)) <= most
 
 
+@pytest.mark.slow
 def test_offering_only_the_contiguous_prefix_takes_longer() -> None:
     slow, fast = ([crossing(kind, 0.2, 4, seed) for seed in range(2)] for kind in (Blind, Transfer))
     assert min(slow) > max(fast)
 
 
+@pytest.mark.slow
 def test_each_chunk_is_sent_less_often_than_once_per_link_of_a_tree() -> None:
     """Broadcast reaches all neighbours at once. Measured at 10 % loss, with the overhead of 512-byte chunks."""
     data = np.random.default_rng(1).bytes(60_000)
@@ -189,6 +194,7 @@ def test_each_chunk_is_sent_less_often_than_once_per_link_of_a_tree() -> None:
     assert sum(mesh.sent.values()) < 11 * len(data)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("liars", [(1,), (1, 5), (1, 2, 3), (4, 8)])
 def test_a_corrupting_relay_is_reported_and_bypassed(liars: tuple[int, ...]) -> None:
     mesh = small(corrupting=liars).run(20_000)
@@ -203,6 +209,7 @@ def test_a_corrupting_relay_is_reported_and_bypassed(liars: tuple[int, ...]) -> 
     )
 
 
+@pytest.mark.slow
 def test_a_relay_that_never_serves_is_bypassed_but_not_reported() -> None:
     mesh = small(silent=[1, 6]).run(20_000)
     assert mesh.is_done()
@@ -218,6 +225,7 @@ class Gullible(Transfer):
         self._nodes.path = lambda *_: ()  # type: ignore[method-assign]
 
 
+@pytest.mark.slow
 def test_without_the_check_one_relay_poisons_all_behind_it(monkeypatch: pytest.MonkeyPatch) -> None:
     from experiments import file_distribution
 
@@ -311,7 +319,7 @@ def test_a_transfer_resumes_after_a_crash(tmp_path: Path) -> None:
     assert Transfer(1, mesh.manifest, shelf=shelf).is_whole
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_file_cut_off_anywhere_loses_its_tail_only(tmp_path: Path) -> None:
     mesh, shelf = half_done(tmp_path)
     whole = (tmp_path / "map.part").read_bytes()
@@ -324,6 +332,7 @@ def test_a_file_cut_off_anywhere_loses_its_tail_only(tmp_path: Path) -> None:
         had = transfer.upto
 
 
+@pytest.mark.slow
 def test_chunks_corrupted_on_disk_are_fetched_again(tmp_path: Path) -> None:
     mesh, shelf = half_done(tmp_path)
     path = tmp_path / "map.part"
@@ -356,7 +365,7 @@ MESSAGES = [
 ]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=300)
 @given(st.sampled_from(MESSAGES), st.lists(st.integers(0, 10_000), min_size=1, max_size=4))
 def test_a_corrupt_message_at_most_reports_its_sender(message: FileOffer | Want | FileChunk, bits: list[int]) -> None:

@@ -128,6 +128,7 @@ def test_one_absurd_sequence_cannot_lock_out_its_sender() -> None:
     assert box.counts["value"] == 1
 
 
+@pytest.mark.slow
 @given(
     st.lists(st.tuples(st.integers(0, 5), st.integers(NOW - 150, NOW + 5)), max_size=30),
     st.randoms(use_true_random=False),
@@ -148,6 +149,7 @@ def test_the_newest_frame_of_each_sender_is_accepted_in_any_order(
     assert newest == expected
 
 
+@pytest.mark.slow
 @given(st.lists(st.one_of(st.binary(max_size=64), st.sampled_from([GOOD, *BAD.values()])), max_size=20))
 def test_every_frame_is_accepted_or_counted(heard: list[bytes]) -> None:
     box = inbox()

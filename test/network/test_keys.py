@@ -33,6 +33,7 @@ def test_keys_of_another_length_are_refused(size: int) -> None:
         PublicKey(bytes(size))
 
 
+@pytest.mark.slow
 @given(st.binary(max_size=100), st.binary(max_size=20), st.binary(max_size=20), st.binary(min_size=1, max_size=3))
 def test_a_signature_is_for_one_purpose_and_one_text(data: bytes, one: bytes, other: bytes, more: bytes) -> None:
     key = PrivateKey(RFC_SEED)

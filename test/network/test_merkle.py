@@ -110,6 +110,7 @@ def test_a_proof_with_anything_changed_is_refused(data: st.DataObject) -> None:
     assert not verify_inclusion(index, size, leaf, proof, tree.root(size - 1))
 
 
+@pytest.mark.slow
 @settings(max_examples=100, deadline=None)
 @given(st.integers(1, 60), st.integers(1, 60), st.integers(0, 59))
 def test_an_altered_older_tree_is_not_a_prefix(older: int, more: int, changed: int) -> None:
@@ -132,6 +133,7 @@ ANYTHING = st.one_of(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=100, deadline=None)
 @given(st.lists(ANYTHING, min_size=5, max_size=5))
 def test_nothing_makes_a_verifier_raise(hostile: list[object]) -> None:

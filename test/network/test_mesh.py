@@ -275,6 +275,7 @@ def test_leader_messages_reach_every_follower_despite_long_messages(leader: int)
     assert late.count(0) == 10 * 3  # each at once
 
 
+@pytest.mark.slow
 @settings(max_examples=200, deadline=None)
 @given(st.lists(st.binary(max_size=60)))
 def test_garbage_is_counted_and_does_nothing(rubbish: list[bytes]) -> None:
@@ -385,6 +386,7 @@ def test_no_robot_can_impersonate_another() -> None:
     assert goal.dropped()["forged"] == 4
 
 
+@pytest.mark.slow
 def test_unfinished_messages_are_bounded_and_counted() -> None:
     parts, count = Reassembly(), 8
     for place in range(2000):

@@ -276,7 +276,7 @@ ACT = st.tuples(
 )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=300)
 @given(st.lists(ACT, max_size=60), st.integers(1, 5))
 def test_nothing_is_accepted_twice_whoever_restarts(acts: list[tuple[str, int, int]], reserve: int) -> None:

@@ -61,6 +61,7 @@ def test_radio_that_sends_does_not_receive():
     assert not clear[:2][ALL[:2]].any()
 
 
+@pytest.mark.slow
 def test_two_that_wait_collide_if_they_draw_the_same_of_16_slots():
     ends = np.array([medium(seed).contend(np.array([0.0, 1e-4, 2e-4]), SIZE, ALL).end for seed in range(800)])
     apart = np.abs(ends[:, 1] - ends[:, 2])
@@ -113,7 +114,7 @@ def test_free_airtime_has_no_counters_and_no_share():
     assert not {"congested", "collided"} & set(channel.counts)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("rate", "size"), [(10, 190), (25, 190), (10, 500)])
 def test_delivery_ratio_matches_the_analysis_of_sepulcre_et_al(rate, size):
     """Vehicles on a road, with the paper's 802.11p timing, packet rates and sizes.

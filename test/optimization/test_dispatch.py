@@ -58,7 +58,7 @@ def test_a_demand_at_the_feasibility_limit(demand: float, output: list[float]) -
     np.testing.assert_allclose(dispatch([1.0, 2.0], [0.0, 1.0], [1.0, 2.0], [5.0, 6.0], demand).output, output)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=60, deadline=None)
 @given(st.integers(1, 12), st.integers(0, 2**32), st.booleans())
 def test_any_problem_is_solved_as_the_oracle_solves_it(count: int, seed: int, some_linear: bool) -> None:

@@ -71,7 +71,7 @@ def test_slope_and_peak_belong_to_the_field() -> None:
     np.testing.assert_allclose(basis.peak(np.ones(1)), SOURCE, atol=1e-9)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_moving_robots_end_with_one_map_and_find_the_source() -> None:
     """Each robot measures only its own strip while moving, so none could locate the source alone."""
     rng = np.random.default_rng(0)

@@ -65,7 +65,7 @@ def test_descent_alone_stalls_where_it_is_predicted_to() -> None:
     assert biases[0] / biases[1] == pytest.approx(2.0, rel=0.5)  # of the order of the step
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=15, deadline=None)
 @given(st.integers(0, 2**32), st.integers(2, 8))
 def test_extra_and_tracking_are_exact_on_any_network(seed: int, nodes: int) -> None:

@@ -66,7 +66,7 @@ def wishes(rng: np.random.Generator) -> dict[int, float]:
     return {i: float(rng.choice([0.0, 1.0, 3.0, 12.0])) for i in NEED}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=15, deadline=None)
 @given(st.integers(0, 2**32), st.floats(0.0, 1.0), st.integers(0, 30), st.booleans())
 def test_total_use_never_exceeds_the_limit(seed: int, loss: float, delay: int, hops: bool) -> None:
@@ -98,6 +98,7 @@ def test_a_restarted_robot_does_not_use_capacity_that_it_lent_on() -> None:
             assert station.step({i: 12.0 if i in hungry else 0.0 for i in NEED}) <= 12.0 * (1.0 + 1e-12)
 
 
+@pytest.mark.slow
 def test_a_use_changes_no_faster_than_its_ramp_also_when_loans_end() -> None:
     station, rng = Station(3, 0.3, 3), np.random.default_rng(3)
     before = dict.fromkeys(NEED, 0.0)

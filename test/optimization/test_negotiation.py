@@ -26,7 +26,7 @@ def test_a_single_robot_gets_its_optimum() -> None:
         np.testing.assert_allclose(settled.cost, 0.0, atol=1e-9)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_weighted_favours_the_majority_and_max_min_the_outlier() -> None:
     costs = [preferred(0.0), preferred(0.0), preferred(0.0), preferred(4.0)]
     weighted, fair = (negotiate(ring(4), costs, fairness=each) for each in ("weighted", "max-min"))  # type: ignore[arg-type]
@@ -42,7 +42,7 @@ def test_one_robots_bound_constrains_the_policy() -> None:
     np.testing.assert_allclose(settled.own_best[:, 0], [2.0, 6.0, 7.0], atol=1e-6)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=6, deadline=None)
 @given(st.integers(0, 2**32), st.integers(2, 5), st.sampled_from(["weighted", "max-min"]))
 def test_any_costs_settle_as_the_oracle_does(seed: int, count: int, fairness: str) -> None:

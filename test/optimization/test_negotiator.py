@@ -46,7 +46,7 @@ def test_nodes_match_the_network_form_without_loss(seed: int, count: int) -> Non
     np.testing.assert_allclose(exchange.points(), law, atol=1e-12)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=6, deadline=None)
 @given(st.integers(0, 2**32), st.integers(2, 6), st.floats(0.0, 0.4), st.integers(0, 5))
 def test_loss_and_delay_cost_time_and_nothing_else(seed: int, count: int, loss: float, delay: int) -> None:
@@ -72,7 +72,7 @@ def test_plain_dual_ascent_is_broken_by_the_same_loss() -> None:
     assert relative_error(points, best(terms)) > 1e-2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("loss", "delay", "rounds"), [(0.0, 0, 130), (0.3, 5, 400)])
 def test_logistic_regression_on_twenty_robots_is_the_central_one(loss: float, delay: int, rounds: int) -> None:
     rng = np.random.default_rng(0)
@@ -107,7 +107,7 @@ def test_terms_of_different_kinds_agree_with_the_oracle() -> None:
     np.testing.assert_allclose(exchange.points(), x.value[None].repeat(4, axis=0), atol=1e-5)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_termination_implies_the_optimum() -> None:
     rng = np.random.default_rng(2)
     links, terms = network(rng, 9), squares(rng, 9, 3, rows=5)
@@ -144,7 +144,7 @@ def test_a_problem_without_an_optimum_never_terminates(problem: str) -> None:
     assert not any(node.done for node in nodes.values())
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("penalty", [0.01, 100.0])
 def test_the_penalty_adapts_to_the_problem(penalty: float) -> None:
     rng = np.random.default_rng(0)
@@ -172,6 +172,7 @@ def test_scaling_a_problem_changes_nothing_but_the_penalty() -> None:
     np.testing.assert_allclose(found[1], found[0], atol=1e-9)
 
 
+@pytest.mark.slow
 def test_a_warm_start_takes_fewer_rounds() -> None:
     rng = np.random.default_rng(0)
     links, terms = network(rng, 8), each(squares(rng, 8, 2))
@@ -191,7 +192,7 @@ def test_a_warm_start_takes_fewer_rounds() -> None:
     )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_crashed_robots_are_forgotten_and_joining_ones_count() -> None:
     rng = np.random.default_rng(0)
     terms = squares(rng, 7, 2, rows=5)
@@ -227,7 +228,7 @@ def test_a_silent_neighbour_expires() -> None:
     np.testing.assert_allclose(exchange.points(), 2.0, atol=1e-9)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_links_that_come_and_go_only_cost_time() -> None:
     rng = np.random.default_rng(0)
     terms = squares(rng, 8, 2, rows=4)

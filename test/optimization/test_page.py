@@ -20,7 +20,7 @@ PRINTED = [
 ]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_examples_print_the_documented_output(capsys: pytest.CaptureFixture[str]) -> None:
     assert len(BLOCKS) == len(PRINTED)
     names: dict[str, object] = {}

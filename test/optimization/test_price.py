@@ -52,7 +52,7 @@ def test_a_unit_is_held_back_by_its_limit() -> None:
     assert result.at_maximum.tolist() == [True, False, False]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=12, deadline=None)
 @given(st.integers(0, 2**32), st.integers(2, 8), st.booleans())
 def test_any_units_settle_on_the_central_optimum(seed: int, count: int, some_linear: bool) -> None:
@@ -110,7 +110,7 @@ def test_a_small_consumer_takes_only_what_it_needs() -> None:
     np.testing.assert_allclose(drawn, [1.0, 0.5, 0.0], atol=1e-4)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_bad_radio_changes_nothing_but_the_time() -> None:
     exchange = Exchange(nodes_of(WOOD), LINE, 0.3, 5, np.random.default_rng(0))
     exchange.run(2000)
@@ -119,6 +119,7 @@ def test_a_bad_radio_changes_nothing_but_the_time() -> None:
     assert result.output.sum() == pytest.approx(850.0, abs=1e-6)
 
 
+@pytest.mark.slow
 def test_a_unit_that_fails_is_made_up_for_by_the_others() -> None:
     units = [*WOOD, Unit(0.003, 7.9, 0.0, 300.0)]
     exchange = Exchange(nodes_of(units), ring(4))

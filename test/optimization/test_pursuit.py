@@ -54,7 +54,7 @@ def test_identical_terms_need_no_messages_to_be_right() -> None:
     np.testing.assert_allclose([node.point for node in nodes.values()], 2.0, atol=1e-9)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=6, deadline=None)
 @given(st.integers(0, 2**32), st.integers(2, 7))
 def test_any_network_comes_to_the_optimum(seed: int, count: int) -> None:
@@ -65,7 +65,7 @@ def test_any_network_comes_to_the_optimum(seed: int, count: int) -> None:
     assert relative_error(exchange.points(), best(terms)) < 1e-7
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("loss", "delay"), [(0.0, 0), (0.3, 0), (0.3, 5)])
 def test_directed_links_that_lose_and_delay(loss: float, delay: int) -> None:
     rng = np.random.default_rng(0)
@@ -75,7 +75,7 @@ def test_directed_links_that_lose_and_delay(loss: float, delay: int) -> None:
     assert relative_error(exchange.points(), best(terms)) < 1e-8
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_running_sums_lost_shares_bias_the_result() -> None:
     """The baseline that shows why running sums are needed."""
 
@@ -115,7 +115,7 @@ def test_shares_held_and_in_transit_sum_to_the_gradients() -> None:
         np.testing.assert_allclose(held + underway, slopes, atol=1e-9)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_crashed_robots_leave_the_sum_and_joining_ones_enter_it() -> None:
     rng = np.random.default_rng(0)
     terms = tame(rng, 6)

@@ -113,6 +113,7 @@ def test_unlinked_robot_moves_away_from_a_blocking_wall_only_while_it_receives_f
     assert (response.status.velocity[0] < -0.5) == (mode == "moving")
 
 
+@pytest.mark.slow
 def test_lost_robot_remains_an_obstacle_at_its_last_known_position(orders: Orders, at: At) -> None:
     # r1 fails on the path; r2 stays alive far to the side, so the robot is not alone
     agent = Agent(orders(count=3, goal=np.array([6.0, 0.0, 1.0]), radio_range=30.0))
@@ -130,6 +131,7 @@ def test_lost_robot_remains_an_obstacle_at_its_last_known_position(orders: Order
     assert np.linalg.norm(place - [6.0, 0.0, 1.0]) < 0.1
 
 
+@pytest.mark.slow
 def test_positions_of_lost_robots_are_relayed_to_a_newly_started_robot(orders: Orders, at: At) -> None:
     """The new robot waits indefinitely for these positions: nothing else prevents a collision with a lost robot."""
     knows, comes = Agent(orders(count=3)), Agent(orders(index=2, count=3, start_links=frozenset()))
@@ -238,7 +240,7 @@ def test_random_bytes_from_the_radio_never_raise(orders: Orders, at: At, noise: 
     assert response.status.dropped == len(noise)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=200, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(
     st.tuples(*[st.floats(-9.0, 9.0) | st.floats(-1e7, 1e7)] * 3),

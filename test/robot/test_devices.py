@@ -51,6 +51,7 @@ def test_key_is_rejected_from_the_second_at_which_it_expires() -> None:
     assert devices.refused == {"expired": 1}
 
 
+@pytest.mark.slow
 @given(st.integers(0, len(SAID) + 63), st.integers(1, 255))
 def test_no_altered_byte_is_accepted(place: int, change: int) -> None:
     packet = bytearray(voice(KEY, b"us")(SAID))

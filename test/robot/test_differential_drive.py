@@ -44,6 +44,7 @@ def test_a_setpoint_returns_to_the_vehicle_sideways_at_full_speed() -> None:
     assert led((0.0, 0.3), (0.0, -0.3))[0] == 1.0
 
 
+@pytest.mark.slow
 @given(*[st.tuples(st.floats(-most, most), st.floats(-most, most)) for most in (1.0, 0.2)], st.floats(-4.0, 4.0))
 def test_the_setpoint_only_slows_down_and_commands_keep_their_limits(gap: Planar, moves: Planar, yaw: float) -> None:
     share, speed, turn = led(gap, moves, yaw)

@@ -45,6 +45,7 @@ def carried(like: str, vehicle: Any = None, **sections: Any) -> FaultRig:
     return rig
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("like", ["rover", "turtlebot", "multirotor", "copter_450"])
 def test_robot_stands_after_a_jump_of_metres_until_the_pose_returns(like: str) -> None:
     rig = FaultRig(towards_wall(like, 8, mission={"behaviour": "go_to", "goal_m": [3, 0]}))
@@ -62,6 +63,7 @@ def test_robot_stands_after_a_jump_of_metres_until_the_pose_returns(like: str) -
     assert rig.place[:2] == pytest.approx((3, 0), abs=0.35)
 
 
+@pytest.mark.slow
 def test_jump_during_a_dropout_of_the_odometry_is_noticed() -> None:
     rig = FaultRig(towards_wall("jackal", 8))
     rig.run(4.0)
@@ -72,6 +74,7 @@ def test_jump_during_a_dropout_of_the_odometry_is_noticed() -> None:
     assert waits(rig.statuses[-1])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("like", ["jackal", "multirotor", "copter_450"])
 def test_local_resume_confirms_one_jump(like: str) -> None:
     rig = FaultRig(towards_wall(like, 8, mission=TRIP))
@@ -98,7 +101,7 @@ def test_operators_resume_confirms_a_jump() -> None:
     assert rig.run(20.0, until=arrived)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_scan_that_agrees_with_the_map_confirms_a_jump() -> None:
     rig = carried("jackal", LIDAR, obstacles=ROOM)
     assert rig.run(1.0, until=waits)
@@ -114,6 +117,7 @@ def test_scan_that_sees_no_known_wall_confirms_nothing(obstacles: list) -> None:
     assert waits(rig.statuses[-1])
 
 
+@pytest.mark.release_after(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("error", [(-2.0, 0.0), (2.0, 0.0), (0.0, 2.0), (-2.0, -2.0)])
 def test_scan_does_not_confirm_a_wrong_pose(error: tuple[float, float]) -> None:

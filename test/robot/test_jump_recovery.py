@@ -57,6 +57,7 @@ def test_robot_that_jumps_into_a_neighbours_separation_backs_away(vehicle: str, 
     assert not rig.world.contacts
 
 
+@pytest.mark.slow
 @VEHICLES
 def test_neighbour_makes_room_for_a_robot_that_cannot_drive_back(vehicle: str) -> None:
     rig = Rig(world(vehicle, {(0, 0): (0, 0), (0, 0.95): (0, 0.95)}))
@@ -72,6 +73,7 @@ def test_neighbour_makes_room_for_a_robot_that_cannot_drive_back(vehicle: str) -
     assert not rig.world.contacts
 
 
+@pytest.mark.slow
 @VEHICLES
 def test_robot_whose_estimate_is_behind_a_wall_turns_for_a_new_fix_and_does_not_drive(vehicle: str) -> None:
     rig = Rig(world(vehicle, {(0, 0): (2.5, 0)}, WALL))
@@ -86,6 +88,7 @@ def test_robot_whose_estimate_is_behind_a_wall_turns_for_a_new_fix_and_does_not_
     assert not rig.world.contacts
 
 
+@pytest.mark.slow
 @VEHICLES
 @pytest.mark.parametrize("between", ["wall", "robot"])
 def test_setpoint_goes_around_what_lies_between_it_and_the_new_position(vehicle: str, between: str) -> None:
@@ -101,6 +104,7 @@ def test_setpoint_goes_around_what_lies_between_it_and_the_new_position(vehicle:
     assert rig.places[0] == pytest.approx((0.0, 0.0), abs=0.2)
 
 
+@pytest.mark.slow
 def test_margin_for_a_small_correction_is_given_up_again() -> None:
     rig = Rig(world("turtlebot", {(0, 0): (6, 0)}))
     rig.run(3.0)
@@ -143,7 +147,7 @@ def through_the_door(behaviour: str, localisation: float, amcl: bool, seed: int)
     return rig
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("behaviour", ["go_to", "rendezvous"])
 @pytest.mark.parametrize(("localisation", "amcl"), [(0.0, True), (0.2, False)])
 def test_four_turtlebots_pass_a_door_despite_jumps(behaviour: str, localisation: float, amcl: bool) -> None:

@@ -26,6 +26,7 @@ duration_s: 8
 FIELDS = {name: getattr(Situation, name) for name in dir(Situation) if not name.startswith("_")}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("vehicle", ["rover", "multirotor"])
 def test_lazy_and_full_situation_agree_in_every_field_and_query(vehicle: str, monkeypatch: pytest.MonkeyPatch) -> None:
     ask, pushed = BehaviourArbiter.situation, []

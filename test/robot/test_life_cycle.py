@@ -150,7 +150,7 @@ class AnyDay(RuleBasedStateMachine):
 SEARCH = settings(max_examples=60, stateful_step_count=14, deadline=None, database=None, derandomize=True)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_motors_start_only_on_an_order_and_every_disarm_ends_on_the_ground():
     run_state_machine_as_test(AnyDay, settings=SEARCH)
 

@@ -32,6 +32,7 @@ def checks(monkeypatch: pytest.MonkeyPatch) -> list[PublicKey]:
     return done
 
 
+@pytest.mark.slow
 def test_too_many_senders_take_turns_with_their_newest_frames(checks: list[PublicKey]) -> None:
     robot, senders, heard = receiver(), sealers(len(KEYS) - 1), {}
     turn = math.ceil(len(senders) / SIGNATURES) + 1
@@ -44,6 +45,7 @@ def test_too_many_senders_take_turns_with_their_newest_frames(checks: list[Publi
         assert all(heard.get(index, -1) > tick - turn for index in range(1, len(KEYS)))
 
 
+@pytest.mark.slow
 def test_turns_do_not_lock_on_to_every_other_frame() -> None:
     robot, senders, heard = receiver(), sealers(2 * SIGNATURES), set()
     for tick in range(60):

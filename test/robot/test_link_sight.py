@@ -36,13 +36,14 @@ def driven(judge: line_of_sight.Judge, *velocities: Any) -> line_of_sight.Outcom
     return judge.outcome()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_that_pull_round_an_unknown_corner_keep_their_link_clear_of_it() -> None:
     outcome = driven(corner(2, 4.0), NORTH, NORTH)
     assert outcome.held
     assert 0.0 <= outcome.spare < 0.25  # a cell, the scanner's error and the age of a state
 
 
+@pytest.mark.release_after(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("mutant", ["", "unknown is free", "no fallback"])
 def test_a_wall_that_neither_end_sees_cuts_only_the_link_of_a_mutant(
@@ -68,7 +69,7 @@ def test_each_end_uses_what_the_other_has_seen() -> None:
     assert (judge.positions[:, 1] < -0.7).all()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_with_a_blind_sector_look_along_their_link() -> None:
     judge = corner(2, 15.0, {"field_of_view_rad": 1.5 * math.pi, "range_m": 2.2})  # both face east
     while judge.positions[0, 1] >= -0.7 and not judge.simulation.done:
@@ -86,7 +87,7 @@ def test_a_stopped_robot_does_not_turn_to_look_along_its_link() -> None:
     assert np.abs(judge.simulation.state.headings - before).max() < 0.05
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_person_who_stops_on_a_link_does_not_hold_it() -> None:
     person = {"path_m": [[0.0, -2.5], [0.0, -0.4]], "speed_m_s": 1.5}
     judge = corner(2, 5.0, pedestrians=[person])
@@ -96,7 +97,7 @@ def test_a_person_who_stops_on_a_link_does_not_hold_it() -> None:
     assert (judge.positions[:, 1] < -0.7).all()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_two_parts_of_a_swarm_link_up_again_after_a_restart_at_a_corner() -> None:
     control, faults = {"lost_after_s": 2.0}, [{"robot": "r0", "crash_s": 5.0, "restart_s": 5.5}]
     judge = corner(4, 16.0, control=control, faults=faults, radio={"range_m": 4.0, "walls": "block"})
@@ -111,7 +112,7 @@ def test_two_parts_of_a_swarm_link_up_again_after_a_restart_at_a_corner() -> Non
     assert judge.outcome().spare >= 0.0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_chain_of_four_passes_an_unknown_door_of_one_metre_and_a_corner() -> None:
     outcome = line_of_sight.chain(line_of_sight.office() | {"duration_s": 40.0}, route=line_of_sight.ROUTE[:3])
     assert outcome.arrived

@@ -62,6 +62,7 @@ def test_link_advertised_by_one_end_only_does_not_count() -> None:
 # --- accuracy
 
 
+@pytest.mark.release_after(5)
 @pytest.mark.slow
 @pytest.mark.parametrize("loss", [0.0, 0.3])
 @pytest.mark.parametrize("name", GRAPHS)
@@ -87,7 +88,7 @@ def test_power_iteration_would_still_be_far_off_after_a_hundred_rounds() -> None
     assert vector @ laplacian @ vector > 1.05 * true
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_estimates_of_a_hundred_robots_are_exact() -> None:
     links = random_geometric(100, 0.2, np.random.default_rng(0))
     network = Network(links, loss=0.2)
@@ -98,7 +99,7 @@ def test_estimates_of_a_hundred_robots_are_exact() -> None:
 # --- changing graphs
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=25, deadline=None)
 @given(st.integers(2, 9), st.integers(0, 2**32 - 1), st.floats(0.0, 0.4))
 def test_estimates_converge_on_any_graph_that_stops_changing(count: int, seed: int, loss: float) -> None:
@@ -224,6 +225,7 @@ def test_under_overload_each_advertisement_is_relayed_before_any_is_repeated() -
     assert sorted(relayed[:96]) == list(range(10, 106))
 
 
+@pytest.mark.slow
 def test_robots_within_one_hop_relay_no_advertisements(monkeypatch: pytest.MonkeyPatch) -> None:
     relayed, claims = [], LinkState.claims
     monkeypatch.setattr(LinkState, "claims", lambda robot: relayed.extend(claims(robot)) or ())
@@ -347,7 +349,7 @@ def scattered(seed: int) -> np.ndarray:
     return np.array(spots)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("places", [LINE, RING, scattered(0), scattered(1)], ids=["line", "ring", "a", "b"])
 def test_stationary_swarm_estimates_connectivity_within_a_hundred_ticks_under_packet_loss(places: np.ndarray) -> None:
     record = at_rest(places, loss=0.3)

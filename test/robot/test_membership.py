@@ -46,7 +46,7 @@ def test_others_wait_for_a_robot_that_nobody_has_heard_until_it_is_declared_away
     assert fleet.switch_on(3).run(3).movers() == {0, 1, 2, 3}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_parking_area_covers_an_unheard_robot_and_is_closed_meanwhile():
     mission = {"behaviour": "go_to", "goals_m": {"r1": [-5, -5.5], "r2": [0, 0], "r3": [2, 0]}}
     fleet = ChangingFleet(world(4, parking_m=BAY, mission=mission))
@@ -58,6 +58,7 @@ def test_a_parking_area_covers_an_unheard_robot_and_is_closed_meanwhile():
     assert np.allclose(fleet.positions[1, :2], [-5, -5.5], atol=0.3)
 
 
+@pytest.mark.slow
 def test_a_robot_in_the_parking_area_waits_for_one_that_may_stand_beside_it():
     fleet = ChangingFleet(world(4, parking_m=BAY))
     fleet.positions[1:, 1] = 0
@@ -65,7 +66,7 @@ def test_a_robot_in_the_parking_area_waits_for_one_that_may_stand_beside_it():
     assert (fleet.status[0].reason, fleet.status[0].detail) == (Reason.WAITING_FOR_ROBOT, "r3")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_parking_area_does_not_cover_a_robot_that_lost_power_at_work():
     fleet = running(4, parking_m=BAY).run(13).cut_power(0, 1, 2, 3)  # once the patrol has left the bay
     assert not fleet.switch_on(0, 1, 2).movers(6)
@@ -73,7 +74,7 @@ def test_a_parking_area_does_not_cover_a_robot_that_lost_power_at_work():
     assert fleet.run(1).movers() == {0, 1, 2}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("at_once", [False, True])
 def test_ten_robots_become_two_and_ten_again(at_once):
     fleet = running(10)
@@ -86,6 +87,7 @@ def test_ten_robots_become_two_and_ten_again(at_once):
     assert all(status.mode == "moving" and not status.members for status in fleet.status.values())
 
 
+@pytest.mark.slow
 def test_robots_that_lose_power_stay_in_the_quorum():
     fleet = running(5).cut_power(2, 3, 4).run(2.5)
     assert not fleet.movers()
@@ -112,7 +114,7 @@ def test_the_others_need_the_last_member_or_a_forced_word():
     assert fleet.run(2).movers() == {0, 1, 2}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_returning_robots_do_not_move_beside_the_night_shift_that_they_cannot_hear():
     fleet = running(7, parking_m=BAY).run(6).shut_down(0, 1, 2, 3, 4).run(2)
     split(fleet, 5, 6).switch_on(0, 1, 2, 3, 4)
@@ -126,6 +128,7 @@ def test_a_robot_that_has_left_restarts_as_a_joiner():
     assert fleet.status[2].members == (("r2", "joining"),)
 
 
+@pytest.mark.slow
 def test_a_robot_that_hears_all_and_is_heard_by_none_stays():
     fleet = running(4).shut_down(3).run(2)
     fleet.hears = lambda sender, _: sender != 3
@@ -160,6 +163,7 @@ def test_a_robot_without_the_fleet_key_says_that_it_lacks_an_addition():
     assert fleet.status[0].reason is Reason.WORLD_DIFFERS
 
 
+@pytest.mark.slow
 def test_robots_with_different_additions_stop():
     fleet, other = ChangingFleet(world(3, added=1)), world(3, added=1)
     other["robots"][3]["name"] = "stranger"
@@ -207,7 +211,7 @@ def test_a_robot_that_missed_a_return_and_a_shutdown_learns_the_new_place():
     assert fleet.switch_on(2).run(6).movers() == {0, 1, 2}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_place_of_a_robot_that_left_is_avoided_until_it_is_away():
     fleet = running(4).shut_down(3).run(20).cut_power(0).switch_on(0).run(4)
     table = fleet.agents[0].neighbours
@@ -217,6 +221,7 @@ def test_the_place_of_a_robot_that_left_is_avoided_until_it_is_away():
     assert all(3 not in agent.neighbours.placed for agent in fleet.run(1).agents.values())
 
 
+@pytest.mark.slow
 def test_words_that_are_wrong_change_nothing():
     fleet = running(3, security=SIGNED)
     now, scenario = fleet.tick // RATE, fleet.scenario
@@ -256,6 +261,7 @@ def test_a_start_that_is_corrected_is_announced_again():
     assert fleet.switch_on(2).run(2).movers() == {0, 1, 2}
 
 
+@pytest.mark.slow
 def test_rovers_that_are_put_down_too_close_wait_until_one_is_moved():
     fleet = ChangingFleet(world(3))
     fleet.positions[1] = fleet.positions[0] + (0, 2 * fleet.robots[0].model.radius + 0.02, 0)
@@ -308,7 +314,7 @@ def test_the_ledger_follows_names_when_the_roster_is_edited():
     assert fleet.switch_on(1, 2, 3).run(2).movers() == {1, 2, 3}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_ledger_of_several_pages_spreads_along_a_chain_under_loss():
     fleet = ChangingFleet(world(40), loss=0.2)
     fleet.hears = lambda sender, receiver: abs(sender - receiver) <= 6

@@ -107,7 +107,7 @@ def two_quorums(seed):
     return False
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_two_disjoint_groups_never_both_have_a_quorum():
     assert not any(two_quorums(seed) for seed in range(600))
 

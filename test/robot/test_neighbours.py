@@ -71,7 +71,7 @@ def test_uncertainty_grows_for_a_robot_that_was_alive_after_its_last_position_up
     assert rho[-1] >= 0.05 * (180 - 11)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_long_chain_keeps_its_quorum_under_packet_loss(orders: Orders) -> None:
     count, rng = 30, np.random.default_rng(0)
     places = np.array([[4.5 * robot, 0.0, 1.0] for robot in range(count)])

@@ -33,6 +33,7 @@ def parked(mission: dict, **changes: object) -> dict:
     return world | changes
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("obstacles", [[], PILLAR], ids=["open", "right_of_way"])
 def test_a_rover_goes_round_a_closed_area(obstacles):

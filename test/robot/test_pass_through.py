@@ -55,7 +55,7 @@ def largest_excess(config, heading, constraints, command):
     return max([(row.x * x + row.y * y + row.z * up).max() - row.bound for row in constraints.rows], default=0.0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None, max_examples=300)
 @given(
     vehicle=st.sampled_from(VEHICLES),
@@ -94,6 +94,7 @@ def test_arc_into_a_wall_is_slowed_although_the_heading_is_parallel_to_it():
     assert command.yaw_rate / command.linear[0] == pytest.approx(1.5 / 0.8)
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("vehicle", VEHICLES)
 def test_unconstrained_command_is_the_output_of_the_same_tick(vehicle):
@@ -171,7 +172,7 @@ def test_rover_at_a_wall_turns_on_the_spot_and_backs_out(vehicle):
     assert robot.poses[-1, 0] < robot.poses[220, 0] - 0.3
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("vehicle", ["turtlebot", "rover", "crazyflie"])
 def test_robot_that_meets_a_wall_at_a_slant_continues_along_it(vehicle):
     scenario = world(vehicle, places=[(1, -3), (-5, 8), (-5, -8)], duration=16, **WALL)
@@ -180,7 +181,7 @@ def test_robot_that_meets_a_wall_at_a_slant_continues_along_it(vehicle):
     assert robot.poses[-1, 1] - robot.poses[-100, 1] > 0.8  # of 1.25 m that were commanded
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(4))
 def test_hostile_commands_cause_no_contact_and_lose_no_link(seed):
     assert hostile_commands.hostile_run(seed).held

@@ -39,14 +39,14 @@ def speed_at_contact(starts, silent=False, commanded=False, **sections):
     return run.speeds[-2:].max() if len(run.speeds) < 20 * (starts + 5) else 0.0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("silent", "commanded"), [(False, False), (True, False), (False, True), (True, True)])
 def test_a_person_from_behind_a_corner_meets_a_slow_robot(silent, commanded):
     speeds = [speed_at_contact(starts, silent, commanded, people=PEOPLE) for starts in (4.0, 5.5, 7.0)]
     assert 0.0 < max(speeds) <= 0.3
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_the_section_the_same_person_meets_a_fast_robot():
     assert max(speed_at_contact(starts, commanded=True) for starts in (5.5, 7.0)) > 0.5
 
@@ -60,7 +60,7 @@ def test_walls_slow_the_robot_only_if_the_map_does_not_explain_them(known, least
     assert ("people" in run.statuses[-1].active) != known
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_person_who_stands_at_a_mapped_wall_slows_the_robot():
     aisle = [block(-8, 0.9, 20, 1.2, True), block(-8, -1.2, 20, -0.9, True)]
     person = {"path_m": [[5, 0.78], [6, 0.78]], "from_s": 99, "radius_m": 0.1}

@@ -83,6 +83,7 @@ def test_without_scans_a_robot_stays_inside_what_it_saw_last_even_if_it_does_not
     assert 0.5 < run.places[:, 0].max() < 3.0 - RADIUS
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("like", ["jackal", "rover", "crazyflie"])
 @pytest.mark.parametrize("degrees", [90, 180, 270])
@@ -108,7 +109,7 @@ def test_a_command_stops_before_an_unknown_wall_and_may_reverse_only_through_see
     assert "unseen space" in run.statuses[-1].active
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("jump", [(-0.45, 0.0), (0.45, 0.0), (0.0, 0.45), (-1.5, 0.0)])
 def test_a_jump_of_the_localisation_does_not_drive_the_robot_into_what_it_sees(jump):
     offset = np.array([*jump, 0.0])
@@ -130,7 +131,7 @@ def test_a_jump_of_the_localisation_does_not_drive_the_robot_into_what_it_sees(j
     assert run.places[-1, 0] < 1.8  # it has recovered
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_drone_does_not_arm_without_scans_and_still_lands_without_them():
     outages = [{"from_s": 0, "until_s": 12}, {"from_s": 24, "until_s": 99}]
     world = lone_world("copter_450", robot={"sensors": {"scan_outages": outages}}, altitude_m=[1, 8], duration_s=45)

@@ -33,6 +33,7 @@ def filling(like: str) -> FaultRig:
     return rig
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("like", WALLS)
 def test_robot_stops_for_a_growing_delay_and_resumes_when_it_has_gone(like: str) -> None:
@@ -52,6 +53,7 @@ def test_robot_stops_for_a_growing_delay_and_resumes_when_it_has_gone(like: str)
     assert not rig.engine.world.contacts
 
 
+@pytest.mark.slow
 def test_resume_ends_the_stop_and_the_delay_is_noticed_again() -> None:
     rig = filling("jackal")
     rig.run(2.0)
@@ -69,6 +71,7 @@ def test_halted_robot_sends_no_probe() -> None:
     assert not np.any(rig.commands[start:])
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("physics", ["kinematic", "pybullet"])
 @pytest.mark.parametrize("like", WALLS)

@@ -104,6 +104,7 @@ def unaware(kind: type[RollCall], seed: int) -> int:
     return wrong
 
 
+@pytest.mark.slow
 @pytest.mark.source
 def test_robots_that_leave_their_start_all_know_each_other():
     assert not any(unaware(RollCall, seed) for seed in range(150))
@@ -119,6 +120,8 @@ def nearest(path: np.ndarray) -> float:
     return float((np.sqrt((offset**2).sum(axis=-1)) + 99.0 * np.eye(path.shape[2])).min())
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.slow)])
 def test_swarm_starts_without_robots_that_are_switched_off(seed):
     path = true_path(parse(LATE % (0.2, 99, 99), "late"), seed)
@@ -128,6 +131,8 @@ def test_swarm_starts_without_robots_that_are_switched_off(seed):
     assert nearest(path) > 0.36  # two rovers touch at this distance
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.slow)])
 def test_late_comers_join_and_arrive(seed):
     path = true_path(parse(LATE % (0.2, 3, 25), "late"), seed)
@@ -136,7 +141,7 @@ def test_late_comers_join_and_arrive(seed):
     assert nearest(path) > 0.36
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_two_of_five_wait_for_the_majority():
     path = true_path(parse((LATE % (0.0, 99, 99)).replace("[-3, 3]}", "[-3, 3], joins_s: 99}"), "late"), 0)
     assert np.abs(path[:, -1, :, :2] - path[0, -1, :, :2]).max() < 0.18  # a rover's tracking error bound

@@ -126,6 +126,7 @@ def overestimates(config, seed):
     return robot.shared.nearest_entry(robot.shared.own[0], robot.own) - (abs(person) - leg)
 
 
+@pytest.mark.slow
 def test_a_hidden_person_is_never_nearer_than_the_shared_views_allow(config, monkeypatch):
     found = [overestimates(config, seed) for seed in range(40)]
     assert -0.3 < max(found) <= 0.0
@@ -133,7 +134,7 @@ def test_a_hidden_person_is_never_nearer_than_the_shared_views_allow(config, mon
     assert max(overestimates(config, seed) for seed in range(10)) > 0.3
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", [0, 24])
 def test_a_person_from_behind_a_teammate_meets_a_slow_robot(seed):
     found = experiment.attack(seed)
@@ -142,12 +143,12 @@ def test_a_person_from_behind_a_teammate_meets_a_slow_robot(seed):
     assert found.slack >= 0.0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_that_ignores_teammates_and_their_shadows_hits_that_person():
     assert experiment.attack(24, mutant=True).contact > experiment.TOUCH
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_teammates_cost_little_speed_on_an_open_site():
     free, limited = (
         experiment.mean_speed(experiment.Fleet("open", 3, "360"), 0, people, 12.0) for people in (False, True)

@@ -66,6 +66,7 @@ def log_of(loop: TickLoop, robot: int) -> Any:
     return component.log_node
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("seal", "fault", "value", "text"),
     [("none", "broken", "the disk is full", "the disk is full"), ("identity", "hangs", True, "has not finished")],
@@ -88,7 +89,7 @@ def test_a_rover_stops_names_its_disk_and_resumes(seal: str, fault: str, value: 
     assert log_of(loop, 0).state.log.applied >= log_of(loop, 1).state.log.applied - 10  # a second of reports
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_drone_whose_disk_fails_lands() -> None:
     described = world([[5 * robot - 5, 0, 2.5] for robot in range(3)], [], 60, agreement={"report_s": 1}, sortie={})
     described |= {
@@ -109,6 +110,7 @@ def test_a_drone_whose_disk_fails_lands() -> None:
     assert (heights[0] < 0.3, heights[1:].min() > 2) == (True, True)
 
 
+@pytest.mark.slow
 def test_one_leader_stays_and_a_lease_is_renewed_on_slow_disks() -> None:
     loop = TickLoop(rovers("identity"), make_agent=SlowDisks(FSYNC_S))
     run_until(loop, 1)
@@ -123,6 +125,7 @@ def test_one_leader_stays_and_a_lease_is_renewed_on_slow_disks() -> None:
     assert "unkept" not in dict(refused)
 
 
+@pytest.mark.slow
 def test_a_replay_sees_the_completions_and_faults_of_the_flight(tmp_path: Path) -> None:
     engine = rovers("identity")
     with RecordedSwarm(engine, tmp_path) as record:
@@ -135,6 +138,7 @@ def test_a_replay_sees_the_completions_and_faults_of_the_flight(tmp_path: Path) 
     assert (result.difference, result.frames, result.ended, result.ticks) == ("", "", True, engine.tick)
 
 
+@pytest.mark.slow
 def test_a_ledger_is_acknowledged_and_a_departure_announced_only_once_it_is_durable() -> None:
     disks = SlowDisks(FSYNC_S)
     fleet = ChangingFleet(fleet_world(3), make_agent=disks).switch_on(0, 1, 2)

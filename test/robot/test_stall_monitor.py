@@ -31,6 +31,7 @@ class SlippingWheels:
         return replace(seen, position=position, velocity=np.array((forward, 0.0, 0.0)), angular_velocity=spin)
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("vehicle", ["rover", "turtlebot"])
 @pytest.mark.parametrize("update", [None, 0.0, 0.25], ids=["wheels stall", "pose is held", "pose is pulled back"])
@@ -54,6 +55,7 @@ def test_robot_at_an_unmapped_obstacle_stops_pushing_and_goes_on_once_it_is_gone
     assert rig.places[0] == pytest.approx((3.5, 0.0), abs=0.35)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "vehicle",
     [

@@ -44,6 +44,7 @@ def test_position_is_compared_with_the_map_within_its_error_bound(orders, at, ki
     assert bool(fault) == bool(words)
 
 
+@pytest.mark.slow
 def test_a_robot_outside_the_fence_keeps_all_waiting_until_its_localiser_is_corrected():
     site = Yard()
     right, wrong = site.start(yard(2, control=CONTROL))
@@ -83,7 +84,7 @@ def seeing(count: int, **changes: object) -> dict:
     return world | {"robots": [robot | {"vehicle": "seeing"} for robot in world["robots"]]} | changes
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_an_overlap_with_a_running_robot_outlasts_its_departure():
     site, world = Yard(), seeing(3)
     running, _ = site.start(world, "r0", "r1")

@@ -28,7 +28,7 @@ def fleet(count, radio, vehicle="jackal", **keys):
     return sc.Simulation(world | keys)._loop
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("vehicle", ["jackal", "rover"])
 def test_rounded_states_are_within_the_allowance_and_fresh_on_a_lossy_chain(vehicle):
     engine, true, errors, ages = fleet(6, {"range_m": 9, "loss": 0.2}, vehicle), {}, [], []
@@ -49,7 +49,7 @@ def test_rounded_states_are_within_the_allowance_and_fresh_on_a_lossy_chain(vehi
     assert np.mean(ages) < 6
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("count", [4, 12])
 def test_signed_jackals_with_a_log_send_at_most_200_bytes(count):
     engine = fleet(count, {"range_m": 80}, security={"seal": "identity"}, agreement={"voters": ["r0", "r1", "r2"]})

@@ -111,6 +111,7 @@ def moved(verdict: Verdict) -> float:
     return max(verdict.metrics["path_length_m"].values())
 
 
+@pytest.mark.slow
 def test_components_exchange_messages_and_the_evaluator_sees_their_status(module: str) -> None:
     verdict = run(module)
     seen = verdict.metrics["tool"]

@@ -22,6 +22,7 @@ def world(count: int, security: dict | None = None, **control: object) -> dict:
     return yard(count, security=security, control=QUICK | control)
 
 
+@pytest.mark.slow
 @STARTS
 @SEALS
 def test_both_sides_stay_and_name_the_robot_and_the_setting_until_the_file_is_corrected(starts, security):
@@ -44,6 +45,7 @@ def test_without_fingerprints_the_same_robots_drive():
     assert min(site.travel(2).values()) > 0.5
 
 
+@pytest.mark.slow
 @SEALS
 @pytest.mark.parametrize("control", [{"gain_1_s": 2}, {"rate_hz": 10}], ids=["gain", "rate"])
 def test_running_robots_stop_for_one_that_restarts_with_another_file_until_it_is_silent(security, control):
@@ -59,6 +61,7 @@ def test_running_robots_stop_for_one_that_restarts_with_another_file_until_it_is
     assert min(site.travel(3).values()) > 0.3
 
 
+@pytest.mark.slow
 @STARTS
 @SEALS
 @pytest.mark.parametrize(("control", "named"), [({}, "robots"), ({"rate_hz": 10}, "control.rate_hz, robots")])
@@ -92,6 +95,7 @@ def test_robots_with_different_authentication_stay_although_it_is_not_in_the_fin
     assert [each.agent.neighbours.heard_bits for each in rovers] == [0, 0]
 
 
+@pytest.mark.slow
 def test_a_robot_that_matches_does_not_speak_for_another_one_with_its_index():
     site, other = Yard(), world(3)
     site.start(world(3))

@@ -102,6 +102,7 @@ def command_read(command: VelocityCommand) -> VelocityCommand | None:
     return found
 
 
+@pytest.mark.slow
 @settings(deadline=None)  # rclpy loads a type when it is first used
 @given(
     st.builds(
@@ -181,6 +182,7 @@ def test_a_command_without_a_stamp_is_a_twist() -> None:
     assert twist == Twist(linear=Vector3(x=1.0, y=2.0, z=3.0), angular=Vector3(z=4.0))
 
 
+@pytest.mark.slow
 @given(vectors(SPEEDS), SPEEDS)
 def test_a_command_keeps_every_bit(linear: np.ndarray, yaw_rate: float) -> None:
     found = command_read(VelocityCommand(linear, yaw_rate))
@@ -311,6 +313,7 @@ def test_a_status_keeps_every_bit_and_name(status: Status) -> None:
     ]
 
 
+@pytest.mark.slow
 @given(st.integers(0, 2**53 - 1), st.lists(st.floats(), max_size=4).map(tuple))
 def test_readings_keep_every_bit_and_their_tick(tick: int, readings: tuple[float, ...]) -> None:
     message = Float64MultiArray()
@@ -401,6 +404,7 @@ def test_a_status_without_an_entry_is_none() -> None:
     assert status_from_ros(DiagnosticArray()) is None
 
 
+@pytest.mark.slow
 @given(st.dictionaries(st.sampled_from(sorted(GOOD)) | st.text(max_size=5), st.text(max_size=20), max_size=8))
 def test_no_status_raises(values: dict[str, str]) -> None:
     status_from_ros(told(GOOD | values))

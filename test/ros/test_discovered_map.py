@@ -23,6 +23,7 @@ from swarm_consensus.ros.station.console_node import BUDGET, MapFeed
 GRID = Grid((-3.2, 6.4), 0.1, np.arange(64 * 32, dtype=np.uint8).reshape(64, 32) % 3)
 
 
+@pytest.mark.slow
 def test_a_late_subscriber_receives_the_map_of_a_robot_and_of_the_simulation(ros: int) -> None:
     world = small_world(
         vehicles={"seeing": {"kind": "rover", "like": "rover", "scanner": {"range_m": 3, "rate_hz": 5}}},

@@ -38,6 +38,7 @@ def test_expansion_is_bounded() -> None:
     assert len(expand(compress(bytes(100 * LONGEST)))) == LONGEST
 
 
+@pytest.mark.slow
 def test_reports_carry_all_claims_and_the_territories_in_turn() -> None:
     circles = [shapely.Point(37.1 * robot, 11.3 * robot).buffer(9.0, quad_segs=12) for robot in range(100)]
     tick = 36_000_000_000  # of a real clock

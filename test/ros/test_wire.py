@@ -22,6 +22,7 @@ PATIENT = settings(deadline=None)  # rclpy loads a type when it is first used
 NAMES = st.text(max_size=12).filter(lambda text: "\0" not in text)
 
 
+@pytest.mark.slow
 @PATIENT
 @given(NAMES, NAMES)
 def test_odometry_is_read_with_any_frame_ids(frame: str, child: str) -> None:
@@ -35,6 +36,7 @@ def test_odometry_is_read_with_any_frame_ids(frame: str, child: str) -> None:
     assert read_numbers(serialize_message(message), ODOMETRY) == (3_000_000_005, numbers)
 
 
+@pytest.mark.slow
 @PATIENT
 @given(NAMES, NAMES, st.integers(0, 2**62))
 def test_rclpy_reads_what_is_written(frame: str, child: str, stamp: int) -> None:

@@ -15,7 +15,7 @@ NEWS = packed(Sightings((Sighting(4, 90, 1.0, 2.0, 0.1), Sighting(5, 91, 1.5, -2
 FRAME = encode(Frame(3, 100, 101, (1.0, 2.0, 0.1), (0.1, 0.0, 0.0), b"\x06", False, (NEWS,), (1000, 2000, 100)))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("world", WORLDS)
 def test_altered_frames_never_make_a_tick_raise(world: str) -> None:
     assert broken(world, 0, 2.0) == ""

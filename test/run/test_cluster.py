@@ -60,6 +60,7 @@ def scheduler(tmp_path: Path) -> Iterator[str]:
         process.communicate()
 
 
+@pytest.mark.release
 def test_a_worker_that_is_killed_loses_no_seed(scheduler: str, tmp_path: Path) -> None:
     world = tmp_path / "pair.yaml"
     world.write_text(WORLD)

@@ -65,7 +65,7 @@ def longest_by_owner(*roots: object) -> Counter[str]:
     return longest
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.source  # the attributes of some compiled classes are hidden from the garbage collector
 def test_only_a_users_list_grows_per_tick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarm_consensus.run.run_record.CHECKPOINT_TICKS", 1)  # after every batch

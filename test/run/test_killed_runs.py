@@ -94,6 +94,7 @@ def contents(folder: Path) -> dict[str, bytes]:
     return {path.name: path.read_bytes() for path in folder.iterdir()}
 
 
+@pytest.mark.slow
 def test_a_recovered_run_equals_one_that_was_evaluated_at_its_last_checkpoint(crashed: Path) -> None:
     found, expected = load_run(crashed), stepped(3 * BATCH)
     np.testing.assert_equal(dict(found.series), expected.series())
@@ -106,7 +107,7 @@ def test_a_recovered_run_equals_one_that_was_evaluated_at_its_last_checkpoint(cr
     assert not (crashed / CHECKPOINTS).exists()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_checkpoints_do_not_change_the_result_of_a_run(tmp_path: Path) -> None:
     found = run_world(Options("pallet", duration=2.5, out=tmp_path))  # its map is sampled when a result is asked for
     expected = Simulation("pallet", duration=2.5)
@@ -121,6 +122,7 @@ def test_checkpoints_do_not_change_the_result_of_a_run(tmp_path: Path) -> None:
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("damage", ["truncated", "altered"])
 def test_damaged_checkpoints_give_an_earlier_one_or_a_sentence(crashed: Path, damage: str) -> None:
     whole, paths = (crashed / CHECKPOINTS).read_bytes(), stepped(3 * BATCH).series()["path"]
@@ -139,7 +141,7 @@ def test_damaged_checkpoints_give_an_earlier_one_or_a_sentence(crashed: Path, da
     assert set(found) == {0, BATCH, 2 * BATCH}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
 def test_a_process_killed_at_any_step_of_writing_the_final_files_loses_nothing(crashed: Path, tmp_path: Path) -> None:
     expected = load_run(shutil.copytree(crashed, tmp_path / "undisturbed"))
@@ -174,6 +176,7 @@ def recover_until_killed(folder: Path, step: int) -> None:
         os._exit(1)
 
 
+@pytest.mark.slow
 def test_a_run_that_goes_on_is_neither_recovered_nor_overwritten(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -189,10 +192,12 @@ def test_a_run_that_goes_on_is_neither_recovered_nor_overwritten(
     assert "the run is still going on" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_a_killed_run_can_be_overwritten(crashed: Path) -> None:
     assert not any(create_folder(crashed, "pair", 0, overwrite=True).iterdir())
 
 
+@pytest.mark.slow
 def test_a_full_disk_gives_a_sentence_and_the_run_can_be_recovered(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -206,6 +211,7 @@ def test_a_full_disk_gives_a_sentence_and_the_run_can_be_recovered(
     assert len(load_run(tmp_path).series["time"]) == BATCH
 
 
+@pytest.mark.slow
 def test_an_evaluator_that_works_only_at_the_end_does_not_stop_the_run(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -235,6 +241,7 @@ def test_plain_arrays_may_grow_change_and_shrink_and_only_their_changes_are_stor
         np.array(column)
 
 
+@pytest.mark.slow
 def test_checkpoints_of_a_later_version_are_refused_and_kept(crashed: Path) -> None:
     path = crashed / CHECKPOINTS
     path.write_bytes(path.read_bytes().replace(b"checkpoints 1\n", b"checkpoints 2\n", 1))
@@ -285,7 +292,7 @@ def test_a_run_under_nohup_survives_its_terminal(tmp_path: Path, monkeypatch: py
 LONG_RUN = (sys.executable, "-m", "swarm_consensus.cli", "run", "swap", "--physics", "kinematic", "--duration", "3600")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_swarm_report_recovers_a_process_that_was_killed(tmp_path: Path) -> None:
     command = [*LONG_RUN, "--transport", "memory", "--out", str(tmp_path)]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
@@ -300,7 +307,7 @@ def test_swarm_report_recovers_a_process_that_was_killed(tmp_path: Path) -> None
     assert recorded_ticks(tmp_path) >= len(result.series["time"]) == result.verdict.metrics["ticks"] >= BATCH
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("transport", ["memory", pytest.param("dds", marks=pytest.mark.dds)])
 def test_closing_the_terminal_leaves_a_complete_folder_and_no_process(tmp_path: Path, transport: str) -> None:
     if transport == "dds":

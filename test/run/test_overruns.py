@@ -105,6 +105,7 @@ def run_swap(folder, durations):
     return run_world(Options("swap", duration=8.0, out=folder), drive=driver(overruns)), overruns
 
 
+@pytest.mark.slow
 def test_robots_that_miss_ticks_stay_apart_and_those_that_miss_none_run_as_without_a_budget(tmp_path):
     free = run_world(Options("swap", duration=8.0, out=tmp_path / "free")).verdict.metrics
     punctual, _ = run_swap(tmp_path / "punctual", [])
@@ -115,6 +116,7 @@ def test_robots_that_miss_ticks_stay_apart_and_those_that_miss_none_run_as_witho
     assert late.verdict.metrics["contacts"] == 0
 
 
+@pytest.mark.slow
 def test_swarm_run_reports_the_missed_ticks(tmp_path, capsys):
     main(["run", "swap", "--physics", "kinematic", "--duration", "1", "--tick-budget", "100", "--out", str(tmp_path)])
     assert "note: 0 ticks were missed with a budget of 100000 ms" in capsys.readouterr().out

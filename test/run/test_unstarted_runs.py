@@ -47,7 +47,7 @@ def test_a_run_that_ends_before_its_first_tick_leaves_a_whole_folder(
     assert "No tick was recorded" in write_report(tmp_path).read_text()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_ctrl_c_lets_observers_finish_the_tick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     keep = Recorder.record
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 HIDE_RCLPY = "sys.modules['rclpy'] = None"
 
 

@@ -78,7 +78,7 @@ def test_active_constraints_are_listed_once_in_insertion_order() -> None:
     assert (len(passed.rows), passed.limits) == (2, ("near",))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=200, deadline=None)
 @given(problems)
 def test_every_row_holds_and_no_feasible_point_is_nearer(drawn: tuple[int, int, int]) -> None:
@@ -169,7 +169,7 @@ def crowded(seed: int, rows: int, dims: int) -> list[tuple[np.ndarray, np.ndarra
     return list(zip(rng.uniform(-1, 1, (7, dims)), matrix, bounds, strict=True))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=150, deadline=None)
 @given(drawn_crowds)
 def test_active_set_satisfies_the_kkt_conditions(drawn: tuple[int, int, int]) -> None:

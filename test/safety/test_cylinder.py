@@ -72,6 +72,7 @@ def test_drones_that_chase_each_other_keep_their_distance():
     assert APART - 1e-6 <= min(distances) < APART + 0.2  # they do come close
 
 
+@pytest.mark.slow
 def test_separation_fails_if_the_data_age_is_ignored(monkeypatch):
     certify = cylinder._certify
     monkeypatch.setattr(cylinder, "_certify", lambda into, gap, _, *rest: certify(into, gap, APART, *rest))

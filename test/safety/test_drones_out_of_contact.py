@@ -130,13 +130,14 @@ def sorties_of_two(seed):
     return out, alone
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_of_two_drones_either_may_fly_on_alone_but_never_both():
     out, alone = zip(*map(sorties_of_two, range(12)), strict=True)
     assert max(out) <= 1e-9
     assert sum(alone) > 100
 
 
+@pytest.mark.slow
 @pytest.mark.source
 def test_both_fly_on_if_the_first_keeps_the_tie_on_the_ground(monkeypatch):
     choose = Shield._choose_casting

@@ -212,7 +212,7 @@ def missed(text: str) -> list[str]:
     return [each.name for each in judged_run(parse(text, "pillar.yaml"), 0).expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     "text",
     [TWO_SIDES, RING, HOOK, *(each.replace("walls: block", "walls: pass") for each in (RING, HOOK))],
@@ -222,7 +222,7 @@ def test_a_swarm_comes_off_a_wall(text: str) -> None:
     assert missed(text) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("text", [TWO_SIDES, HOOK], ids=["two sides", "hook"])
 def test_two_robots_deadlock_without_homotopy_alignment(monkeypatch: pytest.MonkeyPatch, text: str) -> None:
     monkeypatch.setattr(PathPlanner, "in_company", lambda self, moment, ahead, goal: ahead)
@@ -240,7 +240,7 @@ def test_robots_change_sides_round_a_wall() -> None:
     assert len(late_seeds(parse(swap, "pillar.yaml"), range(20))) <= 2  # see the known limit of L1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_ring_stays_tied_without_relayed_advertisements(monkeypatch: pytest.MonkeyPatch) -> None:
     take_in = LinkState.take_in
     monkeypatch.setattr(LinkState, "take_in", lambda *given: (take_in(*given), [])[1])
@@ -262,7 +262,7 @@ duration_s: 37
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_slack_link_causes_no_detour() -> None:
     """20 m at 0.6 m/s take 33.3 s; by way of the other aisle it is 40 s."""
     assert all(each.held for each in judged_run(parse(AISLES, "aisles"), 0).expectations)

@@ -16,6 +16,7 @@ WALL = Prism(np.array(CORNER), 1.0)
 anchors = st.tuples(st.integers(-3000, 6000), st.integers(-3000, 5000), st.integers(0, 2500))
 
 
+@pytest.mark.slow
 @given(anchors, anchors, st.sampled_from([0.0, 0.1, 0.35]))
 def test_near_is_what_shapely_measures_and_the_same_from_both_ends(
     one: tuple[int, int, int], other: tuple[int, int, int], margin: float

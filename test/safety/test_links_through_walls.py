@@ -92,7 +92,7 @@ def excess(seed: int) -> tuple[float, int]:
     return most, crossed
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_link_is_never_longer_than_the_walls_near_it_allow() -> None:
     found = [excess(seed) for seed in range(10)]
     assert max(most for most, _ in found) <= 1e-6
@@ -113,7 +113,7 @@ def test_a_weaker_rule_lets_a_link_grow_too_long(mutant: str, monkeypatch: pytes
     assert any(excess(seed)[0] > 0.05 for seed in range(10))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_reaches_a_goal_behind_a_mapped_wall_from_its_teammate() -> None:
     mission = {"behaviour": "go_to", "goals_m": {"a": [1.5, -1.0], "b": [-2.0, -1.0]}}
     world = walled([WALL], [[-0.8, 0.5], [-2.0, -1.0]], "rover", mission=mission, duration_s=12)
@@ -133,7 +133,7 @@ def test_robots_may_start_on_both_sides_of_a_wall(apart: float, is_linked: bool)
             Simulation(world)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("mutant", [False, True])
 def test_a_link_through_an_unmapped_wall_keeps_to_the_assumed_range(mutant: bool, monkeypatch: Any) -> None:
     if mutant:

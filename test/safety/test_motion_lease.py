@@ -81,6 +81,8 @@ def farthest_out(seed):
     return out, assumed
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("seeds", [range(10), pytest.param(range(10, 70), marks=pytest.mark.slow)])
 def test_every_robot_stays_in_the_region_that_a_moving_robot_assumes(seeds):
     out, assumed = zip(*map(farthest_out, seeds), strict=True)
@@ -94,6 +96,7 @@ MUTANTS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.source
 @pytest.mark.parametrize("mutant", MUTANTS)
 def test_each_rule_of_the_lease_is_needed(mutant, monkeypatch):
@@ -132,13 +135,14 @@ def beside_a_mute_robot(seed, kind=Shield):
     return slack, moved
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_neighbours_of_a_mute_robot_move_on_and_keep_their_distance():
     slack, moved = zip(*map(beside_a_mute_robot, range(30)), strict=True)
     assert min(slack) >= -1e-9
     assert min(moved) > 0.72  # S
 
 
+@pytest.mark.slow
 def test_they_come_too_close_without_the_limit_on_unacknowledged_travel():
     class Unlimited(Shield):
         def travel_limit(self):
@@ -169,14 +173,14 @@ class Unheard(Shield):
         super().supervise(admitted, barred)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_one_way_outages_cause_no_contact():
     verdicts = [random_run(seed) for seed in (*range(14), 325, 339)]  # the last two: beside the mute one
     assert [verdict.seed for verdict in verdicts if not verdict.held] == []
     assert np.mean([travel(verdict) for verdict in verdicts]) > LEAST_TRAVEL
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.source
 def test_one_way_outages_cause_contacts_without_the_lease():
     assert not all(random_run(seed, partial(Agent, shield=Unheard)).held for seed in range(14))
@@ -196,7 +200,7 @@ def crossing(fault):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_mute_robot_stops_says_who_does_not_hear_it_and_goes_on_afterwards():
     simulation = sc.Simulation(crossing({"mute_s": 1, "until_s": 15}))
     while simulation.state.time < 14:
@@ -222,7 +226,7 @@ def test_a_robot_of_an_older_release_grants_nothing():
     assert set(modes[config.lost_after + 1 :]) == {f"not heard by r0; {why}"}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_lease_works_for_robot_indices_beyond_64_bits():
     configs, rng = row(70), np.random.default_rng(0)
     shields, frames = [Shield(config, PeerTable(config, 0)) for config in configs], []

@@ -33,7 +33,7 @@ def course(rng: np.random.Generator, dims: int) -> list[np.ndarray]:
     return places
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=15, deadline=None)
 @given(st.integers(0, 2**32), st.sampled_from([2, 3]), st.booleans())
 @pytest.mark.source  # compiled objects cannot be copied

@@ -118,7 +118,7 @@ class Wandering:
         return self._now
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=60, deadline=None)
 @given(
     st.integers(0, 2**32),
@@ -136,7 +136,7 @@ def test_a_link_never_exceeds_its_range(seed: int, dims: int, loss: float, delay
     assert seen.max() <= RANGE + 1e-9
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=60, deadline=None)
 @given(
     st.integers(0, 2**32),

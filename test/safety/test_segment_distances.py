@@ -173,7 +173,7 @@ WORST = (
 )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=40, deadline=None)
 @given(*WORST)
 def test_segments_stay_apart(seed: int, dims: int, loss: float, delay: int, preferred: str, silent: bool) -> None:
@@ -215,7 +215,7 @@ def test_mutants_lose_the_link(mutant: Callable[[Law], Law]) -> None:
     assert most > RANGE + 0.1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_node_crash_breaks_a_rule_that_ignores_the_command_timeout() -> None:
     def hasty(into: Constraints, span: Span, rho: float, kind: Kind) -> None:
         apart(into, span, rho - 3.0 * kind.silence, Kind(kind.speed, kind.lag, kind.braking))

@@ -170,6 +170,8 @@ def test_a_proposal_that_is_not_finite_stops_the_robot_and_names_the_behaviour()
 
 
 # In 280 and 742, a system writes to the links' clearances from walls that block the radio.
+@pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
     "seed", [1, *[pytest.param(each, marks=pytest.mark.slow) for each in (*range(2, 10), 280, 742)]]
 )
@@ -179,7 +181,7 @@ def test_hostile_proposers_break_no_guarantee(seed):
     assert travel > 0.3
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_same_proposers_break_guarantees_without_the_shield():
     assert any(outcome(seed, NoShield)[0] for seed in range(1, 5))
 
@@ -193,6 +195,7 @@ def test_the_segment_cannot_be_assigned(name):
         setattr(shield_of(CONFIGS[1]), name, STILL)
 
 
+@pytest.mark.slow
 def test_only_the_tick_steps_the_shield_and_only_the_vehicles_monitor_resets_it():
     callers = {}
     for path in PACKAGE.rglob("*.py"):

@@ -182,7 +182,7 @@ def random_run(
     return run(rng, walls, start, wishes, loss=loss, delay=delay, dims=dims, speeds=speeds, kind=kind, **standing)[0]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=20, deadline=None)
 @given(st.integers(0, 2**32), st.floats(0.0, 1.0), st.integers(0, 12), st.booleans())
 def test_a_link_never_loses_its_clearance(seed: int, loss: float, delay: int, squeeze: bool) -> None:
@@ -190,7 +190,7 @@ def test_a_link_never_loses_its_clearance(seed: int, loss: float, delay: int, sq
     assert random_run(seed, loss, delay, squeeze=squeeze).min() >= MARGIN - 1e-6
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=20, deadline=None)
 @given(st.integers(0, 2**32), st.floats(0.0, 1.0), st.integers(0, 12))
 def test_clearance_holds_when_announced_stops_are_relied_on(seed: int, loss: float, delay: int) -> None:
@@ -258,7 +258,7 @@ def test_certainty_depends_on_the_uncertainty_radius() -> None:
     assert not is_sure(start, end, rho=0.6)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=100, deadline=None)
 @given(st.integers(0, 2**32))
 def test_certificate_holds_for_every_position_of_the_other_robot(seed: int) -> None:
@@ -337,14 +337,14 @@ def squeezed_in_silence(**changes: Any) -> float:
     return run(np.random.default_rng(0), WALL, start, wishes, ticks=40, loss=1.0, **changes)[0].min()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_ignoring_the_data_age_loses_line_of_sight() -> None:
     """Each end of the mutant uses up all the room that its last known link had."""
     assert squeezed_in_silence() >= MARGIN - 1e-6
     assert squeezed_in_silence(kind=Blind) < MARGIN - 0.03
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_clearance_is_lost_if_announced_stops_are_broken() -> None:
     assert squeezed_in_silence(first_stop=30) >= MARGIN - 1e-6
     assert squeezed_in_silence(first_stop=30, honest=False) < MARGIN - 0.03

@@ -154,7 +154,7 @@ def test_the_file_is_read_only_in_the_same_world():
 # Random runs
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_no_two_robots_hold_the_same_space_under_random_faults():
     results = [random_run(seed) for seed in range(24, 32)]
     assert [problem for each in results for problem in each.problems] == []
@@ -193,7 +193,7 @@ class Run:
         return np.linalg.norm(self.places[robot] - goal) < 0.3
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("starts", ["file", "anywhere"])
 def test_robots_that_all_leave_are_connected_by_their_deadline_and_release_their_territories(starts):
     goals = {"a": [8, 0], "b": [-8, 0], "c": [0, 8]}
@@ -205,7 +205,7 @@ def test_robots_that_all_leave_are_connected_by_their_deadline_and_release_their
     assert run.until(lambda: all(each.number for status in run.status for each in status.territories), 15)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_robots_that_stay_keep_in_range_of_the_return_place():
     run = Run(world({"a": [8, 0]}))
     assert run.until(lambda: run.status[0].excursion is ExcursionPhase.APART, 15)
@@ -220,7 +220,7 @@ def test_the_robots_that_stay_keep_in_range_of_the_return_place():
     assert 0.75 * RANGE < nearest < RANGE
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_holder_that_restarts_out_of_range_comes_back():
     run = Run(world({"a": [8, 0]}, faults=[{"robot": "a", "crash_s": 20, "restart_s": 22}]))
     run.until(lambda: False, 21)
@@ -228,7 +228,7 @@ def test_a_holder_that_restarts_out_of_range_comes_back():
     assert run.until(lambda: run.status[0] is not None and run.status[0].held, APART_S - 15)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_holder_with_a_new_disk_learns_of_its_territory_and_releases_it():
     disks = Disks()
     faults = [{"robot": "a", "crash_s": (crash := first_time_apart()), "restart_s": crash + 1}]
@@ -239,7 +239,7 @@ def test_a_holder_with_a_new_disk_learns_of_its_territory_and_releases_it():
     assert run.until(lambda: not run.status[1].territories, 10)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_holder_releases_its_territory_away_from_a_robot_that_has_failed_at_its_return_place():
     run = Run(
         world({"a": [8, 0]}, faults=[{"robot": "c", "crash_s": 25}], control={"max_age_s": 1.0, "lost_after_s": 3})
@@ -258,7 +258,7 @@ def first_time_apart():
     return run.time
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_territory_of_a_failed_robot_stays_closed_across_restarts_until_an_operator_frees_it():
     faults = [{"robot": name, "crash_s": 24, "restart_s": 26} for name in "bc"]
     run = Run(world({"a": [8, 0]}, faults=[{"robot": "a", "crash_s": 20}, *faults]))
@@ -276,7 +276,7 @@ def test_the_territory_of_a_failed_robot_stays_closed_across_restarts_until_an_o
     assert run.until(lambda: run.is_at(1, goal[:2]), 40)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_behaviour_of_the_manual_visits_its_goal(tmp_path, monkeypatch):
     page = (Path(__file__).parents[2] / "docs/how-to/apart.md").read_text()
     (tmp_path / "manual_scout.py").write_text(re.findall(r"```python\n(.*?)```", page, re.DOTALL)[0])

@@ -95,6 +95,7 @@ def test_one_or_two_robots_prune_nothing() -> None:
         assert swarm.graph().sum() == links
 
 
+@pytest.mark.release_after(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
 def test_link_graph_stays_connected_while_links_change(seed: int) -> None:
@@ -116,6 +117,7 @@ def test_links_are_pruned() -> None:
     assert swarm.graph().sum() < 0.9 * before
 
 
+@pytest.mark.release_after(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(10))
 def test_two_witnesses_preserve_biconnectivity(seed: int) -> None:
@@ -258,6 +260,7 @@ def relaying(seed: int, kind: type[TopologyControl] = TopologyControl) -> Relayi
     return Relaying(rng, int(rng.integers(4, 25)), 1, kind, LinkObstruction(walls, 0.3))
 
 
+@pytest.mark.release_after(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
 def test_link_graph_stays_connected_with_walls_and_relaying(seed: int) -> None:

@@ -41,7 +41,7 @@ def test_tail_lags_by_the_stopping_distance_at_constant_speed(lag: float, brakin
     assert (reference - tail)[0] == pytest.approx(lag * speed + speed**2 / (2.0 * braking), abs=0.05 * speed)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=200)
 @given(SEEDS)
 def test_span_distance_matches_shapely(seed: int) -> None:

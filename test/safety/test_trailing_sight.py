@@ -100,7 +100,7 @@ def drive(kind, walls, heads, dims, kinds, wish, rng, *, loss=0.0, delay=0, tick
     return float(least)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=15, deadline=None)
 @given(st.integers(0, 2**32), st.floats(0.0, 1.0), st.integers(0, 12), st.booleans(), st.booleans())
 def test_lines_between_bodies_stay_clear_of_walls(

@@ -55,13 +55,14 @@ def run(seed: int, dims: int, *, whole: bool = True) -> float:
     return least
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=30, deadline=None)
 @given(st.integers(0, 2**32), st.sampled_from([2, 3]))
 def test_a_segment_stays_clear_of_walls_and_fence(seed: int, dims: int) -> None:
     assert run(seed, dims) >= CLEARANCE - 1e-6
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("dims", [2, 3])
 def test_ignoring_the_tail_cuts_corners(dims: int) -> None:
     assert min(run(seed, dims, whole=False) for seed in range(8)) < CLEARANCE - 0.1

@@ -52,7 +52,7 @@ def test_robot_stops_if_its_segment_crosses_a_wall() -> None:
         assert limits.blocked == "wall"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=300, deadline=None)
 @given(st.integers(0, 2**32))
 def test_in_space_no_point_of_the_segment_is_nearer(seed: int) -> None:
@@ -67,7 +67,7 @@ def test_in_space_no_point_of_the_segment_is_nearer(seed: int) -> None:
     assert tried.min() - step - 1e-6 <= wall.measure(place(ends[0], ends[1]), True) <= tried.min() + 1e-6
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=300, deadline=None)
 @given(st.integers(0, 2**32), st.sampled_from([2, 3]))
 def test_constraint_separates_the_segment_from_the_whole_piece(seed: int, dims: int) -> None:

@@ -129,7 +129,7 @@ def test_a_formation_wider_than_its_links_is_refused(apart: float, problems: int
     assert all("mission.slots_m[0] and [1] are 5.00 m apart with no slot between" in problem for problem in found)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @given(st.integers(1, 5), st.floats(0.72, 1.5), st.floats(0, math.pi))
 def test_feasible_arrangement_is_never_rejected(rings: int, spacing: float, turned: float) -> None:
     """Rovers on a hexagonal lattice, the densest packing, pass with their actual distance from the centre as bound."""

@@ -60,13 +60,13 @@ def test_worlds_that_are_valid_with_the_cautious_preset_stay_valid() -> None:
     parse_values(world(FAST, bounds_m=[[-0.68, -0.68], [20, 20]]))  # 0.4 + 0.25 + 0.02 from the fence
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("trial", "vehicle"), [(through_a_door, ROVER | {"speed_m_s": 1}), (head_on, DRONE)])
 def test_derived_values_give_no_contact_and_break_no_assumption(trial: Any, vehicle: dict[str, Any]) -> None:
     assert faults(trial(vehicle)) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_fast_rover_needs_the_larger_bound_that_it_gets() -> None:
     assert faults(swerving(FAST | {"tracking_m": 0.25}, 25.0)) == ["A1"]
     assert faults(swerving(FAST, 25.0)) == []
@@ -134,6 +134,7 @@ def test_placeholders_are_named(name: str, vehicle: dict[str, Any] | None, is_pl
     ] * is_placeholder
 
 
+@pytest.mark.slow
 def test_make_and_preflight_warn_of_toys_random_starts_and_the_default_mission(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -164,7 +165,7 @@ def test_every_shipped_behaviour_has_its_summary() -> None:
         assert "your own code" not in mission_summary(structs.replace(scenario, mission=Mission(name)))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("behaviour", "stays"), [("rendezvous", False), ("wait", True)])
 def test_an_order_for_one_robot_moves_no_robot_that_waits(behaviour: str, stays: bool) -> None:
     order = {"at_s": 2, "operator": "ada", "order": "goto", "goal_m": [-9, 0], "to": ["a"], "heard_by": ["a"]}

@@ -257,7 +257,7 @@ def test_a_dumped_scenario_reads_back_the_same() -> None:
     assert parse(dump(scenario), "y.yaml") == scenario
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None)
 @given(
     x=st.floats(-3, 3),
@@ -291,7 +291,7 @@ def judged(text: str) -> None:
         problem.encode()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None)
 @given(
     st.integers(0, len(VALID)),
@@ -322,7 +322,7 @@ def paths(value: object, here: tuple[object, ...] = ()) -> list[tuple[object, ..
     return [here, *(path for key, child in children for path in paths(child, (*here, key)))]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None, max_examples=300)
 @given(st.data())
 def test_any_value_in_any_field_parses_or_raises_input_error(data: st.DataObject) -> None:

@@ -87,7 +87,7 @@ def test_robots_keep_the_order_of_the_file() -> None:
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None, max_examples=60)
 @given(
     seed=st.integers(0, 2**32),

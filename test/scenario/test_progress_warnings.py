@@ -89,6 +89,7 @@ def test_number_of_warnings_is_bounded() -> None:
     assert found[100:] == ["x.yaml: there are more warnings than the limit of 100 listed"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "parts",
     [
@@ -109,6 +110,7 @@ def test_pair_whose_first_steps_may_reach_a_third_robot_is_not_refused() -> None
     assert "probably no robot can move" in warnings(**row(-4.5, -2.1, 0, 1, 4.5, radio={"range_m": 2}))[0]
 
 
+@pytest.mark.slow
 def test_minority_is_named() -> None:
     parts = row(-4.5, 1, 2)
     assert "robots: 'r0' cannot move until the others come into range" in warnings(**parts)[0]
@@ -142,6 +144,6 @@ def test_simulation_without_an_arm_order() -> None:
     assert "no arm order" in progress_warnings(scenario(armed=False), "x.yaml", simulated=True)[0]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_shipped_worlds_give_no_warning() -> None:
     assert [warning for path in worlds() for warning in progress_warnings(load(path), path.stem, True)] == []

@@ -17,6 +17,7 @@ def sample() -> list[Scenario]:
     return [random_scenario(np.random.default_rng(seed)) for seed in range(300)]
 
 
+@pytest.mark.slow
 def test_every_number_of_robots_from_3_to_20_is_drawn(sample: list[Scenario]) -> None:
     assert {len(scenario.robots) for scenario in sample} == set(range(3, 21))
 
@@ -34,6 +35,7 @@ def test_loss_and_delay_approach_but_never_exceed_their_limits(sample: list[Scen
     assert {len(s.radio.partitions) for s in sample} == set(range(hard.outages + 1))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("walls", ["pass", "block"])
 def test_random_scenarios_are_valid(walls: Literal["pass", "block"], sample: list[Scenario]) -> None:
     hard = Hardship(walls=walls, obstacles=12)

@@ -57,6 +57,7 @@ def fields(kind: inspect.Type) -> Iterator[tuple[type, str]]:
             yield from fields(each)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", WORLDS)
 def test_every_world_accepts_large_vehicles(name: str) -> None:
     scenario = load(find_world(name))

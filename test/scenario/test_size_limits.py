@@ -32,6 +32,7 @@ def options(value: str) -> str:
     return f"mission: {{options: {{a: {value}}}}}\n"
 
 
+@pytest.mark.slow
 def test_file_size_limit(tmp_path: Path) -> None:
     path = tmp_path / "x.yaml"
     path.write_text(WORLD.ljust(limits.FILE_BYTES, "#"))

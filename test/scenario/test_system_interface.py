@@ -70,6 +70,7 @@ def test_a_section_has_the_type_that_its_system_declares_under_its_released_name
     assert not hasattr(sections, "Dockyard")
 
 
+@pytest.mark.slow
 def test_empty_sections_import_no_system() -> None:
     text = json.dumps(WORLD | DECLARED | {"armed": True, "obstacles": []})
     program = f"""

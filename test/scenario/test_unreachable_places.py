@@ -153,7 +153,7 @@ def test_an_operators_requests_are_numbered_by_their_times() -> None:
     assert first == {1: 100, 2: 180}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robot_plans_charging_with_the_speed_that_its_tick_rate_allows() -> None:
     """At 5 Hz a rover reaches 0.24 m/s: it must request a dock early enough, or the file must be rejected."""
     world = parse(LONG, "slow.yaml")

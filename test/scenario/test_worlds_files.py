@@ -46,6 +46,7 @@ def test_a_world_is_named_after_its_file_and_says_what_it_shows(path: Path) -> N
     assert fulfilled != {None}
 
 
+@pytest.mark.release_after(6)
 @pytest.mark.slow
 @pytest.mark.parametrize("path", WORLDS, ids=lambda path: path.stem)
 def test_a_world_starts_with_any_of_many_seeds_and_as_placed_is_the_same_world(path: Path) -> None:
@@ -58,6 +59,7 @@ def test_a_world_starts_with_any_of_many_seeds_and_as_placed_is_the_same_world(p
         assert [robot.position.tobytes() for robot in again] == [robot.position.tobytes() for robot in robots]
 
 
+@pytest.mark.slow
 def test_the_demo_is_what_was_promised() -> None:
     scenario = read(ROOT / "worlds" / "rendezvous.yaml")
     robots = place(scenario, np.random.default_rng(0))
@@ -73,10 +75,12 @@ def test_the_demo_is_what_was_promised() -> None:
 # --- docs/worlds.md and the key reference -----------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_the_key_reference_is_up_to_date() -> None:
     assert GENERATOR["updated"](REFERENCE) == REFERENCE, "run `python docs/key_reference.py`"
 
 
+@pytest.mark.slow
 def test_every_key_has_a_description() -> None:
     types = schema()["$defs"]
     bare = [
@@ -88,6 +92,7 @@ def test_every_key_has_a_description() -> None:
     assert not bare, "give each of these fields a trailing comment, then run `python docs/key_reference.py`"
 
 
+@pytest.mark.slow
 def test_the_generator_restores_tables_and_keeps_notes() -> None:
     noted = REFERENCE.replace("\n\n### radio\n", "\n\nA | B\n---|---\n1 | 2\n\nA new note.\n\n### radio\n")
     damaged = re.sub(r"^`range_m` .*\n", "", noted, flags=re.MULTILINE)
@@ -120,6 +125,7 @@ def test_the_key_reference_lists_every_shipped_behaviour() -> None:
     assert set(re.findall(r"^`(\w+)`", table, flags=re.MULTILINE)) == SHIPPED
 
 
+@pytest.mark.slow
 def test_the_keys_on_the_page_exist_with_these_defaults() -> None:
     types = schema()["$defs"]
     rows = re.findall(r"^\| (`.*?) \|(.*?)\| ", PAGE, flags=re.MULTILINE)
@@ -135,6 +141,7 @@ def test_the_keys_on_the_page_exist_with_these_defaults() -> None:
         )
 
 
+@pytest.mark.slow
 def test_the_example_on_the_page_is_a_world() -> None:
     example = PAGE.split("```yaml\n")[1].split("```")[0]
     scenario = parse(example, "mine.yaml")

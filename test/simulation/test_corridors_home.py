@@ -10,7 +10,7 @@ import pytest
 import swarm_consensus as sc
 from swarm_consensus.evaluation.verdict import Verdict
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 KEPT = {"connected": True, "links_kept": True, "contacts": 0}
 ORDERED = {"agreement": {}, "security": {"seal": "group"}, "operators": [{"name": "ada", "role": "administrator"}]}
 

@@ -140,6 +140,7 @@ def test_a_robot_that_does_not_leave_loses_power_after_the_time_allowed() -> Non
     assert idle(engine, 1) == [PowerEvent(0, on=False)]
 
 
+@pytest.mark.slow
 def test_a_robot_leaves_early_keeps_its_disk_and_loses_it_with_its_computer() -> None:
     disks = Disks()
     loop = TickLoop(engine_of(robots=rovers(3)), disks=disks)
@@ -155,6 +156,7 @@ def test_a_robot_leaves_early_keeps_its_disk_and_loses_it_with_its_computer() ->
         assert disks.files[2].load("mark") == (None if new_computer else b"kept")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("security", [None, {"seal": "identity"}])
 def test_notices_are_answered_and_a_retired_robot_is_switched_off(security: dict[str, str] | None) -> None:
     loop = TickLoop(engine_of(robots=rovers(3), security=security))
@@ -178,7 +180,7 @@ def test_an_added_robot_is_off_the_site_until_it_joins_and_carrying_is_no_travel
     assert replay(placed, verdict, series)["carried"] == [[0.0, 2, 1], [1.0, 2, 0]]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("autopilot", "vehicle"), [("ardupilot", "copter_450"), ("px4", "px4_quad")])
 def test_a_drone_of_a_sortie_is_carried_with_its_autopilot_off_and_then_flies(autopilot: str, vehicle: str) -> None:
     world = small_world(

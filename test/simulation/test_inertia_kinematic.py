@@ -51,6 +51,7 @@ def drive(here: KinematicWorld, commands: Sequence[Sequence[float]], seconds: fl
 STILL = [0.0, 0.0, 0.0, 0.0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rate", [5, 20])
 @pytest.mark.parametrize("kind", [COPTER, CAR])
 def test_stopping_distance_matches_the_vehicle_model(kind: VehicleModel, rate: int) -> None:

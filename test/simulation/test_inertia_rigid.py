@@ -53,7 +53,7 @@ def drive(here: World, commands: Sequence[Sequence[float]], seconds: float) -> A
     return np.concatenate([here.step(np.array(commands, dtype=float)) for _ in range(round(seconds * 20))])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @ENGINES
 def test_multirotor_stopping_distance_matches_the_model(physics: Physics) -> None:
     # a copter of 0.7 m takes 0.16 s to tilt: it swings out if half its lag is much less than that
@@ -74,6 +74,7 @@ def test_multirotor_stopping_distance_matches_the_model(physics: Physics) -> Non
         assert (way.max(axis=0) < expected + 0.05).all()
 
 
+@pytest.mark.slow
 @ENGINES
 def test_rover_stopping_distance_matches_the_model(physics: Physics) -> None:
     models = [TURTLEBOT, CAR]

@@ -53,7 +53,7 @@ def test_delay_returns_an_earlier_position() -> None:
     assert told == pytest.approx([0.0] * 4 + [0.1 * tick for tick in range(6)])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_dropouts_have_the_configured_duration_and_rate() -> None:
     _, silent = seen(Sensors(gap_s=0.5, gap_every_s=4.0), 60.0)
     lengths = np.diff(np.flatnonzero(np.diff(np.pad(silent[:, 0].astype(int), 1))))[::2]

@@ -62,6 +62,7 @@ def test_one_way_loss_affects_only_its_pair_and_no_other_random_draw(share: floa
     assert 12 <= sum("a" in b for _, b, _ in one_way) <= 36  # 30 % of 79, within 3 standard deviations
 
 
+@pytest.mark.slow
 def test_a_mute_robot_is_reported_like_one_behind_a_partition() -> None:
     scenario = world(MUTE, expect={"connected": True})
     verdict = sc.Simulation(scenario).run()

@@ -90,6 +90,8 @@ def test_sweep_of_a_moving_turning_robot_is_read_back_onto_the_walls(like: str) 
     assert shapely.distance(walls, shapely.points(points)).max() < 0.02  # half a piece of a sweep is 0.01 m
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
     ("seed", "mode"),
     [(46, "reverse"), pytest.param(27, "commands", marks=pytest.mark.slow)],
@@ -100,7 +102,7 @@ def test_post_that_a_turning_velodyne_has_misplaced_stays_an_obstacle_in_its_nea
     assert run["arrived"] or mode == "commands"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_camera_turns_away_from_a_wall_that_fills_its_near_zone() -> None:
     scanner, wall = {"like": "realsense_d435", "position_m": [0.3, 0], "rate_hz": 10}, box(1.2, -2, 2, 2, known=False)
     external = {"behaviour": "external"}

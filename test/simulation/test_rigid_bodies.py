@@ -259,7 +259,7 @@ def test_contact_made_without_power_is_not_counted_at_restart(world: Build) -> N
     assert here.contacts == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_skipping_collision_checks_misses_no_contact(world: Build, monkeypatch: pytest.MonkeyPatch) -> None:
     robots = [
         drone("a", -0.5, 0.0),
@@ -302,6 +302,7 @@ def test_a_rover_without_power_rolls_out_in_a_fraction_of_a_metre(world: Build) 
     assert np.linalg.norm(here.truth().velocity[0]) < 0.01
 
 
+@pytest.mark.slow
 def test_two_worlds_side_by_side_give_the_same_bits(world: Build) -> None:
     first, second = (world(drone("a"), car("b", x=2.0), obstacles=(BLOCK,)) for _ in range(2))
     for tick in range(60):

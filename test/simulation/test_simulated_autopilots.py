@@ -130,13 +130,13 @@ def differences(name: str, monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return found
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("name", FLIGHTS)
 def test_modes_and_flags_come_in_the_recorded_order_and_time(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     assert differences(name, monkeypatch) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_stand_in_with_another_timing_differs_from_the_recording(monkeypatch: pytest.MonkeyPatch) -> None:
     traits = SimulatedArduPilot.traits
     hasty = replace(traits, estimator=replace(traits.estimator, reset=7.0))
@@ -144,7 +144,7 @@ def test_a_stand_in_with_another_timing_differs_from_the_recording(monkeypatch: 
     assert any(each.startswith("rejects GNSS") for each in differences("arducopter_gnss", monkeypatch))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_arducopter_stops_sending_positions_without_gnss_and_px4_does_not(monkeypatch: pytest.MonkeyPatch) -> None:
     for name in ("arducopter_gnss", "px4_gnss"):
         logs = recorded(name), simulated(name, monkeypatch)
@@ -152,6 +152,7 @@ def test_arducopter_stops_sending_positions_without_gnss_and_px4_does_not(monkey
         assert min(ours, logs[0][-1][0]) == pytest.approx(real, abs=TOLERANCE_S)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "firmware"), [("arducopter_gnss", SimulatedArduPilot), ("px4_gnss", SimulatedPx4)])
 def test_the_parameters_that_the_driver_reads_have_the_recorded_defaults(name: str, firmware: type[Firmware]) -> None:
     traits, real = firmware.traits, {}

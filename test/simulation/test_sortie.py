@@ -27,6 +27,7 @@ def fly_and_land(rig: Rig) -> None:
     rig.run_to(rig.until_state(LifeState.READY) + 1)
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("physics", PHYSICS)
 @pytest.mark.parametrize("autopilot", AUTOPILOTS)
@@ -83,6 +84,7 @@ def test_a_drone_flown_into_the_ground_through_its_autopilot_is_a_contact(physic
     assert rig.failed() == ["contacts", "inside_fence"]
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("physics", PHYSICS)
 def test_a_landing_on_a_parked_drone_is_a_contact(physics: Physics) -> None:
@@ -124,7 +126,7 @@ def test_placement_errors_fill_their_radius_and_follow_the_seed() -> None:
     assert len(set(errors)) == 40
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("autopilot", AUTOPILOTS)
 def test_gnss_error_and_barometer_drift_move_the_body_and_not_the_estimate(autopilot: str) -> None:
     errors = {"gnss_error_m": [1.0, 2.5], "barometer_drift_m": 0.6, "wander_s": 40}
@@ -143,7 +145,7 @@ def test_gnss_error_and_barometer_drift_move_the_body_and_not_the_estimate(autop
     assert rig.vehicle.horizontal == pytest.approx(2.5, abs=0.11)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_distant_drone_reports_its_position_in_the_world_frame() -> None:
     origin = {"latitude_deg": -33.9, "longitude_deg": 151.2, "altitude_m": 40}
     rig = Rig(site({}, origin=origin, robots=[drone("a", 60, heading_rad=1.0, sensors={"position_std_m": 0})]))
@@ -164,7 +166,7 @@ OPERATED = {
 ARM = [{"at_s": 0, "operator": "ada", "order": "arm", "heard_by": ["a"]}]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("fields", "obeyed", "unordered"),
     [

@@ -11,6 +11,7 @@ from swarm_consensus.robot.messages import Fix, LifeState
 pytestmark = pytest.mark.parametrize("autopilot", AUTOPILOTS)
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 def test_a_low_battery_is_reported_and_leaves_the_robot_in_control(autopilot: str) -> None:
     rig = with_fault(autopilot, "low_battery", charge=0.3)
@@ -20,6 +21,7 @@ def test_a_low_battery_is_reported_and_leaves_the_robot_in_control(autopilot: st
     assert rig.vehicle.state is LifeState.IN_SWARM
 
 
+@pytest.mark.release_after(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("fields", [{"failsafe": True}, {"charge": 0.06}], ids=["at once", "by its threshold"])
 def test_a_battery_failsafe_lands_and_prevents_the_next_flight(autopilot: str, fields: dict[str, object]) -> None:
@@ -34,11 +36,13 @@ def test_a_battery_failsafe_lands_and_prevents_the_next_flight(autopilot: str, f
     assert rig.world.contacts == []
 
 
+@pytest.mark.slow
 def test_a_drone_with_an_empty_battery_falls(autopilot: str) -> None:
     rig = with_fault(autopilot, "low_battery", charge=0.0).run_to(FAULT_S + 2)
     assert [(contact.first, contact.second) for contact in rig.world.contacts] == [("a", "ground")]
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 def test_a_large_glitch_is_flagged_and_its_reset_does_not_move_the_body(autopilot: str) -> None:
     rig = with_fault(autopilot, "gnss_glitch", offset_m=[0, 8])
@@ -50,7 +54,7 @@ def test_a_large_glitch_is_flagged_and_its_reset_does_not_move_the_body(autopilo
     assert np.linalg.norm(rig.position - before) < 0.2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_small_glitch_is_not_flagged_and_moves_the_body_until_it_ends(autopilot: str) -> None:
     rig = with_fault(autopilot, "gnss_glitch", offset_m=[2, 0], until_s=FAULT_S + 15)
     for _ in range(300):
@@ -60,7 +64,7 @@ def test_a_small_glitch_is_not_flagged_and_moves_the_body_until_it_ends(autopilo
     assert rig.run_to(FAULT_S + 30).position[0] == pytest.approx(0.0, abs=0.15)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_gnss_a_drone_lands_downwind(autopilot: str) -> None:
     rig = with_fault(autopilot, "gnss_loss", {"wind_m_s": [0, 4]})
     rig.until(lambda: rig.vehicle.fix is Fix.LOST, 1.0)
@@ -81,7 +85,7 @@ def test_a_short_loss_of_gnss_does_not_end_the_flight(autopilot: str) -> None:
     assert rig.position[2] > 2.0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_pilot_flies_against_the_robot_and_gives_control_back(autopilot: str) -> None:
     rig = with_fault(autopilot, "pilot_takeover", velocity_m_s=[0, 1, 0], until_s=FAULT_S + 5)
     rig.until_state(LifeState.PILOT, 0.2)
@@ -91,7 +95,7 @@ def test_a_pilot_flies_against_the_robot_and_gives_control_back(autopilot: str) 
     assert rig.run_to(FAULT_S + 12).position[:2] == pytest.approx([0.0, 5.0], abs=0.4)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_pilot_lands(autopilot: str) -> None:
     rig = with_fault(autopilot, "pilot_takeover", lands=True)
     rig.until(lambda: not rig.autopilot.armed)
@@ -100,7 +104,7 @@ def test_a_pilot_lands(autopilot: str) -> None:
     assert rig.world.contacts == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["driver_restart", "autopilot_restart"])
 def test_without_its_driver_a_drone_stops_in_the_air_and_flies_on_afterwards(autopilot: str, kind: str) -> None:
     fault = {"robot": "a", "kind": kind, "at_s": FAULT_S, "until_s": FAULT_S + 6}
@@ -128,7 +132,7 @@ def test_an_autopilot_that_reboots_on_the_ground_is_found_again_and_flies(autopi
     assert rig.told.odometry.position == pytest.approx(rig.position, abs=0.1)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_drone_whose_node_dies_hovers(autopilot: str) -> None:
     rig = Rig(site({"autopilot": autopilot}, faults=[{"robot": "a", "crash_s": FAULT_S}])).run_to(FAULT_S - 2)
     rig.velocity = (1.0, 0.0, 0.0)

@@ -224,6 +224,7 @@ def test_there_is_a_case_for_every_shipped_behaviour_and_system() -> None:
     assert {*BEHAVIOURS, *SYSTEMS} <= {word for name in CASES for word in name.split()}
 
 
+@pytest.mark.release_after(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_an_added_robot_takes_part_or_the_world_is_refused(name: str) -> None:
@@ -237,7 +238,7 @@ def test_an_added_robot_takes_part_or_the_world_is_refused(name: str) -> None:
     assert expected(story), [each.mode for each in story.status]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_orders_files_and_estimates_go_on_while_ten_robots_become_two_and_ten_again() -> None:
     faults = [{"robot": f"r_{i}", "shutdown_s": 8 + 0.3 * i, "restart_s": 22 + 0.3 * i} for i in range(2, 10)]
     story = Story(
@@ -261,7 +262,7 @@ def test_orders_files_and_estimates_go_on_while_ten_robots_become_two_and_ten_ag
     assert all(each.index and each.digest for each in story.reports(BundleStatus))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("is_full", [False, True])
 def test_a_halt_is_lifted_after_the_journal_has_rolled_over_or_failed_to(
     is_full: bool, monkeypatch: pytest.MonkeyPatch

@@ -30,6 +30,7 @@ def drifting() -> Crew:
     return crew
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lost", [0, 1, 2], ids=["no loss", "BRAKE is lost", "LAND is lost"])
 def test_failsafe_landing_stops_drifting_when_gnss_returns(lost: int) -> None:
     crew = drifting()
@@ -41,6 +42,7 @@ def test_failsafe_landing_stops_drifting_when_gnss_returns(lost: int) -> None:
     assert np.linalg.norm(crew.vehicle.position[:2] - stopped) < 1.0
 
 
+@pytest.mark.slow
 def test_drifting_landing_is_left_alone_during_another_failsafe() -> None:
     crew = drifting()
     crew.firmware.battery_critical = True
@@ -48,6 +50,7 @@ def test_drifting_landing_is_left_alone_during_another_failsafe() -> None:
     assert (crew.firmware.mode, crew.vehicle.commands) == ("LAND", [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("modes", [("LOITER",), ("BRAKE",), ("LOITER", "LAND")])
 def test_pilot_keeps_a_drifting_drone(modes: tuple[str, ...]) -> None:
     crew = drifting()
@@ -61,6 +64,7 @@ def test_pilot_keeps_a_drifting_drone(modes: tuple[str, ...]) -> None:
     assert (crew.firmware.mode, crew.vehicle.commands) == (modes[-1], [])
 
 
+@pytest.mark.slow
 def test_backlog_drains_on_a_link_that_the_streams_fill() -> None:
     crew = Crew(SimulatedArduPilot)
     crew.until(LifeState.IN_SWARM)

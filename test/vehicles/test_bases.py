@@ -144,7 +144,7 @@ def test_the_deadman_stops_a_base_without_a_command_timeout(stamped: bool, monke
         node.destroy_node()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.dds
 @pytest.mark.parametrize("name", KINDS)
 def test_our_node_drives_it(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -130,6 +130,7 @@ class Drone:
         assert self.starts == 1
 
 
+@pytest.mark.release_after(3)
 @pytest.mark.slow
 @pytest.mark.parametrize(("fault", "cause"), [("switch", "switch"), ("refuse", "refused"), ("unplug", "silent")])
 @pytest.mark.parametrize("is_first", [True, False], ids=["before the order", "after it"])
@@ -146,6 +147,7 @@ def test_repair_does_not_start_the_motors(kind: Kind, fault: str, cause: str, is
     drone.assert_needs_a_new_order(cause)
 
 
+@pytest.mark.release_after(3)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "cause"), [("switch", "switch"), ("refuse", "refused"), ("unplug", "waiting for the autopilot")]
@@ -181,6 +183,7 @@ def test_armed_true_waits_for_the_first_boot_and_for_satellites(kind: Kind) -> N
     assert drone.starts == 1
 
 
+@pytest.mark.release_after(4)
 @pytest.mark.slow
 @pytest.mark.parametrize(("fault", "cause"), BY_HAND.items())
 def test_armed_true_is_cancelled_by_a_repair_during_the_first_boot(kind: Kind, fault: str, cause: str) -> None:
@@ -211,6 +214,7 @@ def test_safety_switch_counts_although_the_autopilot_would_arm(kind: Kind) -> No
     drone.assert_needs_a_new_order("the safety switch is engaged")
 
 
+@pytest.mark.slow
 def test_failed_check_is_not_ready_in_the_pilots_mode(kind: Kind) -> None:
     drone = Drone(kind)
     drone.run(6.0)
@@ -262,6 +266,8 @@ def late_start(kind: Kind, seed: int) -> str:
     return ""
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(4)
 @pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 5))])
 def test_motors_start_only_soon_after_an_order_that_met_no_fault(kind: Kind, seed: int) -> None:
     assert late_start(kind, seed) == ""
@@ -275,7 +281,7 @@ MUTANTS: dict[str, tuple[Any, str, Any]] = {
 }
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.source
 @pytest.mark.parametrize("mutant", MUTANTS)
 def test_mutant_starts_the_motors_without_a_valid_order(kind: Kind, mutant: str, monkeypatch: Any) -> None:

@@ -370,7 +370,7 @@ def test_a_takeoff_that_does_not_begin_times_out_and_needs_a_new_order(ignored: 
     flight.until("")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=40, deadline=None)
 @given(
     loss=st.floats(0.0, 0.3),

@@ -73,13 +73,13 @@ def missed(
     return failed | {"strayed"} if verdict.metrics["strayed"]["robots"] else failed
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @DOORS
 def test_a_rover_passes_an_ordinary_door(vehicle: str, width: float) -> None:
     assert missed(door(vehicle, width, 25)) == set()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @DOORS
 @pytest.mark.parametrize("seed", range(1, 4))
 def test_a_rover_passes_from_any_pose(vehicle: str, width: float, seed: int) -> None:
@@ -87,14 +87,14 @@ def test_a_rover_passes_from_any_pose(vehicle: str, width: float, seed: int) -> 
     assert missed(door(vehicle, width, 30, (x, y, heading), (1.2, v)), seed) == set()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @DOORS
 @pytest.mark.parametrize("physics", [MUJOCO])
 def test_a_rigid_body_passes(vehicle: str, width: float, physics: Physics) -> None:
     assert missed(door(vehicle, width, 25), physics=physics) == set()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("vehicle", "least"), [(TURTLEBOT, 0.7), (JACKAL, 0.866)])  # 2 (radius + 0.05 + 0.03 + 0.02)
 def test_the_check_refuses_just_the_doors_that_are_too_narrow(vehicle: str, least: float) -> None:
     assert missed(door(vehicle, least + 0.01, 40)) == set()
@@ -102,6 +102,7 @@ def test_the_check_refuses_just_the_doors_that_are_too_narrow(vehicle: str, leas
         door(vehicle, least - 0.01, 40)
 
 
+@pytest.mark.slow
 def test_a_rover_leaves_a_wall_along_its_path_and_still_reaches_a_goal_beside_it() -> None:
     # The straight path runs at the creeping clearance of 0.433 m, where 8 m take 32 s.
     assert missed(door(JACKAL, 1.1, 16, (2.0, 2.56, 0.0), (10.0, 2.56))) == set()
@@ -141,7 +142,7 @@ def hasty(config: AgentConfig, **parts: Any) -> Agent:
     return agent
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.source
 def test_a_small_margin_is_safe_only_at_low_speed() -> None:
     corridor = door(f"{JACKAL}, tracking_m: 0.3, creep_tracking_m: 0.05", 0.89, 45, (-1, 0, 0), (5, 0), 4.0, 0.0)

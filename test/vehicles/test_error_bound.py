@@ -133,6 +133,7 @@ def test_configured_height_does_not_follow_gnss(kind: Kind, repaired: bool) -> N
     assert errors(crew)[1] == pytest.approx(0.0 if repaired else 2.5, abs=0.05)
 
 
+@pytest.mark.slow
 def test_rtk_reveals_an_estimate_that_strays_from_it() -> None:
     crew = hovering(SimulatedPx4)
     crew.firmware.estimator.accuracy = RTK
@@ -150,6 +151,7 @@ def test_vertical_bound_grows_with_the_height_by_the_barometer() -> None:
     assert (errors(crew)[1] > 0.5, crew.report.vehicle.vertical) == (True, 1.0)  # 0.15 m + 0.07 times 12 m
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rate", [0.5, -0.5])  # m/s, as fast as PX4 1.16.0 strayed
 @pytest.mark.parametrize("restarted", [False, True], ids=["from the ground", "driver restarted"])
 def test_barometer_reveals_a_height_that_strays_from_it(rate: float, restarted: bool) -> None:
@@ -167,6 +169,7 @@ def test_barometer_reveals_a_height_that_strays_from_it(rate: float, restarted: 
     assert crew.report.vehicle.vertical <= 3.6  # 2.5 m, once, plus 0.15 m and 0.07 times 12 m
 
 
+@pytest.mark.slow
 def test_weather_and_downwash_on_the_ground_do_not_widen_the_bound() -> None:
     def disturb(item: object) -> bool:
         if isinstance(item, MavlinkMessage) and item.get_type() == "ALTITUDE":
@@ -203,7 +206,7 @@ def test_px4_1_15_rejects_a_fix_without_its_flag() -> None:
     assert (crew.state, crew.report.vehicle.fix) == (LifeState.FAILSAFE, Fix.GLITCH)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_reset_after_a_gap_corrects_the_odometry_while_the_robot_is_stopped() -> None:
     crew = hovering(SimulatedPx4)
     gap(crew, 9.0)
@@ -217,6 +220,7 @@ def test_reset_after_a_gap_corrects_the_odometry_while_the_robot_is_stopped() ->
     assert crew.report.vehicle.horizontal == 0.5
 
 
+@pytest.mark.slow
 def test_report_between_a_returned_fix_and_the_next_tick_keeps_the_drone_stopped(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -234,7 +238,7 @@ def test_report_between_a_returned_fix_and_the_next_tick_keeps_the_drone_stopped
     assert (states[0], states[-1]) == (LifeState.FAILSAFE, LifeState.IN_SWARM)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_false_fix_after_a_gap_stays_within_the_bound() -> None:
     crew = hovering(SimulatedPx4)
     gap(crew, 9.0, 12 + 0j)
@@ -294,11 +298,14 @@ def random_flight(seed: int) -> None:
         fly(crew, rng.uniform(8.0, 20.0))
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(4)
 @pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in SEEDS)])
 def test_true_error_stays_within_the_bound_in_random_flights(seed: int) -> None:
     random_flight(seed)
 
 
+@pytest.mark.slow
 def test_killed_px4_leaves_the_swarm() -> None:
     crew = hovering(SimulatedPx4)
     crew.firmware.switch_engaged = True
@@ -329,7 +336,7 @@ def test_multirotors_are_flown_and_helicopters_are_not(number: int, flies: bool)
     assert (crew.state is LifeState.READY, "unsupported vehicle" in crew.report.why) == (flies, not flies)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_drone_lands_on_its_pad_after_a_gap_in_the_wind() -> None:
     world = {
         "file_version": 1,

@@ -44,7 +44,7 @@ class Wire:
         pass
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None)
 @given(st.lists(st.binary(min_size=1, max_size=300), max_size=20))
 def test_garbage_between_messages_harms_nothing(garbage: list[bytes]) -> None:

@@ -82,6 +82,7 @@ def node(monkeypatch: pytest.MonkeyPatch) -> Iterator[Topics]:
         made.destroy_node()
 
 
+@pytest.mark.slow
 def test_the_vehicles_state_is_ok_exactly_while_it_follows_commands(node: Topics) -> None:
     waiting = node.until("taking off")
     assert waiting.level == DiagnosticStatus.WARN
@@ -102,6 +103,7 @@ def test_the_vehicles_state_is_ok_exactly_while_it_follows_commands(node: Topics
     assert all((each.level == DiagnosticStatus.OK) == (each.message == "") for each in node.sent["_vehicle"])
 
 
+@pytest.mark.slow
 def test_the_state_comes_five_times_a_second(node: Topics) -> None:
     node.until("")
     node.sent["_vehicle"].clear()
@@ -112,6 +114,7 @@ def test_the_state_comes_five_times_a_second(node: Topics) -> None:
     assert len(node.sent["_vehicle"]) == pytest.approx(20, abs=2)
 
 
+@pytest.mark.slow
 def test_odometry_and_battery(node: Topics) -> None:
     node.vehicle.position[:2] = [3.0, 4.0]
     node.until("")
@@ -127,6 +130,7 @@ def test_odometry_and_battery(node: Topics) -> None:
     assert math.isnan(node.sent["_battery"][-1].percentage)
 
 
+@pytest.mark.slow
 def test_a_stale_command_is_not_forwarded(node: Topics) -> None:
     node.until("")
     before = len(node.vehicle.requests)
@@ -151,6 +155,7 @@ def test_the_task_comes_from_the_world_file(world: Path) -> None:
     assert not task.configure
 
 
+@pytest.mark.slow
 def test_configure_saves_before_it_writes_and_a_restored_backup_is_retired(node: Topics, world: Path) -> None:
     firmware, backup = node.vehicle.firmware, world.with_name("drone_1.param")
     node.backup = world / "below a file"

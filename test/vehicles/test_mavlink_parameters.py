@@ -86,7 +86,7 @@ def test_data_that_no_value_can_keep_are_repaired_in_the_world_file() -> None:
     assert "state the measured lag_s and braking_m_s2 in the world file" in told["WP_ACC"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None)
 @given(speed=st.floats(0.3, 10.0), lag=st.floats(0.3, 1.5), braking=st.floats(1.0, 8.0))
 def test_accepted_parameters_keep_the_stated_stopping_distance(speed: float, lag: float, braking: float) -> None:

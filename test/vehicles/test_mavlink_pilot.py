@@ -53,6 +53,7 @@ def test_two_sorties_pass_through_the_states_in_order(kind: Kind) -> None:
         assert crew.until(READY) == [IN_SWARM, LANDING, READY]
 
 
+@pytest.mark.slow
 @BOTH
 @pytest.mark.parametrize("order", ["", "disarming", "disarmed"])
 def test_no_command_is_sent_without_the_order_to_arm(kind: Kind, order: str) -> None:
@@ -79,6 +80,7 @@ def test_motors_stop_if_the_order_is_withdrawn_before_lift_off(kind: Kind) -> No
     assert crew.vehicle.position[2] == MODEL.height
 
 
+@pytest.mark.slow
 @BOTH
 def test_velocity_is_in_the_heading_frame(kind: Kind) -> None:
     crew = Crew(kind)
@@ -93,6 +95,7 @@ def test_velocity_is_in_the_heading_frame(kind: Kind) -> None:
     assert heading_of(np.array(seen.orientation)) == pytest.approx(math.pi / 2)
 
 
+@pytest.mark.slow
 @BOTH
 @pytest.mark.parametrize("after", [(0.0, 0.0, 0.0), None], ids=["zero", "silence"])
 def test_vehicle_stops_within_the_stated_distance_and_stays_in_the_swarm(kind: Kind, after: Any) -> None:
@@ -105,6 +108,7 @@ def test_vehicle_stops_within_the_stated_distance_and_stays_in_the_swarm(kind: K
     assert crew.state is IN_SWARM
 
 
+@pytest.mark.slow
 def test_stopped_px4_returns_to_its_position_after_a_gust() -> None:
     crew = flying(SimulatedPx4)
     held = crew.vehicle.position.copy()
@@ -115,6 +119,7 @@ def test_stopped_px4_returns_to_its_position_after_a_gust() -> None:
     assert math.dist(crew.vehicle.position, held) < 0.1
 
 
+@pytest.mark.slow
 def test_setpoint_does_not_run_away_from_a_px4_that_cannot_follow() -> None:
     crew = flying(SimulatedPx4)
     crew.firmware.parameters["MPC_XY_VEL_MAX"] = 0.1
@@ -124,6 +129,7 @@ def test_setpoint_does_not_run_away_from_a_px4_that_cannot_follow() -> None:
     assert setpoint.position[1] - crew.vehicle.position[0] < MODEL.tracking + MODEL.stopping(1.0)
 
 
+@pytest.mark.slow
 @BOTH
 def test_driver_that_restarts_in_the_air_resumes_without_a_mode_command(kind: Kind) -> None:
     crew = flying(kind)
@@ -134,6 +140,7 @@ def test_driver_that_restarts_in_the_air_resumes_without_a_mode_command(kind: Ki
     assert crew.vehicle.commands == []
 
 
+@pytest.mark.slow
 @BOTH
 def test_failsafe_landing_is_not_cancelled_and_needs_a_new_order(kind: Kind) -> None:
     crew = flying(kind)
@@ -214,6 +221,7 @@ def test_failed_pre_arm_check_is_not_ready_and_is_named(kind: Kind) -> None:
     assert "battery" in crew.report.why.lower()
 
 
+@pytest.mark.slow
 @BOTH
 def test_unanswered_request_to_arm_is_not_repeated_for_ever(kind: Kind) -> None:
     crew = Crew(kind)
@@ -237,6 +245,7 @@ def test_arming_yields_to_the_pilots_mode(kind: Kind) -> None:
     assert not {ARM, SET_MODE} & set(crew.vehicle.commands)
 
 
+@pytest.mark.slow
 @BOTH
 def test_lost_contact_is_a_failsafe_only_with_running_motors(kind: Kind) -> None:
     for crew, state in ((flying(kind), FAILSAFE), (Crew(kind, order="disarmed"), BOOTING)):
@@ -248,7 +257,7 @@ def test_lost_contact_is_a_failsafe_only_with_running_motors(kind: Kind) -> None
         crew.until(before, 2.0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @BOTH
 def test_glitch_stops_the_vehicle_and_its_reset_moves_neither_body_nor_odometry(kind: Kind) -> None:
     crew = flying(kind)
@@ -275,6 +284,7 @@ def test_glitch_stops_the_vehicle_and_its_reset_moves_neither_body_nor_odometry(
     assert crew.report.vehicle.horizontal == pytest.approx(calm, abs=0.15)
 
 
+@pytest.mark.slow
 @BOTH
 def test_gnss_loss_is_reported_at_once_with_odometry_and_ends_with_the_fix(kind: Kind) -> None:
     crew = flying(kind)
@@ -287,6 +297,7 @@ def test_gnss_loss_is_reported_at_once_with_odometry_and_ends_with_the_fix(kind:
     crew.until(IN_SWARM, 1.0)
 
 
+@pytest.mark.slow
 @BOTH
 def test_disarm_order_is_carried_out_without_gnss(kind: Kind) -> None:
     crew = flying(kind)
@@ -297,6 +308,7 @@ def test_disarm_order_is_carried_out_without_gnss(kind: Kind) -> None:
     assert crew.firmware.mode == "LAND"
 
 
+@pytest.mark.slow
 @BOTH
 def test_autopilot_reboot_is_followed_by_new_checks(kind: Kind) -> None:
     crew = Crew(kind, order="disarmed")
@@ -326,6 +338,7 @@ def test_wrong_parameter_keeps_the_vehicle_on_the_ground(kind: Kind, why: str) -
         assert crew.report.why.startswith(why)
 
 
+@pytest.mark.slow
 def test_vehicle_with_wrong_parameters_is_not_taken_over_from_the_pilot() -> None:
     crew = flying(SimulatedArduPilot)
     crew.firmware.parameters["GUID_TIMEOUT"] = 3.0
@@ -346,6 +359,7 @@ def test_parameters_are_requested_until_a_booting_autopilot_answers(kind: Kind) 
     crew.until(IN_SWARM)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "version", "why"),
     [
@@ -363,6 +377,7 @@ def test_unsupported_version_is_neither_configured_nor_armed(kind: Kind, version
     assert crew.firmware.parameters == crew.firmware.traits.parameters
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("task", "others", "why"),
     [
@@ -379,6 +394,7 @@ def test_setup_that_cannot_be_flown_is_explained(task: dict[str, Any], others: t
     assert crew.report.why.startswith(why)
 
 
+@pytest.mark.slow
 def test_indoors_the_estimators_frame_is_the_worlds_and_gnss_is_ignored() -> None:
     crew = Crew(SimulatedPx4, origin=None)
     without(crew, "GPS_GLOBAL_ORIGIN", "HOME_POSITION")
@@ -392,6 +408,7 @@ def test_indoors_the_estimators_frame_is_the_worlds_and_gnss_is_ignored() -> Non
     assert crew.seen[:2] == pytest.approx(crew.vehicle.position[:2], abs=0.5)  # dead reckoning errs by 0.4 m
 
 
+@pytest.mark.slow
 @BOTH
 def test_stale_or_invalid_command_is_not_forwarded(kind: Kind) -> None:
     crew = flying(kind)
@@ -404,7 +421,7 @@ def test_stale_or_invalid_command_is_not_forwarded(kind: Kind) -> None:
 EVENTS = ["", "armed", "armed", "disarmed", "pilot", "back", "jammed", "clear", "cut", "joined", "restart", "battery"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @BOTH
 @given(events=st.lists(st.tuples(st.sampled_from(EVENTS), st.sampled_from([0.1, 1.0, 4.0])), max_size=12))
 @settings(max_examples=25, deadline=None)

@@ -100,6 +100,7 @@ def test_fence_that_the_autopilot_ignores_is_ignored(kind: Kind, off: dict[str, 
     crew.until(LifeState.ARMED)
 
 
+@pytest.mark.slow
 @BOTH
 def test_fence_that_is_moved_just_before_the_order_counts(kind: Kind) -> None:
     crew = fenced(kind, box(5001, -30, 30), order="disarmed")
@@ -112,6 +113,7 @@ def test_fence_that_is_moved_just_before_the_order_counts(kind: Kind) -> None:
     assert (crew.state, crew.vehicle.commands) == (LifeState.READY, [])
 
 
+@pytest.mark.slow
 @BOTH
 def test_driver_that_restarts_in_the_air_holds_for_a_fence(kind: Kind) -> None:
     crew = fenced(kind, [])
@@ -136,6 +138,7 @@ def longest_gap(crew: Crew, seconds: float, each_step: Any = lambda _: None) -> 
     return longest
 
 
+@pytest.mark.slow
 def test_px4_flies_at_57600_baud() -> None:
     crew = Crew(SimulatedPx4)
     crew.vehicle.endpoint.limit(57600 / 20)  # its default rate is half of the line's
@@ -143,6 +146,7 @@ def test_px4_flies_at_57600_baud() -> None:
     assert longest_gap(crew, 12.0) < 0.2
 
 
+@pytest.mark.slow
 def test_ardupilot_flies_at_57600_baud_beside_a_ground_station() -> None:
     crew = Crew(SimulatedArduPilot)
     endpoint = crew.vehicle.endpoint
@@ -182,6 +186,7 @@ def test_flood_of_other_messages_is_not_blamed_on_gnss() -> None:
     assert crew.report.why.startswith("stopped: the link to the autopilot is too slow")
 
 
+@pytest.mark.slow
 def test_streams_of_a_ground_station_on_a_fast_link_are_left_alone() -> None:
     crew = Crew(SimulatedArduPilot)
     crew.until(LifeState.IN_SWARM)
@@ -202,6 +207,7 @@ def test_link_that_is_too_slow_is_named_with_its_parameter(kind: Kind, parameter
     assert crew.vehicle.commands == []
 
 
+@pytest.mark.slow
 def test_px4_that_thins_its_streams_flies_through_lost_packets() -> None:
     """At 57,600 baud PX4 1.15.2 sends a third of each stream, so two lost fixes in a row must not be a GNSS gap."""
     crew = Crew(SimulatedPx4)
@@ -230,6 +236,7 @@ def test_missing_stream_is_blamed_on_the_link_with_a_time_above_the_limit(name: 
     assert float(found[1]) > float(found[2])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5))
 def test_lost_replies_do_not_hide_an_optional_parameter(seed: int) -> None:
     crew = Crew(SimulatedArduPilot, order="disarmed")
@@ -240,6 +247,7 @@ def test_lost_replies_do_not_hide_an_optional_parameter(seed: int) -> None:
         assert crew.state is not LifeState.READY
 
 
+@pytest.mark.slow
 def test_outage_does_not_hide_an_optional_parameter() -> None:
     crew = Crew(SimulatedArduPilot)
     crew.firmware.parameters["PLND_ENABLED"] = 1
@@ -255,6 +263,7 @@ def test_outage_does_not_hide_an_optional_parameter() -> None:
     assert crew.report.why.startswith("parameter PLND_ENABLED is 1")
 
 
+@pytest.mark.slow
 def test_parameter_that_was_taken_for_absent_is_still_requested() -> None:
     crew, replies = Crew(SimulatedArduPilot, order="disarmed"), count()
     crew.firmware.parameters["PLND_ENABLED"] = 1
@@ -263,6 +272,7 @@ def test_parameter_that_was_taken_for_absent_is_still_requested() -> None:
     assert crew.report.why.startswith("parameter PLND_ENABLED is 1")
 
 
+@pytest.mark.slow
 @BOTH
 def test_restore_undoes_two_runs_of_configure_with_their_side_effects(kind: Kind, tmp_path: Path) -> None:
     crew, path = Crew(kind, order="disarmed"), tmp_path / "new" / "drone.param"

@@ -122,6 +122,7 @@ def test_arducopter_glitch_widens_the_bound_and_does_not_move_the_odometry() -> 
     assert math.dist(before.seen.position, after.seen.position) < 0.1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "lost"), [("arducopter_gnss", 78.15), ("px4_gnss", 17.5)])
 def test_gnss_loss_is_reported_within_a_second(name: str, lost: float) -> None:
     steps = replay(name)

@@ -41,7 +41,7 @@ commands: [{at_s: 3, operator: ada, order: goto, goal_m: [3, -3], heard_by: [a]}
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     "more",
     [
@@ -55,7 +55,7 @@ def test_robot_leaves_a_dead_end_to_reach_the_agreed_goal(more: str) -> None:
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_operator_order_overrides_the_agreed_goal() -> None:
     scenario = parse(WORLD.replace("duration_s: 30", "duration_s: 12") + DECIDED + ORDERED, "agreed")
     robots = place(scenario, np.random.default_rng(0))

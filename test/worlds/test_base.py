@@ -106,7 +106,7 @@ def flee(situation: Situation) -> PreferredVelocity:
     return PreferredVelocity(velocity, arrived=False)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("mission", "expected", "seconds", "more"),
     [
@@ -131,14 +131,14 @@ def test_the_base_stays_and_the_others_do_their_task(mission: str, expected: str
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_immobile_mast_can_be_the_base() -> None:
     verdict, stay = ran(f"behaviour: go_to, {GOALS}", "arrived_within_m: 0.4", 30, base=Mast)
     assert stay.farthest < 1e-6
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_that_learn_the_goal_only_through_the_base_move_past_it() -> None:
     """The informed robot is on the far side of the mast, out of radio range of all other robots."""
     apart = """

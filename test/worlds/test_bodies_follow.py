@@ -46,7 +46,7 @@ class Gap:
         pass
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("physics", "name", "seconds", "missed"),
     [

@@ -33,13 +33,13 @@ def ran() -> Verdict:
     return judged_run(parse(WORLD, "chain"), 0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robot_follows_a_neighbour_that_its_link_keeps_from_a_dock() -> None:
     verdict = ran()
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_battery_runs_out_if_yield_requests_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(YieldRequests, "note_request", lambda *_: None)
     assert "run_dry" in [each.name for each in ran().expectations if not each.held]

@@ -9,7 +9,7 @@ from small_world import small_world
 
 from swarm_consensus.run.api.simulation import Simulation
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 ANYWHERE = {"starts": "anywhere", "rate_hz": 10, "lost_after_s": 2, "absent_after_s": 2}
 
 

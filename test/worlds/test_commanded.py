@@ -90,7 +90,7 @@ def fence_of(witness: Witness, tick: int, robots: Sequence[int] = range(6)) -> l
     return [status.orders.fence for status in found if status is not None and status.orders is not None]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_enter_the_geofence_smoothly_and_stay_inside(honest: tuple[Verdict, Witness]) -> None:
     verdict, witness = honest
     assert verdict.held, failed(verdict)
@@ -106,7 +106,7 @@ def test_robots_enter_the_geofence_smoothly_and_stay_inside(honest: tuple[Verdic
     assert fence_of(witness, 20 * 30) == ["inside"] * 6
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_each_denied_order_has_a_reason(honest: tuple[Verdict, Witness]) -> None:
     final = {each.command: each.ruling for each in honest[1].told if each.ruling.index}
     assert {command: ruling.why for command, ruling in final.items() if not ruling.allowed} == {
@@ -116,7 +116,7 @@ def test_each_denied_order_has_a_reason(honest: tuple[Verdict, Witness]) -> None
     }
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_disarmed_robots_are_down_and_get_zero_commands(honest: tuple[Verdict, Witness]) -> None:
     _, witness = honest
     place, command = (np.array(each[slice(*REST)]) for each in (witness.place, witness.command))
@@ -142,7 +142,7 @@ def hasty(config: AgentConfig, **parts: object) -> Agent:
     return agent
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_mutant_that_disarms_in_the_air_is_detected() -> None:
     _, witness = watched(changed(("duration_s: 90", "duration_s: 56")), hasty)
     assert np.array(witness.place[slice(*REST)])[:, DRONES, 2].max() > 0.6
@@ -167,7 +167,7 @@ def unwalled(config: AgentConfig, **parts: object) -> Agent:
     return agent
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.source
 def test_geofence_constraint_overrides_a_behaviour_that_leads_outside() -> None:
     scenario = changed(LURE, *SHORT)
@@ -185,14 +185,14 @@ CUT = (
 )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_geofence_applies_to_all_robots_despite_revocation_and_partition() -> None:
     _, witness = watched(changed(*CUT, ("duration_s: 90", "duration_s: 60")))
     assert "" not in fence_of(witness, 20 * 36, DRONES)
     assert "" not in fence_of(witness, 20 * 36, ROVERS)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robot_that_restarts_in_a_disarmed_swarm_does_not_move() -> None:
     faults = "faults: [{robot: rover_3, crash_s: 40, restart_s: 44}]\nduration_s: 60"
     _, witness = watched(changed(("duration_s: 90", faults)))

@@ -37,14 +37,14 @@ def ran(mission: str, expected: str) -> Verdict:
     return judged_run(parse(WORLD.replace("BEHAVIOUR", mission).replace("EXPECT", expected), "doors"), 0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("mission", [GATHER, PATROL], ids=["gather", "patrol"])
 def test_all_take_the_other_door(mission: tuple[str, str]) -> None:
     verdict = ran(*mission)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_get_stuck_if_the_planner_ignores_failed_robots(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(PathsAroundFailed, "mind", lambda *_: None)
     monkeypatch.delitem(systems.SHIPPED, "right_of_way")  # it finds a way around failed robots too

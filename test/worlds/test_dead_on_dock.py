@@ -37,14 +37,14 @@ def ran(seed: int) -> Verdict:
     return judged_run(parse(WORLD, "corpse.yaml"), seed)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(2))
 def test_no_robot_waits_for_a_dock_that_a_failed_robot_occupies(seed: int) -> None:
     verdict = ran(seed)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_battery_runs_out_if_failed_robots_on_docks_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Occupancy, "blocked", lambda self, dock, neighbours, view: 0)
     assert "run_dry" in [each.name for each in ran(0).expectations if not each.held]

@@ -51,6 +51,7 @@ def test_the_pallet_world_fails_without_its_scanner() -> None:
     assert Simulation(blind, duration=8).run().metrics["contacts"] > 0
 
 
+@pytest.mark.release
 def test_a_robot_reports_a_closed_door_and_goes_on_when_it_opens() -> None:
     walls = [box(-0.1, -3, 0.1, -0.6), box(-0.1, 0.6, 0.1, 3), box(-0.2, -0.6, 0.2, 0.6, known=False, until_s=10)]
     assert "blocked by scanned obstacle" in reach(Simulation(world(walls, ([-1.2, 0.5], [1.2, 0.5]))), [1.2, 0.5])
@@ -60,23 +61,27 @@ def test_a_drone_flies_round_a_pocket() -> None:
     reach(Simulation(world(POCKET, ([-2, 0, 1.5], [1.5, 0]), kind="multirotor")), [1.5, 0])
 
 
+@pytest.mark.release
 def test_an_external_goal_is_reached_round_a_pocket() -> None:
     simulation = Simulation(world(POCKET, ([-2, 0], None), mission={"behaviour": "external"}))
     simulation.step(goals={"r0": [1.5, 0]})
     reach(simulation, [1.5, 0])
 
 
+@pytest.mark.release
 def test_two_robots_pass_each_other_at_an_unknown_door() -> None:
     wall = [box(-0.1, -3, 0.1, 0.2, known=False), box(-0.1, 1.4, 0.1, 3, known=False)]
     reach(Simulation(world(wall, ([-2, 0], [2, 0]), ([2, 0.1], [-2, 0]))), [2, 0], [-2, 0])
 
 
+@pytest.mark.release
 def test_linked_robots_with_different_goals_pass_on_one_side() -> None:
     trips = ([-2, 0.6], [2, 0.5]), ([-2, -0.6], [2, -0.5])
     simulation = Simulation(world([box(-0.4, -1.2, 0.4, 1.2, known=False)], *trips, radio={"range_m": 3}))
     reach(simulation, [2, 0.5], [2, -0.5])
 
 
+@pytest.mark.release
 def test_a_teammates_report_turns_a_robot_away_from_an_aisle_that_it_has_not_seen() -> None:
     shelf, pallet = box(-3, 0.8, 3, 1.2), box(2, -0.8, 2.6, 0.8, known=False)
     trips = ([-5.5, 0], [5, 0]), ([4, -0.2], [4, -0.2])

@@ -60,7 +60,7 @@ def away(witness: Witness, robots: list[int], second: float, goal: tuple[float, 
     return float(np.linalg.norm(witness.place[round(second * 20)][robots] - goal, axis=1).max())
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_no_robot_follows_the_order_of_a_revoked_operator(honest: tuple[Verdict, Witness]) -> None:
     verdict, witness = honest
     assert verdict.held
@@ -77,7 +77,7 @@ def test_no_robot_follows_the_order_of_a_revoked_operator(honest: tuple[Verdict,
     assert away(witness, [0, 1, 2, 3, 4], 74.0, (3.0, 0.0)) < 1.5
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_each_station_receives_the_decision_and_its_reason(honest: tuple[Verdict, Witness]) -> None:
     told = honest[1].told
     final = {each.command: each.ruling for each in told if each.ruling.index}
@@ -90,7 +90,7 @@ def test_each_station_receives_the_decision_and_its_reason(honest: tuple[Verdict
     assert all(why.startswith("roles are ") and why.endswith("the log does not answer") for why in meanwhile)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_mutant_without_the_freshness_check_obeys_after_the_revocation() -> None:
     verdict, witness = watched(careless)
     failed = {each.name for each in verdict.expectations if not each.held}

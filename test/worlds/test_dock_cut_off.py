@@ -36,13 +36,13 @@ def ran() -> Verdict:
     return judged_run(parse(WORLD, "hall"), 0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robot_charges_at_the_reachable_dock() -> None:
     verdict = ran()
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_battery_runs_out_if_the_blocked_route_is_not_detected(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(PathsAroundFailed, "cut_off", lambda *_: False)
     assert [each.name for each in ran().expectations if not each.held] == ["run_dry"]

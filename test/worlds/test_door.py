@@ -27,7 +27,7 @@ duration_s: 40
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("behaviour", ["rendezvous", "go_to"])
 def test_all_robots_pass_a_door_that_fits_one(behaviour: str) -> None:
     verdict = judged_run(parse(WORLD.replace("BEHAVIOUR", behaviour), "door"), 0)

@@ -31,6 +31,7 @@ def test_check_prints_the_width_that_the_scanner_leaves(scanner: Any, width: flo
     assert Door(TURTLEBOT | {"scanner": scanner}, 0.0).needed() == width
 
 
+@pytest.mark.release_after(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("known", [True, False])
 @pytest.mark.parametrize(("spare", "way"), [(BAND, "door"), (-BAND, "opening")])
@@ -38,13 +39,13 @@ def test_a_door_is_passed_or_planned_around(known: bool, spare: float, way: str)
     assert outcome(Door(JACKAL, spare, known, has_opening=True)) == way
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(10))
 def test_check_and_the_run_agree_for_random_vehicles_and_scanners(seed: int) -> None:
     assert outcome(drawn(seed), seed) == drawn(seed).expected
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("change", [{"keep_out": True}, {"height_m": 0.1}])
 def test_walls_that_no_scanner_sees_need_only_the_clearance(change: dict[str, Any]) -> None:
     door = Door(JACKAL, -0.08)
@@ -77,6 +78,8 @@ def explored(door: Door, **changes: Any) -> tuple[Status, float]:
                 return status, farthest
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(5)
 @pytest.mark.parametrize("known", [True, pytest.param(False, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("spare", [BAND, -BAND, -0.6])
 def test_an_explorer_enters_a_room_or_reports_it_as_unreachable(known: bool, spare: float) -> None:
@@ -87,7 +90,7 @@ def test_an_explorer_enters_a_room_or_reports_it_as_unreachable(known: bool, spa
     assert status.text.startswith("arrived" if spare > 0.0 else "unexplored space at [")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_large_explorer_reports_a_room_whose_unknown_space_only_its_body_fits_into() -> None:
     status, _ = explored(replace(drawn(0), vehicle=JACKAL | {"like": "outdoor_rover"}, spare=-0.048, has_opening=False))
     assert status.reason is Reason.UNREACHABLE

@@ -29,7 +29,7 @@ duration_s: 22
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_order_before_key_expiry_is_obeyed_and_a_later_one_is_denied_by_all_robots() -> None:
     scenario = parse(WORLD.replace("from_s: 90, until_s: 91", "from_s: 21, until_s: 21.5"), "expiry.yaml")
     robots = place(scenario, np.random.default_rng(0))

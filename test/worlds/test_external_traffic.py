@@ -65,7 +65,7 @@ def announced(monkeypatch: pytest.MonkeyPatch) -> list[MotionPlan]:
     return plans
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("vehicle", "count", "seed"),  # with seed 1 the programs plan again every second; with seed 2 one robot runs go_to
     [("rover", 2, 0), ("rover", 4, 2), ("jackal", 2, 0), ("jackal", 4, 1), ("turtlebot", 2, 1), ("turtlebot", 4, 0)],
@@ -75,7 +75,7 @@ def test_robots_trade_places_through_a_door(vehicle: str, count: int, seed: int)
     assert (run.time < math.inf, run.contacts) == (True, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("vehicle", "count", "seed", "until"),  # with plans, these runs take 25, 36 and 61 s
     [("rover", 2, 0, 45.0), ("jackal", 4, 1, 50.0), ("turtlebot", 2, 1, 80.0)],
@@ -85,7 +85,7 @@ def test_without_plans_they_jam_but_do_not_touch(vehicle: str, count: int, seed:
     assert (run.time, run.contacts) == (math.inf, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_plan_without_conflict_changes_nothing() -> None:
     def tracks(sends_plan: bool) -> np.ndarray:
         followers = [PurePursuit(path_through([(x, y), (0, 2 * y), (-x, y)]), 0.5) for x, y in ((-2, 1), (2, -1))]
@@ -95,6 +95,7 @@ def test_plan_without_conflict_changes_nothing() -> None:
     assert np.array_equal(tracks(True), tracks(False))
 
 
+@pytest.mark.slow
 def test_robot_announces_the_users_path_and_speed_and_keeps_its_rank(announced: list[MotionPlan]) -> None:
     corners = [(-4, 0), (-2, 0), (-2, 3), (2, 3)]
     program = _along(*corners, speed=0.3)
@@ -132,7 +133,7 @@ def test_robot_waits_on_its_own_path_at_a_crossing() -> None:
     assert max(np.abs(tracks[0, :, 1]).max(), np.abs(tracks[1, :, 0]).max()) < 0.1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("altitude", [(), (1.0,)], ids=["rovers", "multirotors"])
 def test_robot_makes_way_head_on_and_returns_to_its_plan(altitude: tuple) -> None:
     flies = bool(altitude)
@@ -154,7 +155,7 @@ def test_robot_that_makes_way_stops_with_its_program(last: ExternalInput) -> Non
     assert np.ptp(track[15:], axis=0).max() < 0.01  # from 0.75 s on; a command is valid for 0.5 s
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_detour_around_a_robot_without_a_plan_skips_no_loop() -> None:
     corners = [(-3, 0), (2, 0), (2, 1.5), (-3, 1.5)]
     turning = ExternalInput(VelocityCommand(np.zeros(3), 0.01))
@@ -164,7 +165,7 @@ def test_detour_around_a_robot_without_a_plan_skips_no_loop() -> None:
     assert np.ptp(tracks[1], axis=0).max() < 0.01
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_goals_get_right_of_way_and_a_robot_that_has_arrived_stays() -> None:
     def to(x: float, y: float, at_s: int) -> object:
         return lambda odometry, rate: ExternalInput(goal=Goal(x, y) if odometry.tick == at_s * rate else None)
@@ -176,7 +177,7 @@ def test_goals_get_right_of_way_and_a_robot_that_has_arrived_stays() -> None:
     assert np.ptp(tracks[2, 120:], axis=0).max() < 0.01
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_external_robot_shares_a_door_with_a_robot_on_a_route() -> None:
     mission = "mission: {behaviour: go_to, routes_m: {b: [[-3, -2], [3, -2]]}}\nexternal: {robots: [a]}\n"
     world = _world({"a": (-2, 0), "b": (2, 0)}, {"a": _along((-2, 0), (2, 0), (3, 2))}, DOOR + mission, seconds=60)

@@ -40,18 +40,18 @@ def done(scenario: Scenario) -> bool:
     return {each.name: each.held for each in judged_run(scenario, 0).expectations}["jobs_within_s"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seal", ["identity", "group"])
 def test_forged_executor_reply_does_not_suppress_a_job(seal: str) -> None:
     assert done(attacked(seal))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_the_check_of_signatures_jobs_are_not_done(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Devices, "heard", lambda self, who, packet, now: packet[:-64])
     assert not done(attacked("identity"))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_authentication_jobs_are_not_done() -> None:
     assert not done(attacked("none"))

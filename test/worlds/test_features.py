@@ -9,18 +9,19 @@ from swarm_consensus.errors import SwarmError
 
 
 # the shipped world `office` covers that kind, and the next test covers `formation`
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("kind", [kind for kind in KINDS if kind not in ("office", "formation")])
 def test_no_random_world_violates_a_guarantee(kind: str) -> None:
     assert failed(kind, 0) == ()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robot_that_follows_a_link_through_a_wall_goes_around_the_wall() -> None:
     """Regression: one of nine robots was stuck in a concave corner, with the robot to follow behind the wall."""
     assert failed("formation", 3) == ()
 
 
+@pytest.mark.slow
 def test_seed_and_kind_determine_the_world() -> None:
     assert drawn("power", 3) == drawn("power", 3) != drawn("power", 4)
 

@@ -31,7 +31,7 @@ duration_s: 42
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("physics", ["kinematic", BULLET, MUJOCO])
 def test_drones_land_at_home_and_take_off_again_without_a_contact(physics: Physics) -> None:
     verdict = judged_run(parse(WORLD, "home.yaml"), 0, physics)

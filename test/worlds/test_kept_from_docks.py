@@ -57,7 +57,7 @@ duration_s: 60
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("text", [OPPOSITE, BEHIND, DRONE], ids=["opposite docks", "behind a wall", "wall too high"])
 def test_no_battery_runs_out(text: str) -> None:
     verdict = judged_run(parse(text, "dock"), 1)

@@ -21,7 +21,7 @@ from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.sortie import LOW_CHARGE
 from swarm_consensus.vehicles.mavlink.tuning import Traffic
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 CONTACT = 0.72  # m, between the centres of two copter_450
 PLAIN_GPS = {"gnss_error_m": [1.0, 2.5], "barometer_drift_m": 0.5, "placement_error_m": 2.0}
 

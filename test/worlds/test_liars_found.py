@@ -44,7 +44,7 @@ def failed(verdict: Verdict) -> set[str]:
 # --- the world `captured`
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_both_byzantine_robots_are_identified_with_proof_in_the_run_folder(tmp_path: Path) -> None:
     options = Options(
         world=str(WORLDS / "captured.yaml"),
@@ -77,7 +77,7 @@ def forced() -> Scenario:
     return found
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_three_byzantine_of_seven_split_the_decision_and_the_verdict_reports_it() -> None:
     verdict = judged_run(forced(), 1)
     assert "decided_alike" in failed(verdict)
@@ -102,7 +102,7 @@ def small() -> Scenario:
     )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_every_disk_holds_the_exact_map_and_the_corrupting_relay_is_identified() -> None:
     world = small()
     place_rng, run_rng = np.random.default_rng(2).spawn(2)
@@ -136,7 +136,7 @@ class Believing(Transfer):
             self._take(chunk)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_without_chunk_verification_use_an_altered_map() -> None:
     def believing(config: AgentConfig, **parts: Any) -> Agent:
         bundle = config.orders_of(FilesComponent)

@@ -29,7 +29,7 @@ duration_s: 70
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_patrol_keeps_its_speed_below_a_low_ceiling() -> None:
     verdict = judged_run(parse(WORLD, "low"), 0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]

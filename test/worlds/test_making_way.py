@@ -31,12 +31,12 @@ def missed() -> list[str]:
     return [each.name for each in judged_run(parse(WORLD % goals + robots, "block"), 0).expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_last_robot_reaches_the_centre() -> None:
     assert missed() == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_last_robot_stays_outside_if_no_robot_makes_way(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(go_to, "making_way", lambda situation: np.zeros(len(situation.position)))
     assert missed() == ["arrived_within_m"]

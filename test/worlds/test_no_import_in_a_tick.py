@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 # A new interpreter, which forks for each world, so that no world finds the modules of another one.
 PROGRAM = """

@@ -50,7 +50,7 @@ duration_s: 12.5
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("late", "seed"), [(5.3, 1), (5.7, 2), (6.2, 3)])
 def test_order_that_races_with_a_revocation_moves_all_robots_or_none(tmp_path: Path, late: float, seed: int) -> None:
     (tmp_path / "race.yaml").write_text(RACE.format(late=late))
@@ -59,7 +59,7 @@ def test_order_that_races_with_a_revocation_moves_all_robots_or_none(tmp_path: P
     assert verdict.metrics["commands_allowed"] >= 2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_bundle_crosses_two_hops_at_25_percent_packet_loss(tmp_path: Path) -> None:
     (tmp_path / "row.yaml").write_text(ROW)
     verdict = judged_run(load(tmp_path / "row.yaml"), 4)

@@ -36,7 +36,7 @@ duration_s: 30
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_only_the_addressed_robots_obey(tmp_path: Path) -> None:
     (tmp_path / "some.yaml").write_text(WORLD, encoding="utf-8")
     done = run(Options(world=tmp_path / "some.yaml", out=tmp_path / "run", transport="memory", physics="kinematic"))

@@ -27,7 +27,7 @@ duration_s: 24
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("kind", "cruise", "speed"), [("multirotor", "", 1.0), ("rover", "", 0.6), ("multirotor", ", cruise_m_s: 0.5", 0.5)]
 )
@@ -61,7 +61,7 @@ duration_s: 35
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", SEEDS)
 def test_all_robots_start_towards_their_coverage_cells_immediately(seed: int) -> None:
     scenario = parse(FIELD, "field")

@@ -61,7 +61,7 @@ def bold(config: AgentConfig) -> Agent:
     return agent
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("names", "group"), [("abcd", ["a", "b"]), ("abcde", ["a", "b"]), ("abcde", ["c", "d", "e"])])
 def test_partitioned_groups_never_collide(names: str, group: list[str]) -> None:
     assert failed(judged_run(swap(names, group), 0)) == []
@@ -76,6 +76,7 @@ class Ticks(list[TickRecord]):
         self.append(record)
 
 
+@pytest.mark.slow
 def test_minority_reports_that_it_stops_for_lack_of_a_quorum() -> None:
     scenario = replace(swap("abcde", ["a", "b"]), duration_s=15.0)  # all timeouts have expired by then
     place_rng, run_rng = np.random.default_rng(0).spawn(2)
@@ -90,12 +91,12 @@ def test_minority_reports_that_it_stops_for_lack_of_a_quorum() -> None:
     assert np.ptp(path, axis=0).max() < 0.05  # m; they only correct for odometry noise
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_the_majority_rule_they_collide() -> None:
     assert "contacts" in failed(judged_run(swap("abcd", ["a", "b"]), 0, make_agent=bold))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_all_robots_resume_after_the_partition() -> None:
     # the partition ends at 12 s; the minority waits 5 s more, so that its state can reach the others
     scenario = swap("abcde", ["a", "b"], until=12.0)
@@ -105,7 +106,7 @@ def test_all_robots_resume_after_the_partition() -> None:
     assert min(walked.values()) > 5.0, walked
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(10))
 def test_no_random_run_with_a_long_partition_ends_in_a_contact(seed: int) -> None:
     scenario = random_scenario(np.random.default_rng(1000 + seed), SPLIT)

@@ -29,7 +29,7 @@ LOW = {"GAP": "2.4", "HEIGHT": "1.2", "WALLS": "block"}
 HIGH = {"GAP": "2", "HEIGHT": "3", "WALLS": "pass"}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("mission", "expected", "kind", "seconds", "wall"),
     [
@@ -79,7 +79,7 @@ duration_s: 40
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("more", [EXPLORE, LOSS, FORM], ids=["explore", "loss", "formation"])
 def test_drones_use_their_start_altitude(more: str) -> None:
     line = LINE.replace("altitude_m: 1.5", "altitude_m: 1.05") if more == LOSS else LINE

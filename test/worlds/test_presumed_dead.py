@@ -59,7 +59,7 @@ def farthest_out(scenario: Scenario, monkeypatch: pytest.MonkeyPatch) -> float:
     return max(out)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(3))
 def test_partitioned_robot_stays_within_the_region_that_others_avoid(
     seed: int, monkeypatch: pytest.MonkeyPatch

@@ -34,7 +34,7 @@ def spread(redundancy: int, victim: int) -> Scenario:
     return scenario
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("victim", [0, 3])
 def test_maintained_links_stay_connected_when_one_robot_fails(victim: int) -> None:
     verdict = judged_run(spread(2, victim), 0)
@@ -42,6 +42,6 @@ def test_maintained_links_stay_connected_when_one_robot_fails(victim: int) -> No
     assert verdict.metrics["lambda2_held_min"] > 0.1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_with_redundancy_1_one_failure_disconnects_the_swarm() -> None:
     assert judged_run(spread(1, 0), 0).metrics["lambda2_held_min"] == 0.0

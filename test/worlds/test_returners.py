@@ -42,13 +42,13 @@ def contacts(verdict: Verdict) -> int:
     return next(int(each.value) for each in verdict.expectations if each.name == "contacts")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_restarted_robot_goes_around_a_failed_robot() -> None:
     verdict = ran(0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_restarted_robot_collides_if_it_knows_only_the_live_robots(monkeypatch: pytest.MonkeyPatch) -> None:
     note = Neighbours._note_known
 
@@ -80,7 +80,7 @@ duration_s: 16
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_multirotor_takes_off_from_where_it_fell(monkeypatch: pytest.MonkeyPatch) -> None:
     altitude: list[float] = []
     observe = Monitor.observe
@@ -124,7 +124,7 @@ expect: {contacts: 0, arrived_within_m: 3.0, by_s: 21}
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("ahead", "bound"), [(3, DECIDED), (-1, LED)])
 def test_a_multirotor_that_fell_gets_over_a_wall_again(ahead: int, bound: str) -> None:
     verdict = judged_run(parse(LOW % ahead + bound, "low.yaml"), 0)
@@ -148,20 +148,20 @@ duration_s: 15
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_restarted_robot_leaves_a_wall_that_blocks_all_its_links() -> None:
     verdict = judged_run(parse(BESIDE, "beside.yaml"), 0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(4))
 def test_no_random_run_with_crashes_violates_a_guarantee(seed: int) -> None:
     verdict = deadly_run(seed)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(6))
 def test_no_random_run_with_late_joiners_violates_a_guarantee(seed: int) -> None:
     assert [each.name for each in late_run(seed).expectations if not each.held] == []

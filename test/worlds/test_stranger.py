@@ -23,7 +23,7 @@ def digest(scenario: Scenario) -> str:
     return str(judged_run(scenario, 1).metrics["trajectory_sha256"])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seal", ["identity", "group"])
 def test_with_authentication_an_attack_leaves_the_trajectories_bit_identical(seal: str) -> None:
     sealed = replace(FLAWLESS, security=Security(seal=seal))  # type: ignore[arg-type]
@@ -51,7 +51,7 @@ def test_forged_positions_make_two_rovers_collide_only_without_authentication(se
     assert (verdict.metrics["contacts"] > 0) == is_warned == (seal == "none")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["forge", "alter"])
 def test_each_kind_of_forgery_is_accepted_without_authentication(kind: str) -> None:
     mallory = Attacker(name="mallory", position_m=[-3, 0], does=[kind], range_m=12.0)  # type: ignore[list-item]

@@ -31,6 +31,7 @@ def swap(count: int, radius: float, vehicle: str, duration: float) -> Scenario:
 
 
 # 50 robots on a circle of radius 8 m are 1 m apart
+@pytest.mark.release_after(3)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("count", "radius", "vehicle", "duration"),

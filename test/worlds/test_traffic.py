@@ -76,6 +76,7 @@ def _missed(world: str, seed: int) -> list[tuple[str, str]]:
     return list(missed(settled_run(parse(HEAD + world, "lane"), seed)).items())
 
 
+@pytest.mark.slow
 def test_robots_deadlock_without_right_of_way(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delitem(systems.SHIPPED, "right_of_way")
     assert _missed(DOOR, 0)
@@ -97,7 +98,7 @@ def test_all_robots_pass_random_narrow_layouts(kind: str) -> None:
     assert run.nearest > 0.36  # two rovers do not touch
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_blocked_robot_with_right_of_way_lets_others_try() -> None:
     assert passed("bays", 2, 1005).time is not None  # two robots have no room to yield, and two wait for them
 
@@ -188,7 +189,7 @@ CASES = {
 RATED = ("lane_with_bays", "rendezvous_of_large_and_small_robots")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("case", [case for case in CASES if case not in RATED])
 def test_every_robot_gets_its_turn(case: str) -> None:
     assert _missed(CASES[case], 0) == []
@@ -213,7 +214,7 @@ class ThroughTheDoor:
         return PreferredVelocity(attraction(here, self._way(here, goal), goal, 1.0, situation.speed), arrived=False)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_users_behaviour_gets_right_of_way_and_an_idle_robot_returns(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(MAKERS, "through_the_door", ThroughTheDoor)
     world = ROOMS + _robots(idle=(0, 0), a=(-3, 0), b=(3, 0)) + "mission: {behaviour: through_the_door}\nduration_s: 70"

@@ -49,14 +49,14 @@ def ran() -> Verdict:
         return judged_run(parse(WORLD, "doors"), 0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.source
 def test_time_slicing_resolves_a_line_of_sight_deadlock() -> None:
     verdict = ran()
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.source
 def test_robots_stay_deadlocked_without_time_slicing(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(TimeSlicing, "learn", lambda *_: None)

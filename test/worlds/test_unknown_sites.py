@@ -40,14 +40,14 @@ def finished(world: dict[str, Any]) -> Simulation:
     return sim
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_without_a_scanner_relays_between_the_base_and_a_scout() -> None:
     sim = finished(corridor(6.5, ["rover", "rover", "scout"], mission={"behaviour": "explore", "base": "r0"}))
     # the scout went beyond the base's radio range, and farther than it is allowed to end
     assert np.ptp(sim.state.positions[:, 0]) < HOME + 3 * ROW < sim.series()["path"][:, 2, 0].max() - 0.6
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_others_finish_after_a_robot_fails() -> None:
     finished(corridor(8.0, ["scout"] * 3, faults=[{"robot": "r0", "crash_s": 1.5}]))
 

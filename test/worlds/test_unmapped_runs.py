@@ -3,7 +3,7 @@
 import pytest
 from experiments import unmapped_obstacles
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 
 @pytest.mark.parametrize("seed", [0, 1, 11, 12, 19, 28])

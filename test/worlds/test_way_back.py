@@ -108,7 +108,7 @@ def test_a_drone_that_is_handed_back_outside_the_fence_says_so_and_returns(speed
     assert "returning to the geofence" in flight.errands
 
 
-@slow
+@pytest.mark.release
 def test_a_drone_returns_although_it_has_lost_its_last_link_outside():
     flight = Flight([[0, 14], [0, 4]], [[0, 14], [0, 4]], pilot(0, 3.6), radio={"range_m": 28}).run(19.5)
     assert flight.at[0, 1] > 28.0
@@ -130,13 +130,14 @@ def test_a_drone_that_is_handed_back_above_the_ceiling_descends():
     flight.run(10, lambda: flight.at[0, 2] < 6.0)
 
 
+@pytest.mark.slow
 def test_a_drone_that_a_gust_carries_out_of_the_fence_returns():
     flight = Flight([[0, 14]], [[0, 16]], gusts=[{"from_s": 14, "until_s": 17, "push_m_s2": [0, 11]}]).run(17)
     assert flight.at[0, 1] > 22.0
     flight.reach(0, [0, 16])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("swaps_battery", [False, True])
 def test_a_landing_ends_the_orders_to_move_and_a_later_one_counts(swaps_battery):
     orders = (6, "altitude", {"z_m": 5}), (6.5, "goto", {"goal_m": [6, 0]}), (18, "land", {}), (42, "arm", {})
@@ -151,6 +152,8 @@ def test_a_landing_ends_the_orders_to_move_and_a_later_one_counts(swaps_battery)
     flight.reach(0, [0, -4])
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
     "more", [{}, pytest.param({"control": {"starts": "anywhere"}}, marks=slow), pytest.param(signed(), marks=slow)]
 )
@@ -200,6 +203,8 @@ def patrol():
     return flight.run(20, lambda: all(status.state is LifeState.IN_SWARM for status in flight.status))
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("down", [0, pytest.param(1, marks=slow)])
 def test_a_drone_that_is_unplugged_on_its_pad_does_not_ground_the_other(down):
     flight = patrol().order("home", down)
@@ -211,7 +216,7 @@ def test_a_drone_that_is_unplugged_on_its_pad_does_not_ground_the_other(down):
     assert flight.land(0, 1) == pytest.approx(np.array([[0, 0], [8, 0]]), abs=ON_PAD)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("reboots", [False, True])
 def test_the_first_of_two_drones_does_not_take_off_while_the_other_may_count_on_it(reboots):
     flight = patrol().order("home", 0)
@@ -225,6 +230,8 @@ def test_the_first_of_two_drones_does_not_take_off_while_the_other_may_count_on_
     assert np.ptp(np.array(flight.path[-80:])[:, 1, 0]) > 3.0  # the other one patrols
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("beside", [0.0, pytest.param(4.0, marks=slow)])
 def test_drones_without_any_radio_land_within_the_region_that_the_others_assume(beside):
     vehicle = {"localisation_m": [2.5, 0.5] if beside else [0, 0]}
@@ -253,6 +260,8 @@ def test_a_drone_flies_from_a_pad_below_the_origin(autopilot):
     assert flight.land(0)[0] == pytest.approx([0, 0], abs=ON_PAD)
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(2)
 @pytest.mark.parametrize(
     ("rows", "more"),
     [

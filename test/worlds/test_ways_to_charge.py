@@ -41,7 +41,7 @@ duration_s: 120
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("text", [CHAIN, WALL], ids=["held by its links", "round a wall"])
 def test_no_battery_runs_out(text: str) -> None:
     verdict = judged_run(parse(text, "dock"), 1)

@@ -39,7 +39,7 @@ claims: {}
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("more", [FENCED, WALLED], ids=["fenced", "walled"])
 def test_robot_reaches_its_dock_before_the_battery_runs_out(more: str) -> None:
     verdict = judged_run(parse(WORLD + more, "docks"), 0)

@@ -20,6 +20,7 @@ START_S = 5.0
 PROMISES = {"links_kept", "contacts", "inside_fence", "one_log", "over_places", "overloaded", "run_dry"}
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("path", WORLDS, ids=lambda path: path.stem)
 def test_world_meets_its_expectations(path: Path) -> None:
@@ -28,13 +29,14 @@ def test_world_meets_its_expectations(path: Path) -> None:
     assert verdict.held, [e for e in verdict.expectations if not e.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("physics", [BULLET])
 def test_docks_world_meets_its_expectations_with_rigid_body_physics(physics: Physics) -> None:
     verdict = judged_run(load(next(path for path in WORLDS if path.stem == WHOLE)), 0, physics)
     assert verdict.held, [e for e in verdict.expectations if not e.held]
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("physics", [BULLET])
 @pytest.mark.parametrize("path", [path for path in WORLDS if path.stem != WHOLE], ids=lambda path: path.stem)
@@ -45,7 +47,7 @@ def test_world_starts_safely_with_rigid_body_physics(path: Path, physics: Physic
     assert all(each.held for each in judged), judged
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("physics", ["kinematic", BULLET, MUJOCO])
 def test_the_same_seed_gives_the_same_bits_and_another_seed_does_not(physics: Physics) -> None:
     scenario = with_duration(load(next(path for path in WORLDS if path.stem == "outage")), 3.0)

@@ -124,7 +124,7 @@ def test_locks_and_lines_need_no_tick(start: Start, monkeypatch: pytest.MonkeyPa
             pass
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_threads_share_syncs_and_the_log_rolls_over(
     start: Start, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -98,7 +98,7 @@ def debrief(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., Ru
     return lambda *paths: report.write_debrief(select(sorties_in(*paths)), tmp_path / "out")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_command_writes_a_run_folder_that_is_labelled_everywhere(
     day: RecordedDay, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -128,6 +128,7 @@ def test_the_command_writes_a_run_folder_that_is_labelled_everywhere(
     assert [counts[f"/{name}/{topic}"] for name in "ac" for topic in ("odom", "cmd_vel")] == [120, 120, 90, 90]
 
 
+@pytest.mark.slow
 def test_the_paths_and_events_are_those_of_the_simulation(
     day: RecordedDay, debrief: Callable[..., Run], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -149,6 +150,7 @@ def test_the_paths_and_events_are_those_of_the_simulation(
     assert not any("failed" in what or "splits" in what for _, what in events(run))
 
 
+@pytest.mark.slow
 def test_a_robot_without_a_record_is_shown_from_its_frames(day: RecordedDay, debrief: Callable[..., Run]) -> None:
     run = debrief(day.folder / "a.flights", day.folder / "c.flights")
     assert any(note.startswith("No record of b: shown at the setpoints") for note in run.verdict.notes)
@@ -174,6 +176,7 @@ def test_an_added_robot_counts_and_an_absent_one_is_named(tmp_path: Path, debrie
     assert all(each.detail.endswith("without e") for each in run.verdict.expectations if each.measured)
 
 
+@pytest.mark.slow
 def test_a_damaged_record_is_used_up_to_the_damage(
     day: RecordedDay, tmp_path: Path, debrief: Callable[..., Run]
 ) -> None:
@@ -186,7 +189,7 @@ def test_a_damaged_record_is_used_up_to_the_damage(
     assert np.isfinite(run.series["goal"][:, 1]).all()  # its frames take over without an interruption
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_rotated_record_has_a_gap_that_frames_fill(tmp_path: Path, debrief: Callable[..., Run]) -> None:
     options = Options(world=WORLD, physics="kinematic")
     engine = make_engine(options, resolve(options))
@@ -225,7 +228,7 @@ def test_a_violation_in_the_estimates_fails(tmp_path: Path, debrief: Callable[..
     assert str(verdict).splitlines()[0].endswith("own estimates: FAILED")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_flights_and_orders_of_drones_are_reported(tmp_path: Path, debrief: Callable[..., Run]) -> None:
     commands = [(1, "bob", "disarm"), (4, "ada", "arm"), (16, "ada", "land")]
     world = {
@@ -308,7 +311,7 @@ def test_other_swarms_and_unreadable_files_are_listed(
     assert main(["report", str(tmp_path / "broken.flight")]) == main(["report", "--list", str(tmp_path / "no")]) == 2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_that_is_apart_by_agreement_is_no_split_and_is_due_on_the_clock_of_the_sortie(
     tmp_path: Path, debrief: Callable[..., Run]
 ) -> None:

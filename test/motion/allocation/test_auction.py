@@ -70,7 +70,7 @@ def test_equal_bids_go_to_the_lower_index() -> None:
     assert second.bid() in (0, 1)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=60, deadline=None)
 @given(seed=SEEDS, count=st.integers(1, 12), loss=st.sampled_from([0.0, 0.5]), step=st.integers(1, 30))
 def test_lossy_auction_ends_within_n_steps_of_the_optimum(seed: int, count: int, loss: float, step: int) -> None:

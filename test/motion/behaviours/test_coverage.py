@@ -69,7 +69,7 @@ def test_the_cost_never_grows_and_falls_far() -> None:
     assert costs[-1] < 0.15 * costs[0]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_known_peak_is_covered_better() -> None:
     peak = Peak(np.array([3.0, 3.0]), width=1.0, weight=20.0)
     samples = free_samples(SQUARE, (), 0.3)

@@ -56,7 +56,7 @@ def test_what_is_behind_a_wall_is_not_in_sight() -> None:
     np.testing.assert_array_equal(in_sight(np.zeros(2), places, 2.0, wall), [True, False, False])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @given(st.permutations(list(range(4))), st.lists(st.integers(0, 3), max_size=6))
 @settings(max_examples=30, deadline=None)
 def test_grids_merge_alike_in_any_order_and_with_duplicates(order: list[int], again: list[int]) -> None:

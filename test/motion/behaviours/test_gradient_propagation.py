@@ -148,12 +148,12 @@ def missed() -> list[str]:
     return [each.name for each in judged_run(parse(WORLD, "wall"), 3).expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_swarm_of_which_two_know_the_goal_gets_past_a_wall() -> None:
     assert missed() == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_link_across_a_wall_deadlocks_without_yield_requests(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(YieldRequests, "answer", lambda *_: None)
     monkeypatch.setattr(PathPlanner, "in_company", lambda self, moment, ahead, goal: ahead)  # helps here, too

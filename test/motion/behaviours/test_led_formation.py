@@ -123,7 +123,7 @@ def drive(spots: np.ndarray, ticks: int, delay: int = 4) -> tuple[np.ndarray, li
     return spots, wishes
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_followers_keep_their_slots_at_speed() -> None:
     start = np.array([[0.0, 0.0], [-2.0, 0.5], [-2.0, -0.5], [-3.0, 0.0]])
     spots, wishes = drive(start, 600)

@@ -132,7 +132,7 @@ def test_a_malformed_note_changes_nothing(words: object) -> None:
     )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_that_cannot_move_tries_each_frontier_then_rests_and_tries_again() -> None:
     law = explore(scout(mapped(CORRIDOR)))
     velocities = [law(seen(ORIGIN, NOBODY, tick=20 * second)) for second in range(110)]

@@ -213,7 +213,7 @@ def test_the_holder_of_a_territory_is_not_mapped_as_an_obstacle(territory: shape
     assert state_at(site, 2.05, 0.05) == state
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_others_exchange_their_maps_and_end_without_a_robot_that_fails_in_its_wing() -> None:
     world = yaml.safe_load(find_world("three_wings").read_text(encoding="utf-8"))
     world |= {"faults": [{"robot": "west", "crash_s": 9}], "duration_s": 90}

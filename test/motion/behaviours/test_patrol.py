@@ -127,7 +127,7 @@ def test_robots_follow_a_loop_only_if_they_can_spread_on_it(points: list, change
     assert loop.suits(seen(HERE, EAST[None])) == suits
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_spread_out_on_a_loop_and_close_the_gap_of_a_crashed_one() -> None:
     waits = patrols.patrol(3, "crash", seed=2, width=9.0, height=6.0)
     assert max(waits.spread, waits.after) <= 1.25  # lap times over the number of robots

@@ -38,7 +38,7 @@ def test_robot_that_passes_slowly_keeps_its_side(index: int) -> None:
     assert all(driven(slip, (0.1, -0.2), 0.1) < 0.0 for _ in range(10))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_two_that_turned_to_the_same_side_do_not_push_each_other_to_the_fence() -> None:
     _, arrived = standstill.flown(standstill.swap(14, seed=57), 57)
     assert arrived is not None

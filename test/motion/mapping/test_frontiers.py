@@ -75,6 +75,7 @@ def test_the_result_does_not_depend_on_the_size_of_the_steps(slack: float, monke
     assert len(results[0][0]) > 50
 
 
+@pytest.mark.slow
 def test_each_step_is_small_on_a_large_map() -> None:
     found = Frontiers(cluttered(60), 0j, 80.0)
     costs = [*found.search(CELL), *found.unexplored(np.zeros(0, complex), np.zeros(0))]

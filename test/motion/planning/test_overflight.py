@@ -115,12 +115,12 @@ def missed(folder: Path, world: str = WORLD, seed: int = 0) -> list[str]:
     return [each.name for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_swarm_passes_over_a_wall_that_blocks_the_radio(tmp_path: Path) -> None:
     assert missed(tmp_path) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("mission", "walls"),
     [
@@ -138,7 +138,7 @@ def test_every_swarm_with_a_goal_passes_over(mission: str, walls: str, tmp_path:
     )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("mission", ["behaviour: follow, leader: d_1", "behaviour: go_to, informed: [d_1]"])
 def test_uninformed_robots_climb_with_the_robot_they_follow(mission: str, tmp_path: Path) -> None:
     """The leader waits at altitude, since over a radio-blocking wall it sees only robots that have climbed too."""
@@ -146,12 +146,12 @@ def test_uninformed_robots_climb_with_the_robot_they_follow(mission: str, tmp_pa
     assert missed(tmp_path, world) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_line_of_sight_over_the_wall_holds_with_stale_data(tmp_path: Path) -> None:
     assert missed(tmp_path, SLOW) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_if_the_first_come_down_at_once_the_last_can_not_follow(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

@@ -161,7 +161,7 @@ def assume_room(solid: shapely.Geometry, *places: np.ndarray) -> None:
     assume(shapely.contains_xy(free, *np.array(places).T).all())
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=80, deadline=None)
 @given(WALLS, PLACE, PLACE, st.sampled_from(FEW))
 def test_path_is_the_shortest(walls: Walls, start: np.ndarray, goal: np.ndarray, whole: int) -> None:
@@ -172,6 +172,7 @@ def test_path_is_the_shortest(walls: Walls, start: np.ndarray, goal: np.ndarray,
     assert ways.distance(start, goal) == pytest.approx(bare(solid, start, goal, 0.3), abs=1e-4)
 
 
+@pytest.mark.slow
 @settings(max_examples=80, deadline=None)
 @pytest.mark.source  # copies an instance of a compiled class
 @given(WALLS, WALLS, st.lists(PLACE, min_size=2, max_size=6), st.sampled_from(FEW))
@@ -253,6 +254,7 @@ def test_path_does_not_depend_on_earlier_queries(whole: int) -> None:
         np.testing.assert_array_equal(used.way(here, goal), fresh.way(here, goal))
 
 
+@pytest.mark.slow
 def test_long_path_in_a_cluttered_map_takes_few_batches() -> None:
     walls, fence = maze(24)
     with patch.object(visibility_graph, "WHOLE", 0):
@@ -263,6 +265,7 @@ def test_long_path_in_a_cluttered_map_takes_few_batches() -> None:
     assert shapely.distance(LineString(path), walls) > 0.98 * 0.3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("jitter", [0.0, 0.4])
 def test_map_with_many_holes_has_the_same_graph_when_triangulated_in_pieces(jitter: float) -> None:
     spots = 2.0 * np.indices((7, 7)).reshape(2, -1).T + np.random.default_rng(0).uniform(-jitter, jitter, (49, 2))

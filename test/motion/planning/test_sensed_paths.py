@@ -76,6 +76,7 @@ def test_it_leaves_a_dead_end_that_it_sees_only_from_inside() -> None:
     assert track.length < 13.0  # 10.7 m at the clearance
 
 
+@pytest.mark.slow
 def test_it_does_not_dither_between_two_equal_ways() -> None:
     pallet = [shapely.box(2.0, -1.0, 2.8, 1.0)]
     walker, goal, sides = Walker(6.0, 4.0), np.array([5.0, 0.0]), set()
@@ -103,6 +104,7 @@ def test_it_takes_the_middle_of_a_gap() -> None:
     assert shapely.distance(Walker(4.0, 3.0).walk(wall, np.array([3.5, 0.0])), wall).min() > 0.42
 
 
+@pytest.mark.slow
 def test_a_way_that_was_closed_is_taken_when_it_is_seen_open() -> None:
     walker, goal = Walker(4.0, 1.8), np.array([3.5, 0.0])
     walker.think(wall_with_gap(0.0, 0.0, 0.0), goal)
@@ -110,6 +112,7 @@ def test_a_way_that_was_closed_is_taken_when_it_is_seen_open() -> None:
     assert walker.walk(wall_with_gap(1.0, 0.8, 0.0), goal).length < 4.5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("length", "looks_again"), [(4.0, False), (16.0, True)])
 def test_an_old_obstacle_is_doubted_if_the_detour_is_long(length: float, looks_again: bool) -> None:
     walls = [shapely.box(1.5, 0.6, 1.6, length), shapely.box(1.5, -20.0, 1.6, -0.6)]

@@ -84,6 +84,7 @@ def test_a_robot_without_external_inputs_does_not_subscribe_to_them(ros: int) ->
     assert not topics & {"/r0/cmd_vel_in", "/r0/plan", "/r0/goal_pose"}
 
 
+@pytest.mark.slow
 def test_either_type_and_reliability_passes_with_the_next_tick_and_silence_stops(rig: Rig) -> None:
     for kind, quality, command in (
         (Twist, 1, (0.1, 0.2)),
@@ -215,6 +216,7 @@ def test_the_frame_altitude_and_heading_of_a_goal() -> None:
     assert "no transform for 'camera'" in goal_from_ros(pose_at(0.0, 0.0, frame="camera"), frames())
 
 
+@pytest.mark.slow
 def test_a_goal_pose_is_reached_and_a_refused_one_shows_in_the_status(rig: Rig) -> None:
     shown: dict[str, str] = {}
 
@@ -246,6 +248,7 @@ class Follower:
         self.ends.append((state, reason))
 
 
+@pytest.mark.slow
 def test_each_sender_of_a_goal_is_told_one_outcome(rig: Rig) -> None:
     goals = rig.robot._external._goals
     replaced, never_started, cancelled, reached = (Follower() for _ in range(4))

@@ -139,6 +139,7 @@ def test_silent_sensor_still_completes_an_input() -> None:
     assert [(tick_input.tick, tick_input.odometry) for tick_input in stimuli] == [(3, None)]
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.sampled_from(["odom", "rx"]), st.integers(0, 6)), max_size=30))
 def test_inputs_are_complete_unique_and_ordered_for_any_arrival_order(arrivals: list[tuple[str, int]]) -> None:
     node, stimuli = from_world()

@@ -370,6 +370,7 @@ def damaged(draw: st.DrawFn) -> bytes:
 FRAMES = st.binary(max_size=200) | st.composite(damaged)() | st.binary(max_size=1500).map(lambda tail: b"SC\x01" + tail)
 
 
+@pytest.mark.slow
 @settings(max_examples=200, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(frames=st.lists(FRAMES, max_size=6), bare=st.binary(max_size=100), sensed=st.tuples(*[st.floats()] * 3))
 def test_no_received_bytes_or_odometry_make_a_tick_raise(

@@ -200,6 +200,7 @@ def test_world_with_operators_needs_keys_even_with_seal_none(tmp_path: Path) -> 
     assert "seal:=none" not in sentence(error)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["identity", "group"])
 def test_robots_with_key_files_accept_only_each_other(tmp_path: Path, kind: Any) -> None:
     names = ("rover_west", "rover_east", "drone_south", "drone_north")

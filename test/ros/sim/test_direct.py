@@ -53,6 +53,7 @@ def status(**more: Any) -> Status:
     return Status("moving", still, still, still, ("b",), (), ("fence",), 0, **more)
 
 
+@pytest.mark.slow
 @given(points, numbers, st.lists(st.binary(max_size=50)), st.lists(st.floats()), st.none() | numbers)
 def test_tick_input_round_trip(
     place: np.ndarray, speed: float, frames: list[bytes], readings: list[float], charge: float | None
@@ -66,6 +67,7 @@ def test_tick_input_round_trip(
     got.odometry.position[0] = 1.0  # the array is a writable copy
 
 
+@pytest.mark.slow
 @given(points, st.none() | st.builds(status, lambda2=numbers, tail=points, charge=st.floats(0, 1)))
 def test_tick_output_round_trip(place: np.ndarray, told: Status | None) -> None:
     answer = unpack_output(pack_output(3, TickOutput(VelocityCommand(np.ones(3), 0.5), b"frame", told)))

@@ -64,6 +64,7 @@ def unseeded(_: sc.Situation) -> sc.PreferredVelocity:
     return sc.PreferredVelocity(np.array([random.random(), 0.0]), arrived=False)
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("physics", ["kinematic", "pybullet", "mujoco"])
 def test_a_copy_continues_like_the_original_and_apart_from_it(physics: Any) -> None:
@@ -84,7 +85,7 @@ def test_a_copy_continues_like_the_original_and_apart_from_it(physics: Any) -> N
     assert result(copy.deepcopy(twin)) == result(twin) == expected != result(other)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_pickle_continues_in_another_process_without_the_world_file(tmp_path: Path) -> None:
     (tmp_path / "world.yaml").write_text(yaml.safe_dump(WORLD | {"mission": {"behaviour": "external"}}))
     sim = sc.Simulation(tmp_path / "world.yaml")
@@ -99,6 +100,7 @@ def test_a_pickle_continues_in_another_process_without_the_world_file(tmp_path: 
     assert sim.state.positions[0, 0] > 0.3
 
 
+@pytest.mark.slow
 def test_a_random_policy_is_copied_and_not_asked_again() -> None:
     policy = Dice()
     sim = sc.Simulation(WORLD, policy=policy)
@@ -113,7 +115,7 @@ def test_a_random_policy_is_copied_and_not_asked_again() -> None:
     assert result(sim) == found
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_tasks_are_copied_and_no_action_is_executed_again() -> None:
     asked = []
     sim = sc.Simulation(TASKS, executor=lambda request: asked.append(request.task) or len(asked) > 1 or None)
@@ -143,6 +145,7 @@ def test_a_refused_first_step_and_a_close_are_copied() -> None:
         twin.step()
 
 
+@pytest.mark.slow
 def test_a_copy_that_differs_is_refused() -> None:
     sim = sc.Simulation(WORLD | {"mission": {"behaviour": f"{__name__}:unseeded"}})
     sim.run()
@@ -150,6 +153,7 @@ def test_a_copy_that_differs_is_refused() -> None:
         copy.deepcopy(sim)
 
 
+@pytest.mark.slow
 def test_the_stored_inputs_are_about_as_large_as_their_numbers() -> None:
     sim, rng = sc.Simulation(WORLD | {"duration_s": 10}), np.random.default_rng(0)
     empty = len(pickle.dumps(sim))
@@ -158,6 +162,7 @@ def test_the_stored_inputs_are_about_as_large_as_their_numbers() -> None:
     assert len(pickle.dumps(sim)) - empty < 2 * 100 * 9 * 8  # twice 100 steps of 9 doubles
 
 
+@pytest.mark.slow
 def test_results_are_as_true_as_held(tmp_path: Path) -> None:
     failing, passing = (sc.Simulation(WORLD | {"expect": {"min_separation_m": least}}) for least in (1.9, 0.5))
     assert not passing.verdict()  # it is not complete
@@ -168,6 +173,7 @@ def test_results_are_as_true_as_held(tmp_path: Path) -> None:
     assert [bool(Run(each, tmp_path)) for each in verdicts] == [False, True]
 
 
+@pytest.mark.slow
 def test_an_added_robot_has_a_name_and_can_be_steered_by_it() -> None:
     added = {"name": "new", "vehicle": "rover", "position_m": [-4, 0], "added": True, "joins_s": 1}
     world = WORLD | {"robots": [*WORLD["robots"], added], "mission": {"behaviour": "external"}}

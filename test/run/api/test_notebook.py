@@ -94,6 +94,7 @@ def test_make_world_says_where_its_robots_come_from() -> None:
         make_world(options, scenario, scenario.robots)
 
 
+@pytest.mark.slow
 def test_a_cell_that_defines_a_law_and_runs_it_works_twice() -> None:
     world = small_world(mission={"behaviour": "mine"}, duration_s=1)
     for north in (0.3, -0.3):
@@ -117,6 +118,7 @@ def test_only_a_run_folder_is_overwritten(files: list[str]) -> None:
     assert all(Path(name).exists() for name in files)
 
 
+@pytest.mark.slow
 def test_a_run_of_another_process_is_replaced_only_on_request() -> None:
     world = small_world(duration_s=1)
     sc.run_world(sc.Options(world, out="first")).folder.rename("older")
@@ -132,6 +134,7 @@ def test_no_file_of_the_earlier_run_is_left() -> None:
     assert list(create_folder(".", "w", 0, overwrite=True).iterdir()) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("physics", ["kinematic", "pybullet", "mujoco"])
 def test_two_simulations_do_not_disturb_each_other(physics: str) -> None:
     if physics != "kinematic":
@@ -147,6 +150,7 @@ def test_two_simulations_do_not_disturb_each_other(physics: str) -> None:
     assert first.verdict().metrics["trajectory_sha256"] == expected
 
 
+@pytest.mark.slow
 def test_a_simulation_that_is_replaced_releases_pybullet() -> None:
     pybullet = pytest.importorskip("pybullet")
     sim = sc.Simulation(small_world(), physics="pybullet")

@@ -17,7 +17,7 @@ from swarm_consensus.run.api import simulation
 PAGE = Path(__file__).parents[3] / "docs" / "tutorials" / "python.md"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_cells_of_the_tutorial_print_what_the_page_shows(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -32,7 +32,7 @@ def test_the_cells_of_the_tutorial_print_what_the_page_shows(
     assert "crossing, seed 3" in Path("runs/crossing/report.html").read_text(encoding="utf-8")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_example_in_the_help_of_the_package_arrives() -> None:
     code = textwrap.dedent(re.findall(r"::\n\n((?:    .*\n|\n)+)", sc.__doc__)[0])
     assert len(code.strip().splitlines()) <= 10
@@ -43,6 +43,7 @@ def test_the_example_in_the_help_of_the_package_arrives() -> None:
     assert names["paths"].shape == (600, 4, 3)  # 30 s at 20 Hz
 
 
+@pytest.mark.slow
 def test_the_example_of_the_class_works() -> None:
     failed, attempted = doctest.testmod(simulation)
     assert (failed, attempted > 0) == (0, True)

@@ -91,7 +91,7 @@ def test_other_mistakes_get_a_sentence() -> None:
         sim.submit(visit("x"))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("world", [WORLD, SIGNED], ids=["unsigned", "signed"])
 def test_tasks_are_done_failed_and_cancelled_and_a_reset_forgets_them(world: dict[str, Any]) -> None:
     asked: list[TaskAction] = []
@@ -139,7 +139,7 @@ def test_a_task_is_added_once_although_the_robot_that_got_it_crashes(ticks: int)
     assert agents[leader - 1].part(TasksComponent).board.submitted == 1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_find_ends_the_search_and_a_hidden_target_is_found() -> None:
     sim = Simulation(WORLD)
     sim.submit({"name": "keys", "search": SEARCH})
@@ -153,7 +153,7 @@ def test_a_find_ends_the_search_and_a_hidden_target_is_found() -> None:
     assert sim.tasks()[0].place_m == (-1.5, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_scripted_orders_show_in_the_list_the_journal_and_the_log(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -95,7 +95,7 @@ def test_a_restarted_robot_is_steered_again() -> None:
     assert finish(sim, EAST).status[0].desired.tolist() == [0.3, 0, 0]  # it rejoins 5 s after the restart
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_rovers_that_all_cross_one_point_at_full_speed_arrive() -> None:
     angles = np.arange(6) * math.tau / 6
     places = 2.5 * np.column_stack([np.cos(angles), np.sin(angles)])
@@ -182,6 +182,7 @@ def test_changing_a_state_does_not_change_the_run() -> None:
     assert digest(sim) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mission", [{"behaviour": "rendezvous"}, EXTERNAL])
 def test_a_policy_runs_on_each_robot_that_gets_no_velocity(mission: dict[str, Any]) -> None:
     def away(situation: sc.Situation) -> Any:
@@ -273,7 +274,7 @@ def test_every_series_is_documented() -> None:
     assert {name for name in names - documented if not name.startswith("active_")} == set()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_run_can_be_saved_midway_and_again_at_the_end(tmp_path: Path) -> None:
     with sc.Simulation(small_world()) as sim:
         sim.step(EAST)
@@ -287,7 +288,7 @@ def test_a_run_can_be_saved_midway_and_again_at_the_end(tmp_path: Path) -> None:
     assert loaded._repr_png_().startswith(b"\x89PNG")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_it_needs_neither_ros_nor_matplotlib() -> None:
     program = """
 import sys, swarm_consensus as sc

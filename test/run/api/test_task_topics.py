@@ -103,7 +103,7 @@ def test_an_action_is_repeated_until_its_own_result_comes() -> None:
     assert (len(actions), wires.sim.tasks()[0].reason) == (5, "'ring' has failed on b: no bell")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_search_triggers_the_camera_until_a_find() -> None:
     wires = Wires(WORLD | {"tasks": [{"name": "keys", "search": SEARCH | {"trigger_m": 0.5}}]})
     wires.until(lambda: len(wires.heard["trigger"]) >= 3)

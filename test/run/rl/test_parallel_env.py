@@ -70,6 +70,7 @@ def test_it_passes_pettingzoos_api_and_seed_tests(changes: dict[str, Any]) -> No
         pettingzoo_tests.parallel_seed_test(lambda: sc.parallel_env(world(**changes)))
 
 
+@pytest.mark.slow
 def test_a_seed_determines_the_episodes_after_it_and_they_differ() -> None:
     env, ends = sc.parallel_env(world(duration_s=2)), []
     for seed in (1, None, 1, None):
@@ -78,6 +79,7 @@ def test_a_seed_determines_the_episodes_after_it_and_they_differ() -> None:
     assert ends[0] == ends[2] != ends[1] == ends[3]
 
 
+@pytest.mark.slow
 def test_the_observation_holds_goal_neighbours_and_walls() -> None:
     low = {"polygon_m": [[-3, -1], [-2.5, -1], [-2.5, 1], [-3, 1]], "height_m": 0.2}  # the drones fly above it
     env = sc.parallel_env(world(obstacles=[WALL, low]), neighbours=3, rays=4)
@@ -138,6 +140,7 @@ def test_the_shield_prevents_what_happens_without_it(actions: Any, changes: Any,
     assert sum(each[1]["b"] for each in on) > sum(each[1]["b"] for each in off)
 
 
+@pytest.mark.slow
 def test_a_link_behind_a_wall_that_blocks_the_radio_is_lost() -> None:
     wall = {"polygon_m": [[-0.1, -3], [0.1, -3], [0.1, -1], [-0.1, -1]], "height_m": 3}
     behind = world(obstacles=[wall], radio={"range_m": 12, "walls": "block"}, duration_s=3)
@@ -234,7 +237,7 @@ sys.exit(main("run world.yaml --seed 3 --transport memory --physics kinematic --
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_swarm_run_without_pettingzoo_gives_the_trajectory_of_the_environment(tmp_path: Path) -> None:
     trained_in = world(obstacles=[WALL], faults=[{"robot": "c", "crash_s": 2, "restart_s": 3}], duration_s=10)
     mission = trained_in["mission"] | {"behaviour": "mine:Learned"}

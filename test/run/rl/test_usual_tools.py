@@ -56,6 +56,7 @@ def policy(observation: Any) -> Any:
 Learned = sc.as_behaviour(policy, beams=8)
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(("physics", "shield"), [("kinematic", False), ("pybullet", True), ("mujoco", True)])
 def test_a_copy_continues_the_episode_and_those_after_it(physics: str, shield: bool) -> None:
@@ -124,6 +125,7 @@ def beams_of(scanner: Any, count: int = 8, **changes: Any) -> Any:
     return split(observations, beams=count)
 
 
+@pytest.mark.slow
 def test_beams_show_an_unmapped_obstacle_and_a_teammate_in_world_axes() -> None:
     parts = beams_of({"range_m": 4, "rate_hz": 5})
     *_, walls = parts
@@ -133,6 +135,7 @@ def test_beams_show_an_unmapped_obstacle_and_a_teammate_in_world_axes() -> None:
     assert parts.beams[10:] == pytest.approx(np.tile(expected, (20, 1)), abs=0.1)  # also between two scans
 
 
+@pytest.mark.slow
 def test_directions_that_are_not_seen_read_as_zero() -> None:
     assert beams_of({"field_of_view_rad": 3.0, "beams": 180}).beams[-1].round().tolist() == [0, 2, 5, 5, 0, 0, 0, 0]
 
@@ -199,7 +202,7 @@ def test_with_each_preset_exactly_the_sectors_in_view_read_as_free_also_while_th
         assert min(min(each[0]["a"][-count:]) for each in moves) > 1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_observes_the_same_beams_as_the_environment() -> None:
     trained_in = world({"like": "rplidar_a1"}, obstacles=[BOX])
     sim, env = (

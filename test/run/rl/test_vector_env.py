@@ -61,6 +61,7 @@ def extremes(description, worlds):
     return gap, shapely.distance(walls, shapely.points(paths[..., :2])).min() - radius, hop.max(), counted
 
 
+@pytest.mark.release_after(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("vehicle", ["multirotor", "crazyflie", "rover", "turtlebot", "jackal"])
 def test_hostile_actions_cause_no_contact_and_no_split(vehicle):
@@ -71,7 +72,7 @@ def test_hostile_actions_cause_no_contact_and_no_split(vehicle):
     assert not counted.any()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.source
 def test_without_the_constraints_the_same_actions_fail_and_the_infos_say_so(monkeypatch):
     monkeypatch.setattr(Constraints, "add", lambda *_: None)
@@ -81,7 +82,7 @@ def test_without_the_constraints_the_same_actions_fail_and_the_infos_say_so(monk
     assert counted.all()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("vehicle", ["multirotor", "crazyflie", "rover", "turtlebot"])
 def test_observations_and_rewards_match_those_of_the_whole_robot(vehicle):
     pytest.importorskip("pettingzoo")
@@ -110,6 +111,7 @@ def test_observations_and_rewards_match_those_of_the_whole_robot(vehicle):
     assert abs(returns[1]) > 1
 
 
+@pytest.mark.release_after(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("vehicle", ["multirotor", "crazyflie", "turtlebot", "jackal"])
 def test_skipping_distant_robots_changes_nothing(vehicle):

@@ -96,6 +96,8 @@ def test_near_zone_is_free_after_a_jump_only_if_it_was_before(discs, moves):
     assert (robot.own.x > before + 0.01) == moves
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(4)
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 8))])
 def test_clearance_holds_among_posts_that_hide_in_the_near_zone_and_behind_each_other(seed):
     rng = np.random.default_rng(seed)
@@ -120,6 +122,7 @@ def walk_up(robot, until):
     return person
 
 
+@pytest.mark.slow
 def test_what_walks_into_the_near_zone_stays_an_obstacle_and_the_robot_can_leave():
     robot = FarSighted(VELODYNE | {"memory_s": 1})
     person = walk_up(robot, 0.65)

@@ -43,7 +43,7 @@ def least_distance(seed, doctor=lambda scan: scan, thinnest=0.07):
     return least
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_segment_keeps_its_clearance_from_thin_and_dark_posts():
     distances = [least_distance(seed) for seed in range(24)]
     assert min(distances) >= CLEARANCE - ROUNDING

@@ -81,7 +81,7 @@ def test_the_yaw_of_the_origin_rotates_the_map(tmp_path: Path) -> None:
     assert (east - west, north - south) == pytest.approx((4.0, 8.0), abs=0.2)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @given(arrays(bool, (12, 12), elements=st.booleans()), st.sampled_from([0.05, 0.3]))
 def test_simplification_is_conservative(pixels: np.ndarray, tolerance: float) -> None:
     rows, columns = np.nonzero(pixels)
@@ -116,7 +116,7 @@ def test_invalid_map_is_reported(tmp_path: Path, changes: dict[str, object], wor
     assert str(path) in str(caught.value)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @given(pixels=arrays(bool, (7, 9), elements=st.booleans()))
 def test_free_areas_are_exactly_the_free_pixels(tmp_path_factory: pytest.TempPathFactory, pixels: np.ndarray) -> None:
     folder = tmp_path_factory.getbasetemp()

@@ -155,7 +155,7 @@ def test_robots_with_different_maps_stay_and_name_the_map(site: Path) -> None:
     assert "the world file of r1 differs in map" in first.status.mode
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_fleet_carries_its_map_and_notices_a_change(site: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path, fleet = written(site), site.parent / "fleet"
     make = ["fleet", "make", str(path), "--out", str(fleet)]

@@ -43,6 +43,7 @@ def _without_map(config: AgentConfig) -> Agent:
     return Agent(dataclasses.replace(config, obstacles=(), blocking=()))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", CLOSED)
 def test_a_drone_at_any_altitude_goes_around(key: str) -> None:
     world = _world(key, [-1.5, 0, 50])

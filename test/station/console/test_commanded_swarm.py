@@ -115,6 +115,7 @@ class Flight:
         await browser.shows("#given li", outcome.replace("_", " "))
 
 
+@pytest.mark.release
 def test_a_whole_sortie_is_flown_from_the_page(in_browser: Any) -> None:
     with closing(Flight(SORTIE)) as flight:
 
@@ -161,6 +162,7 @@ def test_a_whole_sortie_is_flown_from_the_page(in_browser: Any) -> None:
                 assert (flight.positions[:, 2] < 0.2).all()
 
 
+@pytest.mark.release
 def test_the_page_tells_who_is_halted_and_who_is_pulled_along(in_browser: Any) -> None:
     world = {key: value for key, value in PATROL.items() if key != "mission"} | {"control": {"rate_hz": 10}}
     with closing(Flight(world)) as flight:
@@ -223,6 +225,7 @@ def test_halt_all_after_a_reload_stops_every_robot_within_two_ticks(in_browser: 
                 assert speeds() == [0.0, 0.0, 0.0]
 
 
+@pytest.mark.release
 def test_another_operators_fence_is_shown_and_a_goal_in_a_wall_is_refused(in_browser: Any) -> None:
     with closing(Flight(PATROL | {"commands": [FENCE]})) as flight:
         flight.session.advance(4.0)
@@ -238,6 +241,7 @@ def test_another_operators_fence_is_shown_and_a_goal_in_a_wall_is_refused(in_bro
                 await browser.shows("#reply[data-level=error]", "obstacle")
 
 
+@pytest.mark.release
 def test_the_replay_lists_the_orders_in_force_at_its_time(in_browser: Any, tmp_path: Path) -> None:
     world = PATROL | {"commands": [FENCE], "duration_s": 4}
     played = replay(*read_run(run(Options(world, physics="kinematic", out=tmp_path / "run")).folder))
@@ -252,6 +256,7 @@ def test_the_replay_lists_the_orders_in_force_at_its_time(in_browser: Any, tmp_p
             await browser.shows("#was-in-force", "fence of 4 cornersby bob for all robots")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("who", "why"),
     [("mallory", "is not known"), ("carol", "key carol (dismissed) has no role")],

@@ -54,6 +54,7 @@ def numbers(words: str) -> list[float]:
     return [float(each) for word in words.split()[1:] for each in word.replace("..", ",").split(",")]
 
 
+@pytest.mark.release
 def test_100_of_100_clicks_land_while_states_alarms_and_orders_change(in_browser: Any) -> None:
     station = BusyStation(6)
 
@@ -98,6 +99,7 @@ def test_an_order_for_all_robots_names_its_scope_and_needs_confirmation(
             assert await received(station, 1) == [("land", [])]
 
 
+@pytest.mark.release
 def test_arm_and_disarm_need_confirmation_which_a_new_selection_cancels(
     in_browser: Any, station: ScriptedStation
 ) -> None:
@@ -149,6 +151,7 @@ def test_goals_routes_altitudes_and_fences_are_sent_as_entered(in_browser: Any, 
     ]
 
 
+@pytest.mark.release
 def test_a_robot_is_selected_and_sent_with_the_keyboard(in_browser: Any, station: ScriptedStation) -> None:
     @in_browser
     async def _(browser: Browser) -> None:
@@ -171,6 +174,7 @@ def test_a_robot_is_selected_and_sent_with_the_keyboard(in_browser: Any, station
             assert await received(station, 1) == [("goto -1.5 2", ["two"])]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("size", [(1280, 800), (1024, 768), (820, 1180), (360, 740), (844, 390)], ids=str)
 def test_halt_all_is_in_reach_after_scrolling_and_during_a_confirmation(
     in_browser: Any, station: ScriptedStation, size: tuple[int, int]
@@ -220,6 +224,7 @@ def test_a_reload_keeps_the_login_and_a_halt_pressed_while_loading_is_sent(
             await browser.shows("#login")
 
 
+@pytest.mark.release
 def test_a_halt_waits_for_the_station_and_the_login_and_says_so(in_browser: Any, station: ScriptedStation) -> None:
     @in_browser
     async def _(browser: Browser) -> None:
@@ -267,6 +272,7 @@ def test_without_a_login_nothing_is_ordered_but_the_journal_is_public(
             assert not await is_visible(browser, "#login")
 
 
+@pytest.mark.release
 def test_a_refused_order_shows_the_reason_and_a_refused_halt_stays_unsent(
     in_browser: Any, station: ScriptedStation
 ) -> None:
@@ -282,6 +288,7 @@ def test_a_refused_order_shows_the_reason_and_a_refused_halt_stays_unsent(
             await browser.shows("#unsent", "<b>no</b>")
 
 
+@pytest.mark.release
 def test_a_second_halt_is_sent_although_the_first_is_unanswered(in_browser: Any, station: ScriptedStation) -> None:
     @in_browser
     async def _(browser: Browser) -> None:
@@ -290,6 +297,7 @@ def test_a_second_halt_is_sent_although_the_first_is_unanswered(in_browser: Any,
             assert await received(station, 2) == [HALT_ALL, HALT_ALL]
 
 
+@pytest.mark.release
 def test_a_proposed_goal_needs_confirmation(in_browser: Any, station: ScriptedStation) -> None:
     station.panels["proposal"] = [1.5, 2.0]
 
@@ -307,6 +315,7 @@ def test_a_proposed_goal_needs_confirmation(in_browser: Any, station: ScriptedSt
             assert await received(station, 1) == [("goto -1 3", [])]
 
 
+@pytest.mark.release
 def test_an_alarm_is_acknowledged_only_if_it_was_shown_and_stays_listed(
     in_browser: Any, station: ScriptedStation
 ) -> None:
@@ -334,6 +343,7 @@ def test_an_alarm_is_acknowledged_only_if_it_was_shown_and_stays_listed(
             assert await browser.text("#alarms") == ""
 
 
+@pytest.mark.release
 def test_telemetry_preflight_and_every_operators_orders_are_shown(in_browser: Any, station: ScriptedStation) -> None:
     one, two, three = station.panels["robots"]
     one["preflight"] = [{"passed": True, "text": "keys"}, {"passed": False, "text": "clock is 9 s off"}]
@@ -360,6 +370,7 @@ def test_telemetry_preflight_and_every_operators_orders_are_shown(in_browser: An
             assert await browser.value(f"(async () => {MAP}.inForce)()") == station.panels["in_force"]
 
 
+@pytest.mark.release
 def test_actions_get_their_target_fields_and_confirmation(in_browser: Any, station: ScriptedStation) -> None:
     requests: list[ActionRequest] = []
 
@@ -405,6 +416,7 @@ def test_actions_get_their_target_fields_and_confirmation(in_browser: Any, stati
     ]
 
 
+@pytest.mark.release
 def test_an_added_robot_keeps_the_selection_and_cancels_an_order_for_all(
     in_browser: Any, station: ScriptedStation
 ) -> None:
@@ -420,6 +432,7 @@ def test_an_added_robot_keeps_the_selection_and_cancels_an_order_for_all(
             assert await received(station, 1) == [("land", ["one", "two", "three"])]
 
 
+@pytest.mark.release
 def test_buttons_fit_the_selected_vehicles(in_browser: Any, station: ScriptedStation) -> None:
     station.plan["robots"][2]["flies"] = False
     offered = "[...document.querySelectorAll('[data-do]:enabled:not([hidden])')].map((each) => each.textContent)"
@@ -445,6 +458,7 @@ def test_buttons_fit_the_selected_vehicles(in_browser: Any, station: ScriptedSta
             assert not await is_visible(browser, "[data-do=land]")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("typed", ["12345678", " 1234 5678 ", "1234-5678"])
 def test_the_login_code_can_be_typed_on_a_phone(in_browser: Any, station: ScriptedStation, typed: str) -> None:
     @in_browser

@@ -15,7 +15,7 @@ from station.console.scripted_station import BusyStation
 from swarm_consensus.station.console import server
 from swarm_consensus.station.console.server import ConsoleServer
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
+pytestmark = [pytest.mark.release, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 
 UPDATES = 36  # between two measurements
 # Bytes. A parsed update of 100 robots takes more than 30 kB, so keeping each would add over 1 MB. The trails, which

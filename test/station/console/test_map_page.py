@@ -33,7 +33,7 @@ from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.station.console.background import Background
 from swarm_consensus.station.console.server import ConsoleServer
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
+pytestmark = [pytest.mark.release, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 
 START = """(async () => {
   window.violations = [];

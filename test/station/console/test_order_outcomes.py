@@ -52,7 +52,7 @@ def newest(session: Session) -> dict[str, str]:
     return {kind: "".join(names) for kind, names in robots.items()}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_an_order_is_obeyed_only_once_it_has_had_its_effect() -> None:
     with closing(Session(Options(WORLD, physics="kinematic"))) as session:
         session.advance(3.0)

@@ -21,7 +21,7 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
 from swarm_consensus.station.console.server import ConsoleServer
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
+pytestmark = [pytest.mark.release, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 
 WORLD = """
 file_version: 1

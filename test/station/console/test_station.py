@@ -222,6 +222,7 @@ def test_duplicates_and_requests_on_the_radio_raise_no_alarm_but_a_lost_epoch_do
     assert any("older than frames already" in each["text"] for each in air.run(SILENT_S + 1.0, every=10)["alarms"])
 
 
+@pytest.mark.slow
 @settings(deadline=None, max_examples=50)
 @given(st.lists(st.tuples(st.sampled_from([b"", seal.MAGIC, seal.MAGIC + b"\1\1"]), st.binary(max_size=120))))
 def test_no_packet_puts_a_robot_on_the_map_or_raises(packets: list[tuple[bytes, bytes]]) -> None:

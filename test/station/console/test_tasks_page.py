@@ -22,7 +22,7 @@ from swarm_consensus.station.console.server import ConsoleServer
 from swarm_consensus.station.play.session import Session
 from swarm_consensus.systems.tasks.listing import TaskRow
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
+pytestmark = [pytest.mark.release, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 
 LABELS = f"(async () => {MAP}.labels().map((label) => label.text))()"
 

@@ -19,7 +19,7 @@ from swarm_consensus.station.console import server
 from swarm_consensus.station.console.server import ConsoleServer
 from swarm_consensus.station.play.session import Session
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
+pytestmark = [pytest.mark.release, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 
 
 def test_a_robot_leaves_misses_a_halt_becomes_overdue_and_is_released(

@@ -79,6 +79,7 @@ def test_regeneration_updates_the_world_and_keeps_keys(fleet: Path, world: Path)
     assert [load(fleet / name / "world.yaml").mission.goal_m for name in ALL] == [[3.0, 0.0]] * len(ALL)
 
 
+@pytest.mark.slow
 def test_random_start_poses_are_shared_and_reported(tmp_path: Path) -> None:
     made = make("rendezvous", tmp_path / "fleet", Starting(), seed=3)
     texts = {(tmp_path / "fleet" / robot.name / "world.yaml").read_text() for robot in made.robots}

@@ -193,6 +193,7 @@ def test_add_gives_no_new_key_to_a_robot_whose_folder_is_missing(fleet: Path) ->
     assert contents(fleet) == before
 
 
+@pytest.mark.slow
 def test_make_keeps_added_robots_and_does_not_bring_retired_ones_back(fleet: Path) -> None:
     add(fleet, "d", "wide.yaml")
     add(fleet, "e", "wide")
@@ -229,6 +230,7 @@ def test_edited_vehicle_of_an_added_robot_is_refused_by_check_and_node(fleet: Pa
         Robots(fleet, "d")
 
 
+@pytest.mark.slow
 def test_folders_of_version_0_2_0_run_unchanged_and_are_migrated(fleet: Path) -> None:
     old = Path(shutil.copytree(Path(__file__).parent / "stored/version_1", "old"))
     for path in old.rglob("*.key"):
@@ -249,7 +251,7 @@ def test_folders_of_version_0_2_0_run_unchanged_and_are_migrated(fleet: Path) ->
     assert keys.items() <= contents(old).items()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seal", ["identity", "none"])
 def test_running_robots_accept_an_added_robot_and_still_know_it_after_a_restart(fleet: Path, seal: Seal) -> None:
     make("site.yaml", fleet, Starting((f"seal:={seal}",)))
@@ -284,7 +286,7 @@ def test_words_reach_robots_in_simulated_time(fleet: Path) -> None:
     assert courier.accepted == ["retire"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_every_reply_is_explained(fleet: Path) -> None:
     robots = Robots(fleet, "")
     assert "no robot is in range: no frame arrived in 6 s in ROS_DOMAIN_ID 7" in robots.tell("c", ["away"])
@@ -334,6 +336,7 @@ def test_a_fleet_of_an_earlier_release_starts_with_the_margins_that_it_was_made_
     assert {peer.reach for peer in Robots(old, "d").agents["d"].config.roster} == {0.65}
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("fleet")
 def test_a_fleet_of_an_earlier_release_gets_derived_margins_only_from_make_with_a_warning() -> None:
     old = made_by_an_earlier_release(2)

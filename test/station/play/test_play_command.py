@@ -52,7 +52,7 @@ async def visit(url: str) -> None:
             pass
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("ending", "records"), [(signal.SIGTERM, True), (signal.SIGINT, False)])
 def test_a_session_opens_logged_in_and_ends_cleanly(tmp_path: Path, ending: int, records: bool) -> None:
     arguments = ["play", "swap", "--port", "0", *(["--out", "run"] if records else [])]

@@ -52,7 +52,7 @@ def rows(session: Session) -> dict[str, Any]:
     return {row["name"]: row for row in session.station.lists()["robots"]}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_world_without_operators_takes_orders_beyond_its_duration_and_journals_them() -> None:
     session = session_of()
     assert session.station.give(["goto", "0", "0"], ["a"]) == ""
@@ -64,7 +64,7 @@ def test_a_world_without_operators_takes_orders_beyond_its_duration_and_journals
     assert (journal["wrong"], journal["lines"][0]["who"], journal["lines"][0]["what"]) == ("", "player", "goto")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_every_shipped_world_can_take_orders() -> None:
     assert {path.stem: problem for path in WORLDS if (problem := playable(load(path)).problem)} == {}
 
@@ -82,7 +82,7 @@ def test_a_world_whose_radio_cannot_carry_a_log_is_watched_with_the_reason() -> 
     assert None not in session.station.moment()["robots"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("vehicle", "words", "contacts"), [(SCOUT, "will find it", 0), (PLAIN, "no scanner", 1)])
 def test_only_a_rover_with_a_scanner_avoids_a_dropped_obstacle(vehicle: Any, words: str, contacts: int) -> None:
     session = session_of(1, vehicle)
@@ -113,7 +113,7 @@ def test_an_obstacle_is_refused_where_it_cannot_stand_and_only_a_dropped_one_is_
     assert session.station.moment()["obstacles"] == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_whose_radio_is_cut_is_lost_to_the_console_and_obeys_once_it_is_restored() -> None:
     session = session_of()
     session.advance(3)
@@ -130,7 +130,7 @@ def test_a_robot_whose_radio_is_cut_is_lost_to_the_console_and_obeys_once_it_is_
         act(session, "restore_radio")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_others_go_on_without_a_robot_that_is_off_and_it_obeys_when_it_is_back() -> None:
     session = session_of(control=CONTROL | {"absent_after_s": 60})  # all three robots found the log
 
@@ -150,7 +150,7 @@ def test_the_others_go_on_without_a_robot_that_is_off_and_it_obeys_when_it_is_ba
     assert not session.engine.world.contacts
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_fleet_accepts_that_a_robot_is_away_takes_it_back_and_retires_it() -> None:
     assert "retire" not in [each.name for each in session_of(1).station.actions]
     session = session_of(control=CONTROL | {"starts": "anywhere"})

@@ -146,6 +146,7 @@ def test_robots_in_range_send_one_packet_a_second_and_only_the_reports_asked_for
     assert (mesh.reporting(), mesh.reporting(kind=MEASURED)) == ({1, 5}, set())
 
 
+@pytest.mark.slow
 def test_repeats_carry_statuses_over_five_hops_that_each_lose_30_percent(monkeypatch: pytest.MonkeyPatch) -> None:
     def longest_gap() -> float:
         mesh = chain(5, loss=0.3)
@@ -195,7 +196,7 @@ def test_routes_follow_a_station_that_moves_to_the_other_end() -> None:
     assert {each.via for *_, each in mesh.got} == {4}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_hundred_robots_report_through_one_relay() -> None:
     rows = [(robot, robot + 1) for robot in range(100) if robot % 10 < 9]
     mesh = Mesh(100, [(DESK, 0), *rows, *((robot, robot + 10) for robot in range(90))])

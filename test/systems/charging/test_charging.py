@@ -123,7 +123,7 @@ def test_lost_robots_block_the_slots_they_may_occupy(
     assert found.occupancy.blocked(0, table, table) == places  # type: ignore[arg-type]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])  # it gives a function
 @given(data=st.data())
 def test_capacity_holds_however_far_each_log_copy_lags(orders: Callable[..., AgentConfig], data: st.DataObject) -> None:
@@ -206,7 +206,7 @@ def drive(agent: Agent, at: Callable[..., object], charge: float, ticks: int, si
     return path
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_full_of_charge_it_goes_round_the_dock_and_never_onto_it(
     orders: Callable[..., AgentConfig], at: Callable[..., object]
 ) -> None:
@@ -216,7 +216,7 @@ def test_full_of_charge_it_goes_round_the_dock_and_never_onto_it(
     assert min(np.hypot(*point) for point in path) > DOCK.reach + 0.18
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_low_on_charge_it_asks_goes_and_shows_its_token(
     orders: Callable[..., AgentConfig], at: Callable[..., object]
 ) -> None:
@@ -229,7 +229,7 @@ def test_low_on_charge_it_asks_goes_and_shows_its_token(
     assert part.say(1000) == note(charging.TOPIC, charging.packed_token(charging.Token(0, 0, 1)))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_a_permit_it_waits_however_low_it_is(
     orders: Callable[..., AgentConfig], at: Callable[..., object], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -245,7 +245,7 @@ def test_without_a_permit_it_waits_however_low_it_is(
     assert np.hypot(*(aim - path[-1])) < 0.3  # it aims at its own position, so others need not yield to it
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_permit_that_is_not_renewed_any_more_makes_it_leave_in_time(
     orders: Callable[..., AgentConfig], at: Callable[..., object], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -301,7 +301,7 @@ def test_robot_without_a_battery_reading_stops(
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_that_starts_again_on_a_dock_goes_on_charging(
     orders: Callable[..., AgentConfig], at: Callable[..., object]
 ) -> None:

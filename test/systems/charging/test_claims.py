@@ -372,6 +372,7 @@ def bad(seed: int, ticks: int = 500) -> Times:
 SEEDS = range(60)
 
 
+@pytest.mark.release_after(14)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_no_two_may_use_one_place_and_all_get_it_once_messages_arrive(seed: int) -> None:
@@ -417,6 +418,7 @@ MUTANTS: dict[str, tuple[object, str, Callable[..., object]]] = {
 }
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MUTANTS)
 def test_without_one_of_its_rules_two_share_a_place(name: str, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -46,7 +46,7 @@ def blind(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Occupancy, "has_room", lambda self, dock, token, neighbours, view: True)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_where_all_want_to_charge_at_once_claims_alone_keep_docks_from_being_overfull(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -57,7 +57,7 @@ def test_where_all_want_to_charge_at_once_claims_alone_keep_docks_from_being_ove
     assert sum(seconds > 0 for seconds in verdict.metrics["charged_s"].values()) == 2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_dock_that_does_not_compare_versions_is_overfull(monkeypatch: pytest.MonkeyPatch) -> None:
     def last_one_wins(self: Arbiter, held: Held, request: Request) -> bool:
         return isinstance(request, Claim) or request.robot == held.robot
@@ -69,13 +69,13 @@ def test_a_dock_that_does_not_compare_versions_is_overfull(monkeypatch: pytest.M
     assert not held(judged_run(crowd(), 0))["over_places"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_the_occupancy_check_a_dock_with_a_failed_robot_overfills(monkeypatch: pytest.MonkeyPatch) -> None:
     blind(monkeypatch)
     assert not held(judged_run(WORLD, 0))["over_places"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_dock_on_which_one_died_for_good_is_left_alone_and_nobody_runs_dry(monkeypatch: pytest.MonkeyPatch) -> None:
     assert WORLD.battery is not None
     hungry = replace(WORLD.battery, idle_w=1.5)  # else they can wait for a place for longer than this takes
@@ -91,7 +91,7 @@ def slow() -> Scenario:
     return replace(with_duration(WORLD, 50.0), docks=docks, expect=replace(WORLD.expect, patrol_within_s=None))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_dock_refuses_a_robot_that_ignores_its_own_clock(monkeypatch: pytest.MonkeyPatch) -> None:
     assert judged_run(slow(), 0).metrics["dock_refused"] == 0
     monkeypatch.setattr(DockClaims, "left", lambda self, queue: 10**6 if self.grant(queue) is not None else 0)
@@ -102,14 +102,14 @@ def test_the_dock_refuses_a_robot_that_ignores_its_own_clock(monkeypatch: pytest
     assert not held(judged_run(slow(), 0))["stale_charges"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_dock_whose_leases_never_end_does_not_get_a_dead_ones_place_back(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Arbiter, "look", lambda self, now: None)
     verdict = held(judged_run(with_duration(WORLD, 40.0), 0))
     assert not verdict["claim_back_s"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_holder_that_dies_loses_its_place_after_its_lease_and_no_sooner_than_it_would_stop() -> None:
     verdict = judged_run(with_duration(WORLD, 30.0), 0)
     assert held(verdict)["claim_back_s"]
@@ -117,7 +117,7 @@ def test_a_holder_that_dies_loses_its_place_after_its_lease_and_no_sooner_than_i
     assert 12.0 - 1.0 - 2 * 0.5 < verdict.metrics["claim_slowest_back_s"] <= 12.1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seal", ["identity", "group"])
 def test_forged_dock_replies_are_rejected(seal: str) -> None:
     verdict = judged_run(crowd(security=Security(seal=seal), attackers=[MALLORY]), 0)  # type: ignore[arg-type]
@@ -126,7 +126,7 @@ def test_forged_dock_replies_are_rejected(seal: str) -> None:
     assert sum(seconds > 0 for seconds in verdict.metrics["charged_s"].values()) == 2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_forged_dock_replies_work_without_authentication(monkeypatch: pytest.MonkeyPatch) -> None:
     assert judged_run(crowd(attackers=[MALLORY]), 0).metrics["dock_refused"] > 0
     monkeypatch.setattr(Devices, "heard", lambda self, who, packet, now: packet[:-64])

@@ -6,7 +6,7 @@ from experiments.task_runs import outpost, unrecorded
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.systems.charging.status import Permit
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 
 def far_dock(**more):

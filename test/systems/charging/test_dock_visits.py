@@ -86,7 +86,7 @@ def test_slow_charge_on_a_coarse_gauge_is_no_stall(step: float, power: float) ->
     assert monitor.has_stalled(2000 + 360, 0, gauge[-1])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robot_leaves_a_charger_that_stops_early_and_does_not_return() -> None:
     limit = 0.7  # below the charge from which an idle robot normally charges early
     yard = Yard("claims", [0.1], limit=limit)
@@ -97,7 +97,7 @@ def test_robot_leaves_a_charger_that_stops_early_and_does_not_return() -> None:
     assert not yard.until(lambda: yard.parts[0].errand.what, 20)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("leases", LEASES)
 def test_robot_goes_from_a_dock_without_power_to_another(leases: str) -> None:
     yard = Yard(leases, [0.15], docks=2, dead="near")
@@ -105,7 +105,7 @@ def test_robot_goes_from_a_dock_without_power_to_another(leases: str) -> None:
     assert [errand for errand in yard.errands[0] if "charging" in errand] == ["charging at near", "charging at far"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robot_waits_beside_the_only_dock_while_that_has_no_power_and_tries_again() -> None:
     yard = Yard("claims", [0.1], dead="near")
     assert yard.until(yard.does(0, "waiting for near: no power at near"), 30)
@@ -130,7 +130,7 @@ def test_idle_robot_charges_early_until_it_has_work() -> None:
     assert yard.errands[1] == [""]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("leases", ["claims", "permits"])
 def test_early_visit_yields_to_a_robot_that_must_charge_but_not_to_an_idle_one(leases: str) -> None:
     yard = Yard(leases, [0.3, 0.3, 1.0], limit=0.5)
@@ -145,7 +145,7 @@ def test_early_visit_yields_to_a_robot_that_must_charge_but_not_to_an_idle_one(l
     assert "charging at near" not in yard.errands[1 - first]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robot_that_waits_behind_a_required_visit_takes_the_dock_of_an_early_one() -> None:
     yard = Yard("permits", [0.1, 0.4, 1.0], docks=2)
     assert yard.until(yard.does(0, "driving to near"), 10)
@@ -156,7 +156,7 @@ def test_robot_that_waits_behind_a_required_visit_takes_the_dock_of_an_early_one
     assert "waiting for near" in yard.errands[2]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_required_visit_interrupts_goals_which_then_continue() -> None:
     yard = Yard("claims", [0.2])
     goals, reached = [(5, 3), (-3, 3)], []

@@ -18,7 +18,7 @@ from swarm_consensus.robot.messages import TickInput, TickOutput
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 DOCK = (-3.5, -2.0)  # m
 REACH = 0.8  # m
 LOW = 0.05

@@ -67,19 +67,19 @@ def crowd() -> Scenario:
     return msgspec.structs.replace(world, battery=msgspec.structs.replace(world.battery, start=hungry))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_where_all_want_to_charge_at_once_no_dock_is_overfull() -> None:
     assert held(judged_run(crowd(), 0))["over_places"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_permit_is_not_back_because_another_robot_restarts_with_an_empty_log() -> None:
     world = parse(MORTAL, "mortal.yaml")
     found = next(each for each in judged_run(world, 0).expectations if each.name == "permit_back_s")
     assert (found.held, found.value) == (False, "never")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_permits_docks_are_overfull(monkeypatch: pytest.MonkeyPatch) -> None:
     """Mutant: each robot with a low battery enters the dock that it chose, without a permit."""
 
@@ -113,20 +113,20 @@ def careless(monkeypatch: pytest.MonkeyPatch) -> Verdict:
     return judged_run(msgspec.structs.replace(world, **changes), 0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_dock_refuses_a_holder_that_does_not_look_at_its_clock(monkeypatch: pytest.MonkeyPatch) -> None:
     verdict = careless(monkeypatch)
     assert verdict.metrics["dock_refused"] > 0
     assert held(verdict)["stale_charges"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_dock_that_does_not_check_tokens_gives_it_power(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(TokenGate, "admits", lambda self, token: True)
     assert not held(careless(monkeypatch))["stale_charges"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_tours_never_end_without_deadlock_resolution(monkeypatch: pytest.MonkeyPatch) -> None:
     world = with_duration(load(WORLDS / "deadlock.yaml"), 45.0)
     assert held(judged_run(world, 0))["tours_done"]
@@ -136,7 +136,7 @@ def test_tours_never_end_without_deadlock_resolution(monkeypatch: pytest.MonkeyP
     assert verdict["over_places"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_locks_tells_who_held_which_permit_when(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     out = str(tmp_path / "run")
     given = ("--transport", "memory", "--physics", "kinematic", "--duration", "40", "--out", out)

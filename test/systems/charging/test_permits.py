@@ -133,7 +133,7 @@ def test_what_was_given_back_is_not_used_though_it_is_wanted_again(gap: int) -> 
     assert max(len(swarm.users("a")) for _ in swarm.run(100)) <= 1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_disk_that_knows_more_places_is_refused_at_the_start() -> None:
     swarm = Swarm(orders=DockConfig(DOCKS, (("a", ((0, 0), (1, 0))),), LEASE))
     for robot in (0, 1):
@@ -196,7 +196,7 @@ def test_deadlock_persists_without_a_victim(monkeypatch: pytest.MonkeyPatch) -> 
     assert swarm.permits(0).stuck == {1, 2}  # and everybody knows
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None, max_examples=20)
 @given(st.data())
 def test_no_two_robots_use_one_permit_under_random_demand_and_partitions(data: st.DataObject) -> None:

@@ -128,7 +128,7 @@ def test_one_alone_takes_its_own_best() -> None:
     assert swarm.values("speed")[0, 0] == pytest.approx(SPEEDS[0].best, abs=1e-6)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_lost_robot_is_excluded_and_counts_again_after_a_restart() -> None:
     swarm = Swarm(policy, loss=0.2)
     swarm.run(150)
@@ -141,7 +141,7 @@ def test_lost_robot_is_excluded_and_counts_again_after_a_restart() -> None:
     np.testing.assert_allclose(swarm.values("speed").ravel(), best(SPEEDS), atol=3e-6)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("dropped", [False, True])
 def test_losing_a_link_at_convergence_disturbs_no_robot(dropped: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     if dropped:  # mutant: expire silent neighbours even at convergence
@@ -165,7 +165,7 @@ def test_losing_a_link_at_convergence_disturbs_no_robot(dropped: bool, monkeypat
     np.testing.assert_allclose(swarm.values("speed").ravel(), best(SPEEDS), atol=1e-5)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_maps_become_the_central_fit_while_robots_move() -> None:
     swarm = Swarm(chart, loss=0.2)
     swarm.place = lambda robot, tick: (min(-3.0 + 0.125 * tick, 3.0), 2.0 * robot - 2.0)
@@ -195,7 +195,7 @@ def test_a_robot_that_stands_still_measures_once() -> None:
     assert not surveyor.measure(at(5.0, 0.0), ())
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_power_goes_where_it_is_worth_most_and_no_further() -> None:
     swarm = Swarm(power, loss=0.2)
     worst = 0.0
@@ -279,7 +279,7 @@ def test_message_fits_its_byte_budget_with_many_neighbours(orders: Callable[[int
     assert ROOM < FRAME
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_converge_when_offers_are_sent_in_turns() -> None:
     swarm = Swarm(lambda robot: policy(robot, 6), count=6)
     for robot in swarm.robots.values():

@@ -71,13 +71,13 @@ def failed(world: Scenario, make_agent: Any = Agent) -> list[str]:
     return [each.name.split()[0] for each in verdict.expectations if not each.held]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("world", [flight(), station(), survey()], ids=["flight", "station", "survey"])
 def test_robots_do_what_is_expected(world: Scenario) -> None:
     assert failed(world) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_without_a_time_the_end_is_judged_and_a_crash_just_before_it_is_not() -> None:
     mission = {"behaviour": "go_to", "goal_m": [5, 0], "agreed_speed": "cruise"}
     assert failed(scenario(CRUISE, mission=mission, expect={"flown_within_m_s": 0.03}, duration_s=7)) == []
@@ -85,6 +85,7 @@ def test_without_a_time_the_end_is_judged_and_a_crash_just_before_it_is_not() ->
     assert failed(scenario(CRUISE, mission=mission, expect=expect, faults=[crash], duration_s=8)) == []
 
 
+@pytest.mark.slow
 @pytest.mark.source
 def test_robot_that_skips_a_frame_keeps_its_choice() -> None:
     def silent(config: AgentConfig, **parts: Any) -> Agent:
@@ -117,7 +118,7 @@ def believer(config: AgentConfig, **parts: Any) -> Agent:
     return agent
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_trusting_the_local_price_overloads_the_charger() -> None:
     verdict = judged_run(station(), 1, make_agent=believer)
     (found,) = [each for each in verdict.expectations if each.name == "overloaded"]
@@ -132,13 +133,13 @@ def deaf(config: AgentConfig, **parts: Any) -> Agent:
     return agent
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("world", [flight(), survey()], ids=["flight", "survey"])
 def test_ignoring_offers_misses_the_optimum(world: Scenario) -> None:
     assert "chosen_within" in failed(world, deaf)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.source
 def test_flying_at_another_speed_is_detected() -> None:
     def wilful(config: AgentConfig, **parts: Any) -> Agent:
@@ -149,7 +150,7 @@ def test_flying_at_another_speed_is_detected() -> None:
     assert failed(flight(), wilful) == ["flown_within_m_s"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("fairness", ["weighted", "max-min"])
 def test_the_central_optimum_is_that_of_a_fine_grid(fairness: str) -> None:
     robots = place(scenario(CRUISE, duration_s=1), np.random.default_rng(0))

@@ -208,7 +208,7 @@ def test_one_who_proposes_to_abort_and_is_asked_first_stops_all() -> None:
 # crashes and disks
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=15, deadline=None)
 @given(st.lists(st.tuples(st.integers(1, 30), st.integers(0, 6)), max_size=8), st.integers(0, 99))
 def test_crashes_cause_no_disagreement_and_no_false_accusation(crashes: list[tuple[int, int]], seed: int) -> None:
@@ -300,7 +300,7 @@ def test_largest_proposal_of_ten_members_fits_into_one_message() -> None:
     assert len(letter) <= FRAGMENT_BYTES * MAX_FRAGMENTS
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_view_change_works_with_a_fragmented_proposal(monkeypatch: pytest.MonkeyPatch) -> None:
     """All commits of view 0 are lost, so the next proposal carries a quorum of certificates."""
 

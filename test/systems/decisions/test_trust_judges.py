@@ -267,6 +267,7 @@ def vote(folder: Path, name: str, kind: str, value: bytes, signer: str | None = 
     return cast(key, kind, question.instance, 0, digest_of(value), "abcd".index(name))  # type: ignore[arg-type]
 
 
+@pytest.mark.slow
 def test_what_robots_keep_is_checked_anew_and_what_proves_nothing_is_told(
     folder: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -117,7 +117,7 @@ def traitors(**changes: Any) -> Verdict:
     return judged_run(world, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_traitors_draw_plain_averaging_away_and_the_swarm_stays_whole() -> None:
     found = {e.name: e.held for e in traitors(law="average", liars=None).expectations}
     assert not found["honest_range meeting"]
@@ -125,7 +125,7 @@ def test_traitors_draw_plain_averaging_away_and_the_swarm_stays_whole() -> None:
     assert found["contacts"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_traitors_have_no_hold_on_w_msr() -> None:
     assert traitors().held
 
@@ -137,7 +137,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return run(Options(world=place_ / "three.yaml", out=place_ / "run", physics="kinematic")).folder
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_report_draws_each_quantity_and_says_who_lies(folder: Path) -> None:
     page = (folder / "report.html").read_text()
     labels = [*map(html.unescape, re.findall(r'role="img" aria-label="([^"]+)"', page))]
@@ -147,6 +147,7 @@ def test_the_report_draws_each_quantity_and_says_who_lies(folder: Path) -> None:
     assert "c (lies)" in page
 
 
+@pytest.mark.slow
 def test_the_series_hold_values_spread_and_truth(folder: Path) -> None:
     series = load_series(folder)
     assert series["value_load"].shape == (20, 3, 1)

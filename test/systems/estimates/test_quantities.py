@@ -130,7 +130,7 @@ def test_proportional_action_stays_apart() -> None:
     assert high - low == pytest.approx(0.2, abs=1e-6)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_lost_frames_move_the_plain_average_and_not_the_mean() -> None:
     values = [1.0, 2.0, 3.0, 10.0]
     plain, exact = swarm("average", values), swarm("mean", values)
@@ -149,7 +149,7 @@ def test_mean_excludes_lost_robots() -> None:
     assert believed(robots)[:2] == [1.5, 1.5]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("loss", [0.0, 0.5])
 def test_mean_relays_many_inputs_in_turns_without_dropping_any(loss: float) -> None:
     robots = swarm("mean", [float(i) for i in range(30)])  # a frame has room for 15
@@ -159,7 +159,7 @@ def test_mean_relays_many_inputs_in_turns_without_dropping_any(loss: float) -> N
         assert believed(robots) == [14.5] * 30
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_mean_does_not_move_when_links_go() -> None:
     robots = swarm("mean", [float(i) for i in range(10)])
     for tick in range(400):
@@ -168,7 +168,7 @@ def test_the_mean_does_not_move_when_links_go() -> None:
         assert tick < 20 or believed(robots) == [4.5] * 10
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_noise_of_sensors_hardly_shakes_the_mean() -> None:
     # of ten inputs with 0.05 of noise each two robots may know other ones: 0.05 sqrt(2 / 10) is 0.02
     robots, rng = (
@@ -207,7 +207,7 @@ GARBAGE = st.one_of(
 )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("law", LAWS)
 @settings(deadline=None, max_examples=60)
 @given(said=st.lists(GARBAGE, min_size=1, max_size=20))
@@ -219,7 +219,7 @@ def test_arbitrary_entries_never_make_an_estimate_non_finite(law: str, said: lis
         assert entry is None or math.isfinite(entry.value[0])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None, max_examples=60)
 @given(said=st.lists(GARBAGE, min_size=1, max_size=30))
 def test_w_msr_stays_in_the_honest_range_under_arbitrary_entries(said: list[bytes]) -> None:

@@ -144,7 +144,7 @@ def test_inconsistent_quantities_are_reported(parts: dict[str, Any], sentence: s
     assert any(problem.startswith(sentence) for problem in problems), problems
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_start_of_drawn_robots_bears_the_liars_or_is_refused() -> None:
     area = [[-6, -6], [6, 6], [-6, 6]]
     group = {"group": "rover", "vehicle": "rover", "count": 8, "spawn": {"polygon_m": area, "spacing_m": 1}}
@@ -157,7 +157,7 @@ def test_a_start_of_drawn_robots_bears_the_liars_or_is_refused() -> None:
         place(scenario(robots=[group], **both(MEETING, liars=4)), np.random.default_rng(0))  # 8 bear 3 at the most
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_more_than_twenty_robots_are_judged_by_what_is_proved() -> None:
     group = {"group": "rover", "vehicle": "rover", "count": 30}
     spawn = {"polygon_m": [[-4, -4], [4, -4], [4, 4], [-4, 4]], "spacing_m": 0.8}

@@ -24,6 +24,7 @@ def order(at_s, name, **arguments):
     return {"at_s": at_s, "operator": "ada", "order": name, "heard_by": ["r_2"], **arguments}
 
 
+@pytest.mark.slow
 def test_robot_without_input_stands_and_says_so():
     _, (robot, *_) = drive(world(duration=3), first(lambda _: None))
     status = robot.statuses[-1]
@@ -32,6 +33,7 @@ def test_robot_without_input_stands_and_says_so():
     assert read_reports(status.report_of(ExternalStatus).entries()) == (ExternalStatus("none"),)
 
 
+@pytest.mark.slow
 def test_command_is_kept_until_its_timeout_and_no_longer():
     scenario = world(duration=4, external={"timeout_s": 0.3})
     _, (robot, *_) = drive(scenario, first(lambda time: twist(0.2, 0.1) if time == 2 else None))
@@ -51,6 +53,7 @@ def test_command_after_a_long_rest_is_not_delayed_by_an_announced_stop():
     assert [robot.commands[80, 0] for robot in robots] == [0.2] * 3
 
 
+@pytest.mark.slow
 def test_inputs_are_off_unless_the_world_file_enables_them():
     scenario = world(duration=3, mission=GO_TO, external={"takeover": ["r_2"]})
     _, (robot, listed, _) = drive(scenario, lambda *_: twist(-0.2))
@@ -59,13 +62,14 @@ def test_inputs_are_off_unless_the_world_file_enables_them():
     assert listed.poses[-1, 0] < -0.3
 
 
+@pytest.mark.slow
 def test_external_robot_ignores_the_mission_of_the_others():
     _, (robot, other, _) = drive(world(duration=4, mission=GO_TO, external={"robots": ["r_1"]}), first(lambda _: None))
     assert not robot.commands[10:].any()
     assert other.poses[-1, 0] > 0.5
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_joystick_takes_over_and_the_mission_resumes_after_a_stop():
     scenario = world(duration=11, mission=GO_TO, external={"takeover": ["r"], "release_s": 2})
     _, (robot, *_) = drive(scenario, first(lambda time: twist(-0.2) if 3 <= time < 5 else None))
@@ -75,7 +79,7 @@ def test_joystick_takes_over_and_the_mission_resumes_after_a_stop():
     assert robot.commands[-1, 0] > 0.25
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("behaviour", ["rendezvous", "flocking", "coverage"])
 def test_joystick_cannot_ram_a_robot_on_a_mission(behaviour):
     places = [(0, 0), (2, 0), (2, 2)]
@@ -85,7 +89,7 @@ def test_joystick_cannot_ram_a_robot_on_a_mission(behaviour):
     assert any("near r_2" in status.active for status in robot.statuses)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_link_holds_a_robot_that_is_driven_away():
     scenario = world("jackal", [(0, 0), (-2, 0), (-4, 0)], 14, radio={"range_m": 5, "loss": 0.3})
     verdict, (robot, *_) = drive(scenario, first(lambda _: twist(1.0)))
@@ -93,7 +97,7 @@ def test_link_holds_a_robot_that_is_driven_away():
     assert (robot.statuses[-1].reason, robot.statuses[-1].detail) == (Reason.BLOCKED, "link r_2")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_restarted_robot_stands_until_it_gets_a_new_command():
     scenario = world(duration=14, faults=[{"robot": "r_1", "crash_s": 2, "restart_s": 4}])
     verdict, (robot, *_) = drive(scenario, first(lambda time: twist(0.2) if time < 2 or time >= 13 else None))
@@ -103,6 +107,7 @@ def test_restarted_robot_stands_until_it_gets_a_new_command():
     assert abs(robot.poses[-21, 0] - robot.poses[40, 0]) < 0.08  # the tracking error bound
 
 
+@pytest.mark.slow
 def test_local_halt_overrules_commands():
     def program(agent, time):
         if time == 2:
@@ -115,7 +120,7 @@ def test_local_halt_overrules_commands():
     assert robot.statuses[-1].report_of(ExternalStatus).input == "overruled"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_operators_orders_come_first_until_one_hands_the_robot_back():
     commands = [
         order(4, "halt"),
@@ -130,14 +135,14 @@ def test_operators_orders_come_first_until_one_hands_the_robot_back():
     assert robot.poses[440, 0] < robot.poses[220, 0] - 1.0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_ordered_geofence_holds_a_robot_that_is_driven_at_it():
     commands = [order(3, "fence", polygon_m=[[-5, -10], [5, -10], [5, 10], [-5, 10]])]
     _, (robot, *_) = drive(world("jackal", duration=12, commands=commands, **OPERATORS), first(lambda _: twist(0.8)))
     assert 4.3 < robot.poses[:, 0].max() < 5 - 0.333
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("unsigned", "state"), [(False, GoalState.ABORTED), (True, GoalState.ACTIVE)])
 def test_goals_need_the_world_files_consent_where_there_are_operators(unsigned, state):
     scenario = world(duration=2, external={"unsigned_goals": unsigned}, **OPERATORS)

@@ -30,7 +30,7 @@ def sending(inputs, scenario):
     return robot, robot.agent.part(ExternalControl).progress
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("vehicle", "duration"), [("rover", 15), ("turtlebot", 24), ("jackal", 16), ("crazyflie", 12), ("copter_450", 16)]
 )
@@ -47,7 +47,7 @@ def test_robot_goes_round_an_obstacle_and_turns_to_the_heading(vehicle, duration
     assert robot.statuses[arrived].report_of(ExternalStatus).goal == "succeeded"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_goal_just_inside_the_clearance_of_a_wall_is_reached_within_the_tolerance():
     robot, progress = sending({1: ExternalInput(goal=Goal(0.8, 0))}, world(duration=9, obstacles=[PILLAR]))
     assert progress.state is GoalState.SUCCEEDED
@@ -76,7 +76,7 @@ def test_unreachable_goal_is_refused_with_the_reason(control, goal, reason):
     assert control.refusal(Goal(4, 0)) == ""
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_drone_flies_over_a_low_wall_but_not_out_of_its_altitude_band():
     low = [wall | {"height_m": 4} for wall in CELL]
     robot, progress = sending({1: ExternalInput(goal=Goal(7, 4))}, world("multirotor", duration=18, obstacles=low))
@@ -93,14 +93,14 @@ def test_cancel_stops_the_robot():
     assert not robot.commands[60:].any()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_command_interrupts_a_goal_which_then_continues():
     robot, progress = sending({1: ExternalInput(goal=Goal(1.5, 0)), 3: twist(-0.1)}, world(duration=14))
     assert robot.commands[65, 0] == -0.1
     assert progress.state is GoalState.SUCCEEDED
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_goal_beyond_the_reach_of_a_link_is_aborted_with_the_reason():
     scenario = world("jackal", [(0, 0), (-2, 0), (-4, 0)], 22, radio={"range_m": 5}, external={"blocked_s": 5})
     robot, progress = sending({1: ExternalInput(goal=Goal(10, 0))}, scenario)
@@ -108,7 +108,7 @@ def test_goal_beyond_the_reach_of_a_link_is_aborted_with_the_reason():
     assert robot.statuses[-1].reason is Reason.NO_INPUT
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_goal_behind_a_robot_that_stays_in_the_only_door_is_aborted():
     walls = [box(2, -12, 2.2, -0.6), box(2, 0.6, 2.2, 12)]
     scenario = world("rover", [(0, 0), (2.1, 0), (-3, 0)], 40, obstacles=walls, external={"blocked_s": 5})
@@ -116,13 +116,14 @@ def test_goal_behind_a_robot_that_stays_in_the_only_door_is_aborted():
     assert (progress.state, progress.reason) == (GoalState.ABORTED, "no progress: blocked by r_2")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_goal_on_which_another_robot_stands_is_aborted():
     scenario = world("rover", [(0, 0), (2, 0.5)], 28, external={"blocked_s": 5})
     _, progress = sending({1: ExternalInput(goal=Goal(2, 0.5))}, scenario)
     assert (progress.state, progress.reason) == (GoalState.ABORTED, "no progress: blocked by r_2")
 
 
+@pytest.mark.slow
 def test_halt_aborts_a_goal_so_that_resuming_does_not_start_the_robot():
     def program(agent, time):
         if time in (2, 3):
@@ -134,7 +135,7 @@ def test_halt_aborts_a_goal_so_that_resuming_does_not_start_the_robot():
     assert not np.any(robot.commands[60:])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_with_goals_trade_places():
     goals = {0: Goal(3, 0), 1: Goal(0, 0)}
 

@@ -151,7 +151,7 @@ def test_no_robot_activates_while_one_lacks_the_bundle() -> None:
     assert [robot.status(NAMES).digest for robot in convoy.robots[:3]] == [digest_of(DATA)] * 3  # type: ignore[union-attr]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=10, deadline=None)
 @given(st.integers(600, 20_000), st.integers(300, 1200), st.integers(0, 99))
 def test_no_robot_exceeds_its_byte_budget_or_frame_space(budget: int, room: int, seed: int) -> None:
@@ -289,7 +289,7 @@ def test_a_bundle_is_taken_up_once_the_log_knows_its_commander() -> None:
     assert convoy.run().digests() == {digest_of(DATA)}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @given(st.binary(max_size=100))
 def test_no_bytes_make_a_robot_raise(words: bytes) -> None:
     robot = Convoy().robots[0]

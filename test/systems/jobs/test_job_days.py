@@ -208,7 +208,7 @@ def weeks(seed: int) -> None:
     assert len(site.state(0).attempts) == REMEMBERED
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(3))
 def test_jobs_go_on_for_weeks_with_bounded_state(seed: int) -> None:
     weeks(seed)
@@ -259,7 +259,7 @@ class JobFleet(ChangingFleet):
         return self.effects[-1].robot
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_jobs_go_on_with_an_added_robot_through_shutdowns_and_with_an_edited_roster() -> None:
     fleet = JobFleet(["ada", "bea", "cid", "dan"], added=1).switch_on(0, 1, 2)
     fleet.worker(8)

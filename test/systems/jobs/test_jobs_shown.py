@@ -76,6 +76,7 @@ def test_an_occurrence_is_a_second_or_a_time_of_day() -> None:
     assert when(1_800_000_030) == "2027-01-15 08:00:30 UTC"
 
 
+@pytest.mark.slow
 def test_a_running_swarm_is_looked_at_and_goes_on(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "world.yaml").write_text(WORLD)
     disks = [open_disk(tmp_path / "facts", name, CONFIG) for name in NAMES]

@@ -124,13 +124,14 @@ def test_the_bound_covers_the_longest_ticks(fresh: int, drift: float, which: flo
 # simulated
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("first", range(0, 90, 30))
 def test_no_robot_obeys_a_revoked_operator_beyond_the_bound(first: int) -> None:
     for seed in range(first, first + 30):
         run(seed)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", revocation.MUTANTS)
 def test_a_planted_bug_is_found(name: str) -> None:
     parts = revocation.MUTANTS[name]
@@ -151,7 +152,7 @@ def test_the_minority_denies_by_itself_and_after_healing_all_say_the_same() -> N
     assert "has no role" in one.robots[0].denied
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_runs_are_not_idle() -> None:
     """A gate that denies everything would keep the bound, too."""
     runs = [run(seed) for seed in range(200, 225)]

@@ -30,7 +30,7 @@ BOUNDS = [(-5.0, -5.0), (5.0, -5.0), (5.0, 5.0), (0.0, 5.0), (0.0, 0.0), (-5.0, 
 CLEAR = 0.38  # m: radius, reach and clearance of a rover
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=500)
 @given(CORNERS)
 def test_a_polygon_crosses_itself_where_the_library_says_so(corners: list[fences.Corner]) -> None:
@@ -38,7 +38,7 @@ def test_a_polygon_crosses_itself_where_the_library_says_so(corners: list[fences
     assert (fences.crossing(corners) is None) == (shapely.LinearRing(corners).is_simple and not repeated)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=500)
 @given(CORNERS, st.sampled_from([BOUNDS, [(x, y) for x, y in FENCE.tolist()]]))
 def test_a_polygon_leaves_the_bounds_where_the_library_says_so(
@@ -49,7 +49,7 @@ def test_a_polygon_leaves_the_bounds_where_the_library_says_so(
     assert fences.within(corners, bounds) == (left < 1e-9)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @given(CORNERS, st.floats(-7, 7), st.floats(-7, 7))
 def test_distances_are_those_of_the_library(corners: list[fences.Corner], x: float, y: float) -> None:
     assume(fences.crossing(corners) is None)
@@ -60,7 +60,7 @@ def test_distances_are_those_of_the_library(corners: list[fences.Corner], x: flo
         assert fences.inside(corners, x, y) == polygon.contains(point)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @given(CORNERS, st.floats(0.01, 1.0))
 def test_usable_area_is_a_lower_bound(corners: list[fences.Corner], clearance: float) -> None:
     assume(fences.crossing(corners) is None)
@@ -155,7 +155,7 @@ def walled(corners: list[fences.Corner], place: tuple[float, float]) -> Geofence
     return found
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=100, deadline=None)
 @given(CORNERS, st.data())
 def test_robot_stays_inside_for_any_preferred_velocity(corners: list[fences.Corner], data: st.DataObject) -> None:

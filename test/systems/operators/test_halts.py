@@ -175,7 +175,7 @@ def test_the_halt_that_version_0_3_0_stored_still_holds() -> None:
     assert Robot(disk=disk).desk.halted == "halted by bob"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("rate", [10, 20])
 def test_a_halt_crosses_eight_lossy_hops_without_a_leader_within_0_2_s_each(rate: int) -> None:
     # A hop takes 1 / (1 - 0.3) ticks on average: 0.14 s at 10 Hz.
@@ -186,7 +186,7 @@ def halted(state: Any) -> list[int]:
     return [robot for robot, status in enumerate(state.status) if status and status.reason is Reason.HALTED]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_halt_for_one_robot_reaches_it_when_it_comes_into_range_and_is_lifted_once_the_log_works() -> None:
     world = halt_relay.chain(10) | {"duration_s": 40}
     world["radio"] |= {"loss": 0.1, "partitions": [{"from_s": 0.5, "until_s": 5, "groups": [["r8"]]}]}
@@ -199,7 +199,7 @@ def test_a_halt_for_one_robot_reaches_it_when_it_comes_into_range_and_is_lifted_
         assert simulation.state.status[8].orders.lines == 2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_halt_crosses_squads_whose_logs_have_no_leader() -> None:
     world = yaml.safe_load(SQUADS) | {"security": {"seal": "identity"}, "duration_s": 6, "expect": {}}
     world["faults"] = [{"robot": f"{squad}_{robot}", "crash_s": 2} for squad in "abc" for robot in (2, 3)]

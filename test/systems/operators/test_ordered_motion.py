@@ -84,6 +84,7 @@ def order(at_s: float, name: str, **keys: Any) -> dict[str, Any]:
     return {"at_s": at_s, "order": name, **keys}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("behaviour", ["go_to", "rendezvous"])
 def test_robots_on_one_route_pass_a_hairpin_and_all_report_their_arrival(behaviour: str) -> None:
     starts, points = [[x, y] for x in (-3, -2) for y in (-0.5, 0.5)], [[0.5, 0], [-3, 0]]
@@ -97,6 +98,7 @@ def test_robots_on_one_route_pass_a_hairpin_and_all_report_their_arrival(behavio
     assert flown.verdict.metrics["contacts"] == 0
 
 
+@pytest.mark.release
 def test_a_route_leads_around_a_wall_and_continues_after_a_restart() -> None:
     points, crash = [[1, 0, 2], [1, 3], [3, 3]], {"robot": "r0", "crash_s": 14, "restart_s": 14.5}
     keys = {"obstacles": [box(-0.5, -1, 0, 4, height_m=5)], "faults": [crash], "expect": {"arrived_within_m": 0.4}}
@@ -114,6 +116,7 @@ def test_a_route_leads_around_a_wall_and_continues_after_a_restart() -> None:
     }
 
 
+@pytest.mark.release
 def test_a_robot_skips_a_waypoint_from_which_its_link_to_a_robot_ahead_keeps_it() -> None:
     orders = [order(1, "halt", to=["r1"]), order(2, "route", points_m=[[-3, -2], [-3, 4]]), order(17, "resume")]
     flown = fly(world([[-3, 0], [-4, 0]], orders, 38, radio={"range_m": 3.5}))
@@ -122,6 +125,7 @@ def test_a_robot_skips_a_waypoint_from_which_its_link_to_a_robot_ahead_keeps_it(
     assert flown.texts() == {"arrived"}
 
 
+@pytest.mark.release
 def test_an_ordered_altitude_holds_without_a_goal_and_for_later_goals_except_above_a_wall() -> None:
     orders = [
         order(1, "altitude", z_m=3),
@@ -140,6 +144,7 @@ def test_an_ordered_altitude_holds_without_a_goal_and_for_later_goals_except_abo
     assert [(each.held, each.detail) for each in flown.verdict.expectations][1:] == [(False, "r0")]
 
 
+@pytest.mark.release
 def test_a_rover_drives_home_and_arm_starts_robots_after_home_and_land_but_not_after_halt() -> None:
     names = {7: "home", 18: "arm", 24: "land", 29: "arm", 34: "halt", 35: "arm"}
     orders = [order(1, "goto", goal_m=[2, 0], to=["r0"]), *[order(*each) for each in names.items()]]
@@ -154,6 +159,7 @@ def test_a_rover_drives_home_and_arm_starts_robots_after_home_and_land_but_not_a
     assert flown.texts() == {"halted by ada"}
 
 
+@pytest.mark.release
 def test_a_drone_with_an_autopilot_flies_to_a_goal_given_during_take_off_at_its_start_altitude() -> None:
     copter = {"kind": "multirotor", "like": "copter_450"}
     keys = {"vehicles": {"copter": copter}, "armed": False, "sortie": {"boot_s": 0}, "altitude_m": [1, 8]}

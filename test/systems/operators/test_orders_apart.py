@@ -74,7 +74,7 @@ class PartingSwarm:
         return [] if orders is None else [each.action for each in orders.obeyed]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_halt_without_a_quorum_survives_a_restart_and_stops_its_robot_at_the_first_frame() -> None:
     orders = at(ALONE_S, "halt", to=["a"], until_s=ALONE_S + 0.3), at(36, "resume")
     restart = {"robot": "c", "crash_s": ALONE_S + 1, "restart_s": ALONE_S + 2}
@@ -91,7 +91,7 @@ def test_a_halt_without_a_quorum_survives_a_restart_and_stops_its_robot_at_the_f
     assert (A, 0, ClaimStage.RELEASED) in swarm.until(40).status(C).claims
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_halt_stops_a_robot_at_the_first_frame_although_the_membership_has_changed() -> None:
     control = {"rate_hz": RATE, "apart_s": 26, "starts": "anywhere"}
     faults = [{"robot": "b", "shutdown_s": AWAY_S + 2}]
@@ -101,7 +101,7 @@ def test_a_halt_stops_a_robot_at_the_first_frame_although_the_membership_has_cha
     assert swarm.status(A).reason is Reason.HALTED
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("action", ["land", "home", "disarm", "fence"])
 def test_other_orders_wait_for_a_quorum_and_for_contact(action: str) -> None:
     corners = {"polygon_m": [[-8, -4], [8, -4], [8, 4], [-8, 4]]} if action == "fence" else {}
@@ -117,14 +117,14 @@ def test_other_orders_wait_for_a_quorum_and_for_contact(action: str) -> None:
         assert np.array_equal(swarm.until(38).status(A).reference, place)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_that_restarts_out_of_range_returns_without_the_log() -> None:
     swarm = PartingSwarm(parting_world("a", faults=[{"robot": "a", "crash_s": AWAY_S, "restart_s": AWAY_S + 1}]))
     assert swarm.until(AWAY_S + 7).status(A).mode == "moving"
     swarm.until_contact()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_an_overdue_robot_is_reported_until_a_commander_releases_the_claim_that_it_holds() -> None:
     def release(time: float, robot: str = "a", claim: int = 0, **keys: Any) -> dict[str, Any]:
         return at(time, "release", robot=robot, claim=claim, **keys)

@@ -63,7 +63,7 @@ def halt(monkeypatch: pytest.MonkeyPatch, heard_by: list[str]) -> Counter[str]:
     return counts
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_few_of_the_robots_that_hear_a_request_propose_it(monkeypatch: pytest.MonkeyPatch) -> None:
     with monkeypatch.context() as patch:
         counts = halt(patch, ["rover"])
@@ -75,6 +75,6 @@ def test_few_of_the_robots_that_hear_a_request_propose_it(monkeypatch: pytest.Mo
     assert counts["reads"] < 16  # only the proposers read before the commit, and a committed halt needs no read
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_only_robot_that_hears_a_halt_proposes_it_in_its_turn(monkeypatch: pytest.MonkeyPatch) -> None:
     assert halt(monkeypatch, ["rover_16"])["proposals"] == 1

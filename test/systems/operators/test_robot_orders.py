@@ -336,6 +336,7 @@ def test_a_halt_of_somebody_whom_a_new_log_does_not_know_can_be_lifted() -> None
     assert again.run(ticks=10).desk.halted == ""
 
 
+@pytest.mark.slow
 def test_neither_strangers_nor_the_revoked_keep_a_halt_from_being_heard_or_fill_the_journal() -> None:
     robot = Robot(people=(*PEOPLE, (EVE.public.raw, Person("eve", "operator", 0, 0))))
     robot.settle(Revoke(EVE.public.raw), ALICE, 1)

@@ -141,7 +141,7 @@ def test_a_request_for_another_swarm_or_with_a_false_signature_is_nothing() -> N
     assert told(roles, 3, BOB, 1, Order("goto")).allowed, "a forgery used up nobody's number"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=300)
 @given(st.binary(max_size=200))
 def test_any_bytes_are_answered_and_change_nothing(data: bytes) -> None:

@@ -241,7 +241,7 @@ def test_rulings_that_a_recovered_log_has_lost_are_kept(tmp_path: Path) -> None:
     assert list(chain.numbered().values()) == log.machine.lines
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_verify_follows_the_segments_and_finds_a_missing_or_altered_one(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -103,7 +103,7 @@ def test_every_line_that_is_altered_left_out_moved_or_added_is_found(place: int)
         assert fault([*lines[:place], bytes(altered), *lines[place + 1 :]], key, SWARM)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_run_keeps_its_journal_shows_it_verifies_it_and_leaks_no_secret(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -200,6 +200,7 @@ def test_a_journal_that_is_empty_or_lacks_what_the_log_has_is_not_whole(
         assert capsys.readouterr().out.count(wrong or "all signatures valid") == 2
 
 
+@pytest.mark.slow
 def test_verifying_writes_nothing_and_an_empty_file_is_no_journal(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -38,6 +38,7 @@ def stopped(state: Any) -> int:
     return robot
 
 
+@pytest.mark.slow
 def test_a_rover_whose_log_has_stopped_stands_and_names_the_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     mission = {"behaviour": "go_to", "goals_m": {f"r{robot}": [7, 3 * robot] for robot in range(3)}}
     described = world([[-7, 3 * robot] for robot in range(3)], [], 9, mission=mission, agreement={"report_s": 1})
@@ -51,7 +52,7 @@ def test_a_rover_whose_log_has_stopped_stands_and_names_the_disk(monkeypatch: py
     assert np.delete(moved, stopped(state)).min() > 0.5
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_drone_whose_log_has_stopped_lands(monkeypatch: pytest.MonkeyPatch) -> None:
     described = world([[5 * robot - 5, 0, 2.5] for robot in range(3)], [], 60, agreement={"report_s": 1}, sortie={})
     described |= {

@@ -37,7 +37,7 @@ def cut_off_s(sim: sc.Simulation) -> float:
     return 0.1 * float((sim.series()["parts"] != 1).sum())
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("failed", "travel_s"), [("relay_1", 5.0), ("relay_2", 1.0)])  # from the second post
 def test_the_spare_restores_the_chain_whichever_relay_fails(failed: str, travel_s: float) -> None:
     """If the spare stayed with the worker, the failure of relay_2 would leave two robots on each side: no quorum."""
@@ -47,14 +47,14 @@ def test_the_spare_restores_the_chain_whichever_relay_fails(failed: str, travel_
     assert cut_off_s(sim) <= 2.0 * travel_s + LOST_AFTER_S
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_without_a_goal_stand_in_and_the_repair_lasts() -> None:
     sim = sc.Simulation(world({"relays": []}, faults=[{"robot": "relay_1", "crash_s": 2}], duration_s=35))
     sim.run()
     assert 0.0 < cut_off_s(sim) <= 2.0 * 7.5 + LOST_AFTER_S  # relay_3 starts 7.5 m from relay_1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_relays_take_no_task_and_let_the_worker_pass() -> None:
     """relay_1 is nearest to the first stop, and would win the task. The worker passes the chain in both directions."""
     tasks = [{"name": "a", "stops": [{"at_m": [5, 2]}, {"at_m": [19, 0]}]}]
@@ -64,7 +64,7 @@ def test_relays_take_no_task_and_let_the_worker_pass() -> None:
     assert np.linalg.norm(sim.series()["path"][:, 1, :2] - (5, 2), axis=1).min() < 0.5
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_relays_take_no_slot() -> None:
     mission = {"behaviour": "formation", "goals_m": {}, "slots_m": [[0, 0]], "goal_m": [12, -2]}
     assert sc.Simulation(world(mission, expect={"formation_error_m": 0.3}, duration_s=10)).run().held

@@ -33,6 +33,8 @@ def fly(ceiling: float, seed: int) -> tuple[float, float]:
     return (np.flatnonzero(away).max() + 1) / 20.0, float(places[:, :, 2].max())
 
 
+@pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.slow)])
 def test_flyers_pass_over_each_other_where_there_is_height(seed):
     low, _ = fly(1.3, seed)

@@ -69,6 +69,7 @@ def test_tile_of_a_large_map_has_the_vertices_of_the_same_place_on_a_small_one()
     assert vertices(40) == vertices(6)
 
 
+@pytest.mark.slow
 def test_robots_pass_a_door_when_every_search_takes_several_ticks() -> None:
     walls = [shapely.box(5.9, 0.0, 6.1, 3.5), shapely.box(5.9, 4.5, 6.1, 8.0)]
     starts, goals = {"east": [4, 4], "west": [8, 4]}, {"east": [9, 4], "west": [3, 4]}

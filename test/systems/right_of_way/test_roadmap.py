@@ -48,6 +48,7 @@ def test_door_of_any_width_and_direction_is_found(spare: float, middle: float, t
     assert exact - 0.1 <= found <= 1.03 * exact + CELL
 
 
+@pytest.mark.slow
 @settings(max_examples=10, deadline=None)
 @given(st.floats(-0.3, -0.02), st.floats(-1.0, 1.0), st.floats(0.0, math.pi))
 def test_door_that_is_too_narrow_is_closed(spare: float, middle: float, turned: float) -> None:

@@ -29,19 +29,19 @@ def _held(world: str) -> dict[str, bool]:
     return {each.name: each.held for each in verdict.expectations}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_each_visits_its_places_in_order_and_stays_at_the_last() -> None:
     assert _held(WORLD) == {"contacts": True, "arrived_within_m": True, "visited_at_least": True}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_long_dwell_time_reduces_the_visits() -> None:
     waits = WORLD.replace("expect:", "  stay_s: 10\nexpect:")
     assert _held(waits)["visited_at_least"] is False
     assert _held(waits.replace("duration_s: 14", "duration_s: 30"))["visited_at_least"] is True
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_route_that_repeats_has_no_last_place() -> None:
     rounds = WORLD.replace("expect:", "  repeat: true\nexpect:").replace("arrived_within_m: 0.4, ", "")
     assert _held(rounds.replace("least: 2", "least: 4").replace("duration_s: 14", "duration_s: 30"))["visited_at_least"]

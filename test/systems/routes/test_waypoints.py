@@ -11,7 +11,7 @@ import swarm_consensus as sc
 from swarm_consensus.systems.routes import leg
 from swarm_consensus.systems.routes.status import SkippedWaypoints, read
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 
 def simulation(robots: dict[str, tuple[str, list[float]]], seconds: float, **keys: Any) -> sc.Simulation:

@@ -63,7 +63,7 @@ def test_opening_the_file_itself_is_refused_and_the_file_alone_is_older(path: Pa
     disk.close()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_reader_beside_a_busy_writer_sees_whole_states_that_only_grow(path: Path) -> None:
     """About 2,000 pages, so the write-ahead log is checkpointed during the test."""
     failed: list[Exception] = []

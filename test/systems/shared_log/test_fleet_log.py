@@ -149,12 +149,12 @@ def test_generations_differ_between_robots_and_follow_the_clock() -> None:
     assert recovery.generation_start(0, 0, max(starts) // GENERATION) > max(starts)  # a clock that was reset
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_random_days_keep_the_log_safe_and_end_with_a_working_one() -> None:
     assert sum(len(play(seed).generations) > 1 for seed in range(12)) >= 3  # runs with a forced recovery
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_whole_robots_hand_over_and_recover_through_the_mesh() -> None:
     disks: dict[int, MemoryStorage] = {}
 

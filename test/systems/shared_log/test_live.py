@@ -112,6 +112,7 @@ def what(log: SharedLog, robot: str) -> list[str]:
     return [line.rsplit("│", 2)[0] for line in lines]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("robot", "abc")
 def test_live_log_equals_the_stored_log(flown: Flown, robot: str) -> None:
     told = log_of(flown.ask(robot, "log"))
@@ -222,6 +223,7 @@ def test_without_the_key_of_a_robot_it_is_not_even_asked(world: Path, tmp_path: 
         call("a", world, "log", keys=tmp_path, wall=2_000_000_000)
 
 
+@pytest.mark.slow
 def test_questions_have_numbers_that_were_never_used(world: Path) -> None:
     numbers = set()
     for _ in range(20):

@@ -164,7 +164,7 @@ def test_failed_robots_do_not_count_towards_recovery_time() -> None:
     assert told.held()["resumes_within_s"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_leader_that_counts_itself_alone_is_caught_by_the_world(monkeypatch: pytest.MonkeyPatch) -> None:
     def alone(values: list[int]) -> int:
         return max(values)
@@ -195,13 +195,13 @@ def found(seed: int = 0) -> dict[str, bool]:
     return {each.name: each.held for each in judged_run(parse(DEAF, "deaf.yaml"), seed).expectations}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(2))
 def test_half_of_what_goes_to_and_from_the_executor_may_be_lost(seed: int) -> None:
     assert found(seed) == {"one_log": True, "jobs_within_s": True, "job_effects alarm": True}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_ending_a_job_without_confirmation_is_detected(monkeypatch: pytest.MonkeyPatch) -> None:
     do = Jobs._do
 
@@ -216,13 +216,13 @@ def test_ending_a_job_without_confirmation_is_detected(monkeypatch: pytest.Monke
     assert not found()["jobs_within_s"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_an_executor_that_believes_what_it_is_told_is_caught_by_the_world(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(office.Executor, "admits", lambda self, attempt, job: "go")
     assert not found()["jobs_within_s"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robots_that_are_never_quiet_are_caught_by_the_world(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(jobs_configuration, "condition_of", lambda when, rate: Condition(when.quantity, when.above, 1))
     assert not found()["job_effects alarm"]

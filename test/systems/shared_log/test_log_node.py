@@ -162,7 +162,7 @@ class Large:
         self.state = state
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_follower_catches_up_from_a_large_snapshot_under_load() -> None:
     """Over a hundred pieces, during which the log takes in more than four further snapshots."""
     swarm = Swarm()
@@ -378,7 +378,7 @@ def test_committed_command_is_not_appended_again_before_its_sender_knows() -> No
         assert swarm.settled(leader) == before + copies
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", [4, 5])
 def test_an_order_that_all_hear_and_bring_is_soon_known_to_all_with_half_of_all_frames_lost(seed: int) -> None:
     swarm, ada, rng = Swarm(12), PrivateKey(b"a" * 32), np.random.default_rng(seed)
@@ -443,12 +443,12 @@ def after_an_outage(loss: float) -> int:
     return swarm.standing(0).commit - before
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_what_was_missed_is_caught_up_with_while_others_go_on() -> None:
     assert after_an_outage(0.3) >= 0.8 * 7 * 20
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_leader_that_retransmits_under_congestion_falls_behind(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -591,7 +591,7 @@ def test_without_a_log_the_frames_of_others_that_have_one_are_passed_over(
     assert bare.tick(at(61)).status.report_of(LogStatus) is None  # type: ignore[union-attr, arg-type]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("gives_way", [True, False])
 def test_in_a_full_frame_sightings_give_way_or_the_log_would_stand_still(
     orders: Callable[..., object], at: Callable[..., object], monkeypatch: pytest.MonkeyPatch, gives_way: bool
@@ -692,6 +692,7 @@ def test_the_digest_tells_other_places_from_the_same_commands() -> None:
     assert one.digest != other.digest
 
 
+@pytest.mark.slow
 def test_log_bootstraps_and_a_voter_with_a_new_disk_reports_why_it_waits() -> None:
     rng = np.random.default_rng(0)
     swarm = Swarm(count=5, voters=3, reach=2)

@@ -64,6 +64,7 @@ class LoggedFleet(ChangingFleet):
         return [{self.logs[name].roster.name(each) for each in role} for role in (config.voters, config.learners)]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("starts", ["file", "anywhere"])
 def test_robots_keep_their_log_when_one_is_inserted_and_one_removed(tmp_path, starts, capsys):
     first = LoggedFleet(tmp_path, THREE, starts).day()
@@ -84,6 +85,7 @@ def test_robots_keep_their_log_when_one_is_inserted_and_one_removed(tmp_path, st
         assert part in text
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("starts", ["file", "anywhere"])
 def test_a_roster_without_most_voters_commits_nothing_and_names_them(tmp_path, starts):
     first = LoggedFleet(tmp_path, THREE, starts).day(5)
@@ -94,6 +96,7 @@ def test_a_roster_without_most_voters_commits_nothing_and_names_them(tmp_path, s
     assert {second.told(name).commit for name in second.names} == {0}
 
 
+@pytest.mark.release
 def test_a_spare_robot_sets_its_old_log_aside_and_says_where(tmp_path, capsys):
     LoggedFleet(tmp_path / "old", THREE).day(6)
     identity = LoggedFleet(tmp_path / "new", THREE).day(6).told("dan").identity
@@ -108,6 +111,7 @@ def test_a_spare_robot_sets_its_old_log_aside_and_says_where(tmp_path, capsys):
     assert fleet.members("dan") == [set(THREE), set()]
 
 
+@pytest.mark.release
 def test_an_added_robot_catches_up_and_a_retired_one_leaves_the_log(tmp_path):
     fleet = LoggedFleet(tmp_path, ("r0", "r1", "r2", "r3"), "anywhere", added=1).switch_on(0, 1, 2).run(6)
     assert fleet.members("r0") == [{"r0", "r1", "r2"}, set()]
@@ -119,6 +123,7 @@ def test_an_added_robot_catches_up_and_a_retired_one_leaves_the_log(tmp_path):
     assert fleet.run(8).members("r3") == [{"r0", "r2", "r3"}, set()]
 
 
+@pytest.mark.release
 def test_robots_logs_of_0_2_0_continue_and_then_follow_the_roster(tmp_path):
     (tmp_path / FOLDER).mkdir()
     for name in THREE:

@@ -88,7 +88,7 @@ def test_what_a_majority_of_the_voters_holds_is_committed_and_the_rest_is_not() 
         entries_table(log, "aa")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_of_a_run_in_memory_the_folder_keeps_each_disk(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "four.yaml").write_text(WORLD)
     out = str(tmp_path / "run")

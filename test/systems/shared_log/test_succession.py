@@ -145,6 +145,7 @@ def test_a_leader_that_is_cut_off_changes_nothing() -> None:
     assert voters(found, leader) == (0, 1, 2)
 
 
+@pytest.mark.slow
 def test_removed_voter_returns_as_a_learner() -> None:
     found = swarm()
     leader = die(found)

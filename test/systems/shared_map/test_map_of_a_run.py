@@ -72,7 +72,7 @@ def test_expectations_about_the_map_need_a_scanner() -> None:
         sc.Simulation(WORLD | {"vehicles": {"seeing": {"kind": "rover"}}}, physics="kinematic")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_map_is_right_and_within_the_budget(run: Run) -> None:
     metrics = run.verdict.metrics["shared_map"]
     assert held(run) == {"map_known_share": True, "map_wrong_share": True}

@@ -74,6 +74,7 @@ def start() -> Callable[[], SquadCluster]:
     return lambda: SquadCluster(squad_config(squads=3, size=4, barrier=60), 0)
 
 
+@pytest.mark.slow
 @settings(max_examples=20, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(said=st.lists(st.tuples(ROBOT, ROBOT, WORD), min_size=10, max_size=40))
 def test_no_message_ends_a_tick(start: Callable[[], SquadCluster], said: list[tuple[int, int, bytes]]) -> None:
@@ -86,6 +87,7 @@ def test_no_message_ends_a_tick(start: Callable[[], SquadCluster], said: list[tu
         made.step()
 
 
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(entries=st.lists(ENTRY, min_size=1, max_size=12))
 def test_no_entry_ends_a_tick(start: Callable[[], SquadCluster], entries: list[tuple[str, bytes]]) -> None:

@@ -39,7 +39,7 @@ def lose_majority(made: SquadCluster, squad: int) -> None:
 # absent squads
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_squad_that_is_cut_off_goes_on_alone_is_absent_and_comes_back() -> None:
     made = cluster()
     before = made.robots[0].state.number
@@ -69,7 +69,7 @@ def away_for_a_term(made: SquadCluster) -> None:
     made.step((TERM + 3) * BARRIER)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_dock_of_a_squad_that_stays_away_goes_to_another_one_after_its_term() -> None:
     made = cluster()
     away_for_a_term(made)
@@ -88,7 +88,7 @@ def without_its_log(made: SquadCluster) -> None:
     made.step((TERM + 7) * BARRIER)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_robot_without_a_squad_joins_another_and_votes_in_only_one() -> None:
     made = cluster()
     without_its_log(made)
@@ -106,7 +106,7 @@ def test_robot_without_a_squad_joins_another_and_votes_in_only_one() -> None:
     assert not made.found.broken
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_separated_robot_joins_its_neighbours_squad() -> None:
     made = cluster(size=6)
     made.eager = 0.0
@@ -121,7 +121,7 @@ def test_separated_robot_joins_its_neighbours_squad() -> None:
     assert not made.found.broken
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_delegate_that_lost_its_disk_votes_once_the_others_have_taken_it_in() -> None:
     made = cluster()
     made.crash(0)
@@ -144,7 +144,7 @@ def only_one_left(made: SquadCluster) -> None:
     made.step(4 * BARRIER)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_barrier_at_which_too_few_squads_are_is_not_closed() -> None:
     made = cluster()
     only_one_left(made)
@@ -161,7 +161,7 @@ def last_of(made: SquadCluster) -> list[int]:
     return [robot.log.ledger.changes for robot in made.robots]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_global_changes_apply_after_the_next_barrier_in_one_order() -> None:
     made = cluster()
     made.step(BARRIER - made.tick % BARRIER + 25)
@@ -177,7 +177,7 @@ def test_global_changes_apply_after_the_next_barrier_in_one_order() -> None:
     assert not made.found.broken
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_squad_that_is_away_gets_no_change_until_it_is_back() -> None:
     made = cluster()
     cut_off(made, 0)
@@ -194,7 +194,7 @@ def test_a_squad_that_is_away_gets_no_change_until_it_is_back() -> None:
     assert not made.found.broken
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_urgent_change_goes_ahead_of_those_that_wait() -> None:
     made = cluster()
     made.step(BARRIER - made.tick % BARRIER + 25)
@@ -205,7 +205,7 @@ def test_urgent_change_goes_ahead_of_those_that_wait() -> None:
     assert [made.found.changes_of_all[number] for number in (1, 2, 3)] == [b"go", HURRIED, b"stay"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_squad_that_missed_more_than_is_kept_comes_to_an_end(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(barriers, "KEPT", 3)
     made = cluster()
@@ -234,7 +234,7 @@ def with_gate() -> SquadCluster:
     return made
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_program_has_a_lock_of_another_squad_until_it_gives_it_back() -> None:
     made = with_gate()
     one, other = made.robots[6].permits, made.robots[2].permits  # of the second squad, and of its owner
@@ -259,7 +259,7 @@ def test_a_program_has_a_lock_of_another_squad_until_it_gives_it_back() -> None:
     assert not made.found.broken
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_program_that_gave_back_another_squads_lock_may_get_into_line_again_at_once() -> None:
     made = with_gate()
     guest, owner = made.robots[6].permits, made.robots[2].permits
@@ -315,7 +315,7 @@ SCENES = {  # for each mutant: the scenario that exposes it, and the expected vi
 }
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("bug", PLANTED)
 def test_each_mutant_is_detected(bug: str) -> None:
     happens, said = SCENES[bug]
@@ -325,7 +325,7 @@ def test_each_mutant_is_detected(bug: str) -> None:
     assert any(said in what for what in made.found.broken), made.found.broken
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(3))
 def test_safety_and_progress_under_packet_loss_partitions_and_crashes(seed: int) -> None:
     found = play(seed).found
@@ -337,7 +337,7 @@ def test_safety_and_progress_under_packet_loss_partitions_and_crashes(seed: int)
 # failed delegates
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     "waves",
     [[(0, 5)], [(0, 1)], [(0,), (5,), (10,)], [(0, 5), (10, 11)]],

@@ -22,7 +22,7 @@ NAMES = [f"r{robot}" for robot in range(15)]
 STORED = Path(__file__).parents[2] / "data" / "squads_format_1.zip"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_squads_continue_from_the_files_of_the_released_version() -> None:
     made = SquadCluster(CONFIG, 0)
     with zipfile.ZipFile(STORED) as archive:

@@ -43,7 +43,7 @@ duration_s: 32
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_job_and_the_robots_of_a_squad_without_a_log_go_to_others(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -68,7 +68,7 @@ def test_the_job_and_the_robots_of_a_squad_without_a_log_go_to_others(
     assert "no robot 'nobody' in this run" in capsys.readouterr().err
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_keeps_its_squads_dock_until_it_has_another_squads() -> None:
     world = yaml.safe_load(TEXT) | {
         "agreement": {"permits": {"tours": {"a_1": ["west", "middle", "east"], "b_1": ["middle", "east"]}}},
@@ -117,7 +117,7 @@ class Halted:
                 self.since.setdefault(robot, record.time)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_orders_and_a_bundle_count_in_all_squads_from_a_barrier_on_and_a_halt_at_once() -> None:
     world = yaml.safe_load(TEXT) | yaml.safe_load(ORDERS)
     world["radio"] |= {"partitions": [{"from_s": 9, "until_s": 20, "groups": [["c"]]}]}

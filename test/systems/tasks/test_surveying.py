@@ -72,6 +72,7 @@ def test_drone_holds_the_altitude_faces_along_the_lanes_and_triggers_by_distance
     assert [math.cos(each.heading) for each in triggers] == pytest.approx([1] * 6 + [-1] * 6, abs=0.03)
 
 
+@pytest.mark.release
 def test_robot_that_may_not_go_on_finishes_its_lane_and_waits(monkeypatch):
     update = LaneFollower.update
     monkeypatch.setattr(
@@ -85,11 +86,13 @@ def test_robot_that_may_not_go_on_finishes_its_lane_and_waits(monkeypatch):
     assert 22 - 5 / 8 < x < 22 + 3**2 / (2 * 2.9)
 
 
+@pytest.mark.release
 def test_rovers_too_wide_to_pass_on_their_lanes_make_way_and_resume_where_they_left():
     metrics = finished(simulation("wide", [[0, -2], [6, -2]], {"polygon_m": box(0, 0, 12, 4), "swath_m": 1.4}))
     assert metrics["covered_share"] > 0.985  # a gap of 1 m in the 36 m of lanes would be 2.8 %
 
 
+@pytest.mark.release
 def test_failed_robot_on_a_lane_is_passed_without_waiting(followers):
     area, faults = {"polygon_m": box(0, 0, 30, 4), "swath_m": 5, "trigger_m": 1}, [{"robot": "bot_1", "crash_s": 1}]
     sim = simulation("jackal", [[0, -2], [15, 2], [0, 9]], area, robots=["bot_0"], faults=faults)
@@ -100,6 +103,7 @@ def test_failed_robot_on_a_lane_is_passed_without_waiting(followers):
     assert set(range(13, 18)) <= missed <= set(range(11, 20))
 
 
+@pytest.mark.release
 def test_unknown_obstacle_on_a_lane_is_passed():
     obstacles = [{"polygon_m": box(4, 1.1, 5, 1.9), "known": False}]
     metrics = finished(
@@ -108,6 +112,7 @@ def test_unknown_obstacle_on_a_lane_is_passed():
     assert metrics["covered_share"] > 0.93
 
 
+@pytest.mark.release
 def test_wall_across_the_site_is_reported_and_the_lane_beyond_it_stays_open(followers):
     obstacles, area = [{"polygon_m": box(4, -2, 5, 5), "known": False}], {"polygon_m": box(0, 0, 30, 3), "swath_m": 3.2}
     sim = simulation("scout", [[0, 0]], area, obstacles=obstacles, bounds_m=[[-2, -2], [32, 5]])
@@ -117,6 +122,7 @@ def test_wall_across_the_site_is_reported_and_the_lane_beyond_it_stays_open(foll
     assert followers[-1][0].progress < 60_000 * 4 / 30
 
 
+@pytest.mark.release
 def test_all_robots_agree_on_the_finder_and_the_place():
     area = {"polygon_m": box(0, 0, 40, 16), "swath_m": 6, "target_m": [20, 14]}
     sim = simulation("copter", [[0, -4, 3], [20, -4, 3], [40, -4, 3]], area, "search")

@@ -155,7 +155,7 @@ ROBOTS, TOKENS, TICKS = st.sampled_from("abc"), st.integers(0, 4), st.integers(1
 UPDATES = st.builds(Update, ROBOTS, TICKS, st.just((0, 0)), TOKENS, PROGRESS, PHASES, st.integers(0, 200), BIDS)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=150, deadline=None)
 @given(st.lists(UPDATES | st.builds(Expire, TOKENS, TICKS), min_size=10, max_size=30))
 def test_work_vanishes_only_by_its_holders_progress_and_a_load_never_changes_hands(commands):

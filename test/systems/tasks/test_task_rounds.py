@@ -28,6 +28,7 @@ def own_report(sim, robot):
     return TaskStatus("idle") if status is None else status.report_of(TaskStatus)
 
 
+@pytest.mark.release
 def test_log_knows_of_the_load_before_the_rover_leaves_and_keeps_the_task_beyond_the_lease():
     sim = unrecorded(outpost([ORDER], expect={"contacts": 0, "connected": True, "tasks_done": 1}))
     board = boards(sim)[0]
@@ -40,6 +41,7 @@ def test_log_knows_of_the_load_before_the_rover_leaves_and_keeps_the_task_beyond
     assert sim.verdict().metrics["out_of_contact_max_s"] > 12  # the lease: 6 election timeouts
 
 
+@pytest.mark.release
 def test_rover_that_restarts_apart_with_a_load_does_not_give_the_task_back():
     stops = [{"at_m": [6.5, 1], "action": "inspect"}, *ORDER["stops"]]
     faults = [{"robot": "bot_1", "crash_s": 24, "restart_s": 26}]
@@ -52,6 +54,7 @@ def test_rover_that_restarts_apart_with_a_load_does_not_give_the_task_back():
     assert (loaded, board.outcomes[0].ending, failed(sim)) == ({True}, "done", [])
 
 
+@pytest.mark.release
 def test_survey_takes_several_rounds_if_it_does_not_fit_into_one():
     survey = {"polygon_m": [[6, -3], [9, -3], [9, 3], [6, 3]], "swath_m": 1.1, "angle_rad": 1.571}
     expect = {"contacts": 0, "connected": True, "tasks_done": 1, "covered_share": 0.95}  # of three lanes
@@ -61,6 +64,7 @@ def test_survey_takes_several_rounds_if_it_does_not_fit_into_one():
     assert sim.verdict().metrics["excursions"] >= 2
 
 
+@pytest.mark.release
 def test_lanes_of_an_overdue_rover_are_done_again_only_outside_its_territory():
     survey = {"polygon_m": [[3, -4], [8, -4], [8, 4], [3, 4]], "swath_m": 2.1, "angle_rad": 0}
     faults = [{"robot": "bot_1", "crash_s": 20}]
@@ -73,6 +77,7 @@ def test_lanes_of_an_overdue_rover_are_done_again_only_outside_its_territory():
     assert "in the territory of bot_1" in outcome.why
 
 
+@pytest.mark.release
 def test_stop_whose_stay_fits_into_no_round_fails_with_the_time_that_it_needs():
     sim = unrecorded(outpost([{"name": "watch", "stops": [{"at_m": [5.9, 0], "stay_s": 100}]}]))
     with patch.object(board_module, "ATTEMPTS", 1):

@@ -23,6 +23,7 @@ def run_until(sim, ended):
     return boards(sim)[0].outcomes
 
 
+@pytest.mark.release
 def test_nearest_eligible_robot_takes_a_task_and_priority_goes_before_distance():
     tasks = [visit("near", [1, 2], robots=["bot_1"]), visit("urgent", [1, 5], robots=["bot_1"], priority=1)]
     sim = Simulation(world([*tasks, visit("east", [8, 3.5], at_s=6)], robots=5, duration_s=40))
@@ -31,6 +32,7 @@ def test_nearest_eligible_robot_takes_a_task_and_priority_goes_before_distance()
     assert [each.name for each in outcomes if each.robot == "bot_1"] == ["urgent", "near"]
 
 
+@pytest.mark.release
 def test_robots_queue_for_a_stop_for_longer_than_their_patience_and_then_park():
     tasks = [{"name": name, "stops": [{"at_m": [4.5, 5], "stay_s": stay}]} for name, stay in (("a", 50), ("b", 1))]
     tasks[1]["at_s"] = 15
@@ -44,6 +46,7 @@ def test_robots_queue_for_a_stop_for_longer_than_their_patience_and_then_park():
     assert np.linalg.norm(sim.state.positions - starts, axis=1).max() < 0.3
 
 
+@pytest.mark.release
 def test_load_of_a_failed_robot_is_stranded_at_its_place_and_other_tasks_go_on():
     tasks = [delivery("order", [1, 2], [8, 5]), visit("other", [8, 3.5], at_s=20)]
     sim = Simulation(world(tasks, faults=[{"robot": "bot_1", "crash_s": 14}], duration_s=45))
@@ -54,6 +57,7 @@ def test_load_of_a_failed_robot_is_stranded_at_its_place_and_other_tasks_go_on()
     assert any("order is stranded on bot_1" in note for note in verdict.notes)
 
 
+@pytest.mark.release
 def test_task_under_a_wreck_fails_visibly_and_blocks_no_other():
     tasks = [visit("blocked", [1, 0.7], at_s=15, priority=1), visit("other", [8, 5], at_s=15)]
     sim = Simulation(world(tasks, faults=[{"robot": "bot_1", "crash_s": 2}], duration_s=260))
@@ -63,11 +67,13 @@ def test_task_under_a_wreck_fails_visibly_and_blocks_no_other():
     assert "blocked has failed" in sim.step().status[1].report_of(TaskStatus).warnings()[0]
 
 
+@pytest.mark.release
 def test_idle_robot_lets_out_one_that_is_wedged_between_it_and_a_wreck():
     sim = Simulation(world([visit("order", [8, 5])], faults=[{"robot": "bot_3", "crash_s": 7}], duration_s=50))
     assert [each.robot for each in run_until(sim, 1)] == ["bot_2"]
 
 
+@pytest.mark.release
 def test_robot_whose_scanner_fails_gives_its_task_back():
     content = world([visit("far", [8, 5])], duration_s=70)
     content["vehicles"]["seeing"] = content["vehicles"]["cart"] | {"scanner": {"like": "rplidar_a1"}}
@@ -91,6 +97,7 @@ def test_verdict_rejects_a_task_that_only_the_log_has_as_done():
     assert verdict.metrics["tasks_done"] == 0
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("seed", [0, 5, 16])  # 5: the whole fleet loses power
 def test_random_faults_lose_and_duplicate_no_task(seed):
     assert random_run(seed).problems == []
@@ -110,6 +117,7 @@ def failed_holder():
     return world(tasks, faults=[{"robot": "bot_3", "crash_s": 7.6}], duration_s=70)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("content", "mutant", "problem"),
     [

@@ -120,7 +120,7 @@ def calibrate(start: Callable[..., subprocess.Popen[str]], *more: str) -> subpro
     return start("-m", "swarm_consensus.cli", "calibrate", *DRONE, "--sim-time", "--yes", *more)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.dds
 @NEEDS_ROS
 def test_a_driver_is_calibrated_over_its_topics(start: Callable[..., subprocess.Popen[str]], tmp_path: Path) -> None:
@@ -153,7 +153,7 @@ def test_an_interrupt_stops_the_vehicle_first(start: Callable[..., subprocess.Po
     assert said.splitlines()[-3:] == ["drone_1 interrupted: stopping", "drone_1 stops", "swarm: interrupted"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.dds
 @NEEDS_ROS
 def test_a_vehicle_that_ignores_commands_is_reported(start: Callable[..., subprocess.Popen[str]]) -> None:
@@ -165,7 +165,7 @@ def test_a_vehicle_that_ignores_commands_is_reported(start: Callable[..., subpro
     assert "swarm: drone_1 was not calibrated: the vehicle ignores commands: commanded 1.0 m/s" in said
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.dds
 @NEEDS_ROS
 def test_a_wrong_command_type_is_reported(start: Callable[..., subprocess.Popen[str]]) -> None:
@@ -176,7 +176,7 @@ def test_a_wrong_command_type_is_reported(start: Callable[..., subprocess.Popen[
     assert "swarm: no subscriber for Twist on /drone_1/cmd_vel: pass --stamped" in said
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.dds
 @NEEDS_ROS
 def test_a_vehicle_that_something_else_commands_is_left_alone(start: Callable[..., subprocess.Popen[str]]) -> None:

@@ -49,6 +49,7 @@ def test_a_line_through_two_stops_underestimates_slow_stops() -> None:
     assert lag * speed + slope * speed * speed < distance
 
 
+@pytest.mark.slow
 @given(
     lag=st.floats(0.05, 0.8),
     braking=st.floats(1.0, 8.0),
@@ -109,6 +110,7 @@ def test_too_few_samples_and_a_wrong_direction_are_reported() -> None:
         measure_stop(times, -along, 0.0, 1.5)
 
 
+@pytest.mark.slow
 @given(st.floats(0.0, 5.0), st.floats(0.1, SHARPEST), st.floats(0.0, 5.0), st.floats(0.05, 10.0))
 def test_rounding_is_never_optimistic(lag: float, braking: float, silence: float, tracking: float) -> None:
     data = Data(1.0, lag, braking, silence, tracking)

@@ -41,7 +41,7 @@ def bodies(draw: st.DrawFn) -> tuple[Traits, float, float]:
     return traits, draw(st.floats(0.3, 8.0 if kind == "multirotor" else 2.0)), draw(st.floats(0.05, 0.8))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=12, deadline=None, derandomize=True)
 @given(bodies(), st.integers(0, 9))
 @example((COPTER, 3.0, 0.35), 0)
@@ -66,7 +66,7 @@ def test_data_are_never_more_optimistic_than_the_body(drawn: tuple[Traits, float
     assert traits.kind == "rover" or data.silence >= LATENCY + SHORTEST - 1e-9  # what the MAVLink driver accepts
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(3))
 def test_a_stop_in_gusts_ends_within_stopping_distance_and_tracking_bound(seed: int) -> None:
     traits = replace(COPTER, gust=0.3, noise=0.01)
@@ -82,7 +82,7 @@ def test_a_stop_in_gusts_ends_within_stopping_distance_and_tracking_bound(seed: 
         assert math.dist(body.position, before) <= ended.data.stopping(speed) + ended.data.tracking
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_vehicle_stays_in_the_test_area_and_returns_to_its_start() -> None:
     body, places = Body(COPTER, heading=0.0), []
     calibrate(body, Flight("multirotor", 3.0, 30.0, 0.35), lambda _: places.append(body.position))
@@ -136,6 +136,7 @@ def sound(_: Body, place: Array, velocity: Array) -> tuple[Array, Array]:
     return place, velocity
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("traits", "spoil", "room", "words"),
     [
@@ -190,7 +191,7 @@ def test_abort_stops_the_vehicle_and_keeps_the_reason() -> None:
     assert body.time < 20.0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("traits", "speed", "radius"),
     [
