@@ -87,6 +87,16 @@ def test_absent_voter_only_delays_the_bootstrap(tmp_path: Path) -> None:
     assert values(robots) == [1, 1, 1]
 
 
+def test_a_late_first_election_includes_every_present_voter(tmp_path: Path) -> None:
+    """Otherwise the third robot begins as a learner, and the log stops if the leader fails before its promotion."""
+    robots = Robots(tmp_path, alone_after=1)
+    for _ in range(200):
+        robots.tick()
+        if any(replica.node.lead for replica in robots.replicas.values()):
+            break
+    assert set(robots.replicas[robots.leader()].node.state.founders) == {0, 1, 2}
+
+
 def test_lost_disk_and_late_voter_do_not_bootstrap_a_second_log(tmp_path: Path) -> None:
     robots = Robots(tmp_path, alone_after=150)
     robots.cut = {2}

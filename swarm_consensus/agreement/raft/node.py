@@ -306,7 +306,7 @@ class Node:
         state, voters = self.state, self.state.members.current.voters
         if ballot.is_won(voters):
             patient = not ballot.pre and state.now - self._campaign_tick < state.settings.election_ticks // 2
-            if state.log.last == 0 and not (ballot.founds(voters, patient) or self._founds_alone(ballot)):
+            if state.log.last == 0 and not self._may_found(ballot, patient):
                 return
             if ballot.pre:
                 self._stand(pre=False, forced=False)
@@ -319,10 +319,14 @@ class Node:
             else:
                 self._ballot = None
 
-    def _founds_alone(self, ballot: ElectionBallot) -> bool:
-        """Return whether to bootstrap a log without the voters that never started; see `membership`."""
-        waited = 0 < self._alone_after <= self.state.now
-        return waited and has_majority(self.state.members.current.voters, ballot.stayed)
+    def _may_found(self, ballot: ElectionBallot, patient: bool) -> bool:
+        """Return whether to bootstrap a log, if necessary without the voters that never started; see `membership`.
+
+        While the candidate is `patient`, the votes of present robots may still be on their way.
+        """
+        voters = self.state.members.current.voters
+        waited = not patient and 0 < self._alone_after <= self.state.now
+        return ballot.founds(voters, patient) or (waited and has_majority(voters, ballot.stayed))
 
     def _become_leader(self) -> None:
         """Become the leader, using the duration of the election as the round-trip estimate."""

@@ -132,7 +132,7 @@ def test_a_robot_whose_radio_is_cut_is_lost_to_the_console_and_obeys_once_it_is_
 
 @pytest.mark.release
 def test_the_others_go_on_without_a_robot_that_is_off_and_it_obeys_when_it_is_back() -> None:
-    session = session_of(control=CONTROL | {"absent_after_s": 60})  # all three robots found the log
+    session = session_of()
 
     def advance_until(condition: Callable[[], object]) -> None:
         while not condition():
