@@ -19,6 +19,7 @@ a dock holder ignores its clock: test/agreement/test_lease.py::test_lease_runs_f
 a dock holder resumes after a crash: test/agreement/test_docks.py::test_a_permit_that_was_released_before_a_crash_is_not_used_from_an_old_copy_of_the_log
 a dock is given away before its title ends: test/systems/squads/test_parts.py::test_absent_squad_keeps_ownership_for_one_term
 a drone arms at its boot: test/robot/test_arm_orders.py::test_a_drone_without_a_position_stays_disarmed
+a drone in failsafe hovers for ever: test/worlds/test_landings.py::test_a_drone_that_its_link_keeps_stopped_lands[False]
 a drone leaves its column unheard: test/safety/test_shield_rules.py::test_a_drone_leaves_its_column_only_after_a_quorum_has_heard_a_later_state
 a drone that is cut off does not descend: test/safety/test_shield_rules.py::test_a_drone_that_must_land_without_a_radio_descends_and_stays_in_the_region_that_the_others_assume
 a drone without a radio travels any distance: test/safety/test_shield_rules.py::test_a_drone_that_must_land_without_a_radio_descends_and_stays_in_the_region_that_the_others_assume
@@ -62,6 +63,7 @@ a robot moves before it is admitted: test/safety/test_shield.py::test_a_stop_ove
 a robot moves on a link without an echo: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[1-6]
 a robot moves without a lease: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
 a robot starts without a confirmed view: test/robot/test_roll_call.py::test_robots_that_leave_their_start_all_know_each_other
+a robot stays below a descending drone: test/worlds/test_landings.py::test_the_column_below_a_failsafe_landing_is_cleared[-failures0]
 a robot that is behind keeps asking for reads: test/systems/shared_log/test_reads_while_behind.py::test_reads_that_cannot_be_served_are_asked_for_rarely[500-6]
 a rover that starts alone reverses: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
@@ -142,11 +144,14 @@ random 1.08: test/safety/test_sight_cells.py::test_a_cell_within_the_other_robot
 random 1.09: test/safety/test_wall_pieces.py::test_distance_in_2d_matches_shapely
 random 1.11: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
 random 1.12: test/safety/test_shield_rules.py::test_a_drone_stays_in_its_altitude_band[-1.0-1.0]
+random 1.13: test/systems/operators/test_arming.py::test_a_robot_that_was_never_armed_stands[rover]
 random 1.14: test/robot/test_robot_parts.py::test_a_robot_stays_out_of_the_fleet_only_if_it_is_both_retired_and_gone[True-False]
+random 1.15: test/test_examples.py::test_one_robot_reports_the_spill_and_all_learn_of_it_through_the_log
 random 1.19: test/robot/test_stall_monitor.py::test_robot_at_an_unmapped_obstacle_stops_pushing_and_goes_on_once_it_is_gone[wheels stall-rover]
 random 1.20: test/robot/test_arm_orders.py::test_a_robot_does_not_cruise_before_its_life_cycle_says_so
 random 1.21: test/robot/test_pass_through.py::test_step_to_the_speed_limit_is_corrected_once_and_never_upwards
 random 1.22: test/robot/test_robot_parts.py::test_the_name_of_a_robot_is_drawn_above_its_body
+random 1.24: test/robot/test_response_monitor.py::test_robot_stops_for_a_growing_delay_and_resumes_when_it_has_gone[px4_quad]
 random 1.25: test/agreement/test_raft_rules.py::test_no_campaign_before_the_election_timeout
 random 1.26: test/agreement/test_lease.py::test_a_client_uses_only_renewals_since_its_first_tick
 random 1.28: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[silent+silent]
@@ -160,10 +165,12 @@ random 1.35: test/agreement/test_byzantine.py::test_message_counts_are_those_of_
 random 1.36: test/agreement/test_pipeline.py::test_full_queue_and_oversized_command_are_rejected
 random 1.38: test/systems/tasks/test_surveying.py::test_drone_holds_the_altitude_faces_along_the_lanes_and_triggers_by_distance
 random 1.39: test/systems/tasks/test_task_validation.py::test_bad_task_is_refused_in_the_file_and_at_submission[content0-.stops[0].at_m is [4.5, 3], inside obstacles[0]]
+random 1.40: test/systems/tasks/test_task_actions.py::test_the_timeline_of_a_run_covers_each_robot_from_start_to_end
 random 1.41: test/systems/tasks/test_lanes.py::test_an_area_narrower_than_the_swath_has_one_lane_along_its_middle
 random 1.42: test/systems/tasks/test_task_runs.py::test_verdict_rejects_a_task_that_only_the_log_has_as_done
 random 1.44: test/systems/operators/test_signed_tasks.py::test_endings_finds_and_stranded_loads_are_journalled_alike_from_a_snapshot_too
 random 1.45: test/systems/tasks/test_lanes.py::test_a_rectangle_is_swept_back_and_forth
+random 1.46: test/systems/tasks/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
 random 1.48: test/systems/tasks/test_task_board.py::test_first_find_ends_a_search_but_no_survey
 ready votes do not spread: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 robots that meet head on do not step aside: test/motion/deadlock/test_right_hand_rule.py::test_blocked_robot_turns_right_and_returns_when_free[0]

@@ -5,6 +5,7 @@ from unittest.mock import patch
 import pytest
 from experiments.task_runs import boards, delivery, unrecorded, world
 
+from swarm_consensus import Simulation
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.systems.routes.leg import Leg
 from swarm_consensus.systems.tasks.board import Part, TaskBoard
@@ -52,3 +53,13 @@ def test_a_robot_that_is_blocked_with_a_load_keeps_its_task():
     with patch.object(Leg, "update", lambda leg, *_: setattr(leg, "blocked", "a pallet")):
         step_until(sim, lambda: entry.state != "active")
     assert (entry.state, entry.parts, part.is_loaded) == ("stranded", [part], True)
+
+
+@pytest.mark.slow
+def test_the_timeline_of_a_run_covers_each_robot_from_start_to_end():
+    sim = Simulation(world([delivery("order", [1, 1.2], [3, 1.2])], duration_s=2))
+    sim.run()
+    spans = sim.series()["task_spans"]  # robot, task, activity, from and until
+    for robot in range(3):
+        own = spans[spans[:, 0] == robot]
+        assert (own[:, 4] - own[:, 3]).sum() == pytest.approx(2.0, abs=0.25)  # one tick is 0.2 s
