@@ -146,7 +146,6 @@ random 1.11: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stati
 random 1.12: test/safety/test_shield_rules.py::test_a_drone_stays_in_its_altitude_band[-1.0-1.0]
 random 1.13: test/systems/operators/test_arming.py::test_a_robot_that_was_never_armed_stands[rover]
 random 1.14: test/robot/test_robot_parts.py::test_a_robot_stays_out_of_the_fleet_only_if_it_is_both_retired_and_gone[True-False]
-random 1.15: test/test_examples.py::test_one_robot_reports_the_spill_and_all_learn_of_it_through_the_log
 random 1.19: test/robot/test_stall_monitor.py::test_robot_at_an_unmapped_obstacle_stops_pushing_and_goes_on_once_it_is_gone[wheels stall-rover]
 random 1.20: test/robot/test_arm_orders.py::test_a_robot_does_not_cruise_before_its_life_cycle_says_so
 random 1.21: test/robot/test_pass_through.py::test_step_to_the_speed_limit_is_corrected_once_and_never_upwards

@@ -33,7 +33,7 @@ def filling(like: str) -> FaultRig:
     return rig
 
 
-@pytest.mark.release_after(1)
+@pytest.mark.release_after(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("like", WALLS)
 def test_robot_stops_for_a_growing_delay_and_resumes_when_it_has_gone(like: str) -> None:

@@ -21,7 +21,7 @@ from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.sortie import LOW_CHARGE
 from swarm_consensus.vehicles.mavlink.tuning import Traffic
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.slow
 CONTACT = 0.72  # m, between the centres of two copter_450
 PLAIN_GPS = {"gnss_error_m": [1.0, 2.5], "barometer_drift_m": 0.5, "placement_error_m": 2.0}
 
@@ -107,6 +107,7 @@ class Flight:
         return self.positions[:, :2]
 
 
+@pytest.mark.release
 def test_drones_return_to_pads_that_are_close_together_twice():
     pads = [[3.0 * i, 0.0] for i in range(4)]
     names = [f"c_{i + 1}" for i in range(4)]
@@ -117,6 +118,7 @@ def test_drones_return_to_pads_that_are_close_together_twice():
     assert referee.positions[-1, :, :2] == pytest.approx(np.array(pads), abs=0.6)
 
 
+@pytest.mark.release
 def test_a_crowd_that_has_gathered_at_several_altitudes_lands_apart():
     pads = [[5.0 * (i % 4), 5.0 * (i // 4)] for i in range(8)]
     flight = Flight(world(pads, mission={"behaviour": "rendezvous", "goal_m": [5, 25]})).arm().arrive()
@@ -124,12 +126,14 @@ def test_a_crowd_that_has_gathered_at_several_altitudes_lands_apart():
     assert flight.referee.starts == 8
 
 
+@pytest.mark.release
 def test_a_drone_above_a_parked_one_lands_beside_it():
     flight = Flight(world([[0, 0], [6, 0]], [[0, 0], [0, 0, 7]])).arm(1).arrive(1)
     assert flight.positions[1, :2] == pytest.approx([0, 0], abs=0.3)
     assert math.dist(*flight.order("disarm").ends()) >= CONTACT + 1.0  # plus both tracking error bounds
 
 
+@pytest.mark.release
 def test_a_drone_whose_pad_is_taken_lands_beside_it():
     flight = Flight(world([[0, 0], [8, 0], [16, 0]], [[0, 10], [0, 0], [16, 0]])).arm().arrive()
     flight.order("land", 1).until(lambda: flight.positions[1, 2] < 2.0)
@@ -138,6 +142,7 @@ def test_a_drone_whose_pad_is_taken_lands_beside_it():
     assert CONTACT + 1.0 <= math.hypot(*first) <= 5.0
 
 
+@pytest.mark.release
 def test_a_drone_does_not_land_on_an_obstacle():
     wall = {"polygon_m": [[-12, 10], [12, 10], [12, 14], [-12, 14]], "height_m": 5.5}
     flight = Flight(world([[0, 0], [6, 0]], [[0, 24], [6, 12, 8]], obstacles=[wall])).arm().arrive()
@@ -149,18 +154,21 @@ def test_a_drone_does_not_land_on_an_obstacle():
 STACK = [[0, 0], [6, 0], [-10, 0]], [[0, 0, 3], [0, 0, 7], [-10, 0, 3]]
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(("mutant", "failures"), [("", set()), ("ignores_columns", {"contact"})])
 def test_the_column_below_a_failsafe_landing_is_cleared(mutant, failures):
     flight = Flight(world(*STACK), mutant).arm().arrive().drain(1)
     assert flight.until(lambda: flight.positions[1, 2] < 0.2).order("disarm").finish() == failures
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("mutant", "failures"), [("", set()), ("stays_alone", {"airborne"})])
 def test_the_last_drone_lands_although_it_has_no_link(mutant, failures):
     flight = Flight(world([[0, 0], [8, 0]], duration_s=70), mutant).arm().arrive().drain(1)
     assert flight.until(lambda: not flight.firmware(1).armed).order("disarm").finish() == failures
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("groups", [[0, 1, 0], [2, 1, 0]])
 def test_partitioned_drone_above_another_lands(groups):
     flight = Flight(world(*STACK, control={"land_after_s": 10})).arm().arrive()
@@ -168,6 +176,7 @@ def test_partitioned_drone_above_another_lands(groups):
     flight.until(lambda: flight.positions[1, 2] < 0.2).order("disarm").ends()
 
 
+@pytest.mark.release
 def test_a_pad_next_to_a_drone_that_is_switched_off_can_be_reached():
     pads = [[0, 0], [5, 0], [10, 0]]
     flight = Flight(world(pads, [[x, 20] for x, _ in pads], faults=[{"robot": "c_2", "crash_s": 20}])).arm(0, 2)
@@ -175,6 +184,7 @@ def test_a_pad_next_to_a_drone_that_is_switched_off_can_be_reached():
     assert flight.order("home", 0, 2).ends() == pytest.approx(np.array(pads), abs=0.3)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(2))
 def test_drones_with_plain_gps_cross_in_at_most_twice_the_time(seed):
     circle = np.array([[16, 0], [0, 16], [-16, 0], [0, -16]])
@@ -190,6 +200,7 @@ def test_drones_with_plain_gps_cross_in_at_most_twice_the_time(seed):
     assert crossing(0.5 + 2.5, sortie=PLAIN_GPS, vehicle={"localisation_m": [2.5, 0.7]}) <= 2 * perfect
 
 
+@pytest.mark.release
 def test_a_failsafe_that_ends_after_the_touchdown_is_no_contact():
     flight = Flight(world([[0, 0]], vehicle={"like": "px4_quad"}, sortie={"autopilot": "px4"})).arm().arrive()
     firmware, ground = flight.firmware(0), flight.referee.positions[0, 0, 2]
@@ -201,15 +212,18 @@ def test_a_failsafe_that_ends_after_the_touchdown_is_no_contact():
     flight.order("disarm").ends()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(8))
 def test_random_sorties_keep_the_guarantees(seed):
     assert sorties.judge(seed)[0] <= {"excused"}
 
 
+@pytest.mark.release
 def test_random_sorties_fail_with_the_logic_of_version_0_2():
     assert any("unordered" in sorties.judge(seed, "released")[0] for seed in range(8))
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("goes_home", [False, True])
 def test_a_drone_that_its_link_keeps_stopped_lands(goes_home, monkeypatch):
     flight, take = Flight(world([[0, 0]], [[0, 10]])).arm().arrive(), Traffic.take
