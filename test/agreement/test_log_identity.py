@@ -10,7 +10,7 @@ from named_site import NamedSite, unpacked
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.participant import LogParticipant
 from swarm_consensus.agreement.raft.identity import identity_text
-from swarm_consensus.agreement.raft.messages import Message
+from swarm_consensus.agreement.raft.messages import LogClaim, Message
 from swarm_consensus.agreement.raft.named_node import NamedNode
 from swarm_consensus.systems.shared_log.disk_copy import read_disk, read_journal
 
@@ -186,3 +186,25 @@ def test_a_log_of_0_1_0_gets_an_identity_which_then_keeps_other_such_logs_out(tm
     unpacked("log_format_1/rover_3", tmp_path / "rover_3.sqlite")  # nothing shows that it is the same log
     assert site.start(names, ["rover_3"]).run(100).identities() == {identity}
     assert "aside-0.1.0" in site["rover_3"].notice
+
+
+def test_no_member_reports_another_log_that_is_set_aside_promptly() -> None:
+    site = one_old_log(NamedSite()).start(FIVE, ["e"])
+    for _ in range(60):
+        assert [name for name, member in site.run(1).running.items() if member.trouble] == []
+        if site["e"].notice:
+            break
+    assert site.disks["e"].aside
+
+
+def test_one_exchange_of_claims_with_the_prevailing_leader_sets_an_old_log_aside() -> None:
+    site = one_old_log(NamedSite()).run(20).start(FIVE, ["e"])
+    leader = site["a"].state.leader
+    for _ in range(20):
+        site.now += 1
+        if sent := [each for each in site[FIVE[leader]].act(site.now, []) if FIVE[each.to] == "e"]:
+            break
+    claims = [each for each in site["e"].act(site.now, sent) if isinstance(each, LogClaim)]
+    replies = [each for each in site[FIVE[leader]].act(site.now + 1, claims) if FIVE[each.to] == "e"]
+    site["e"].act(site.now + 1, replies)
+    assert site.disks["e"].aside

@@ -48,6 +48,7 @@ a member commits without a prepare quorum: test/agreement/test_byzantine.py::tes
 a member votes for every proposal: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[one_vote]
 a minority is a quorum: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
 a parcel that many have relayed does not yield: test/network/test_mesh.py::test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped[8-new]
+a patrol does not plan around one lost robot: test/worlds/test_dead_in_the_way.py::test_a_patrol_in_the_open_plans_around_a_single_failed_robot
 a position error is ignored: test/safety/test_shield_rules.py::test_a_position_error_widens_the_separation
 a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
 a proposed value is not validated: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[forges+forges]
@@ -78,11 +79,14 @@ a timeout frees a territory: test/safety/test_territory_rules.py::test_the_borde
 a title to a dock has no end: test/systems/squads/test_ownership.py::test_a_permit_ends_with_the_ownership_of_its_dock_although_it_is_renewed
 a view change omits its certificate: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
 advertisements of any epoch count: test/safety/test_topology_control.py::test_link_graph_stays_connected_while_links_change[1]
+an echo has four reports at most: test/safety/test_motion_lease.py::test_the_echo_passes_on_many_different_reports
+an idle robot keeps pushing towards its start: test/systems/tasks/test_task_runs.py::test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying
 an invalid beam counts as free: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
 an old scan stays current: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[5.0-60-False]
 an order from before the landing arms a drone: test/robot/test_arm_orders.py::test_an_order_counts_only_if_it_is_newer_than_the_last_landing
 an order to arm lasts for two minutes: test/robot/test_arm_orders.py::test_an_order_is_valid_for_ten_seconds
 an unstored release hides its territory: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
+another log is reported at once: test/agreement/test_log_identity.py::test_no_member_reports_another_log_that_is_set_aside_promptly
 any chunk of a bundle is accepted: test/network/test_gossip.py::test_a_wrong_length_index_or_proof_is_reported_as_forgery[change2]
 any copy is recovered: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
 any link with a witness is released: test/safety/test_topology_control.py::test_ends_that_disagree_about_walls_stay_connected_only_if_they_advertise_their_marks[True]
@@ -142,17 +146,24 @@ random 1.05: test/safety/test_shield_rules.py::test_a_report_of_silence_counts_o
 random 1.07: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason0]
 random 1.08: test/safety/test_sight_cells.py::test_a_cell_within_the_other_robots_own_clearance_does_not_hold_the_link
 random 1.09: test/safety/test_wall_pieces.py::test_distance_in_2d_matches_shapely
+random 1.10: test/robot/test_shared_views.py::test_a_scanner_whose_minimum_range_ends_at_the_body_shares_its_view
 random 1.11: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
 random 1.12: test/safety/test_shield_rules.py::test_a_drone_stays_in_its_altitude_band[-1.0-1.0]
 random 1.13: test/systems/operators/test_arming.py::test_a_robot_that_was_never_armed_stands[rover]
 random 1.14: test/robot/test_robot_parts.py::test_a_robot_stays_out_of_the_fleet_only_if_it_is_both_retired_and_gone[True-False]
+random 1.15: test/robot/test_system.py::test_constraint_of_a_component_bounds_the_speed_along_its_direction
+random 1.16: test/robot/test_slow_disk.py::test_a_rover_that_cannot_store_replay_counters_blames_its_disk_and_not_the_radio
+random 1.17: test/robot/test_body.py::test_parked_drone_counts_as_grounded_despite_altitude_drift[0.3-True]
+random 1.18: test/robot/test_stall_monitor.py::test_slowly_turning_vehicle_is_blocked_if_it_ignores_a_turn_below_its_maximum_rate[False]
 random 1.19: test/robot/test_stall_monitor.py::test_robot_at_an_unmapped_obstacle_stops_pushing_and_goes_on_once_it_is_gone[wheels stall-rover]
 random 1.20: test/robot/test_arm_orders.py::test_a_robot_does_not_cruise_before_its_life_cycle_says_so
 random 1.21: test/robot/test_pass_through.py::test_step_to_the_speed_limit_is_corrected_once_and_never_upwards
 random 1.22: test/robot/test_robot_parts.py::test_the_name_of_a_robot_is_drawn_above_its_body
+random 1.23: test/robot/test_link_sight.py::test_one_unseen_cell_obstructs_a_link_only_where_it_lies[on the link]
 random 1.24: test/robot/test_response_monitor.py::test_robot_stops_for_a_growing_delay_and_resumes_when_it_has_gone[px4_quad]
 random 1.25: test/agreement/test_raft_rules.py::test_no_campaign_before_the_election_timeout
 random 1.26: test/agreement/test_lease.py::test_a_client_uses_only_renewals_since_its_first_tick
+random 1.27: test/agreement/test_log_identity.py::test_one_exchange_of_claims_with_the_prevailing_leader_sets_an_old_log_aside
 random 1.28: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[silent+silent]
 random 1.29: test/agreement/test_byzantine.py::test_a_prepare_vote_without_its_proposal_is_not_counted
 random 1.30: test/agreement/test_byzantine.py::test_message_counts_are_those_of_the_formulas[4-36-24]
@@ -162,6 +173,7 @@ random 1.33: test/agreement/test_pipeline.py::test_overtaking_batch_waits_and_is
 random 1.34: test/agreement/test_semaphore.py::test_malformed_request_or_unknown_resource_returns_zero
 random 1.35: test/agreement/test_byzantine.py::test_message_counts_are_those_of_the_formulas[4-36-24]
 random 1.36: test/agreement/test_pipeline.py::test_full_queue_and_oversized_command_are_rejected
+random 1.37: test/systems/tasks/test_task_rounds.py::test_rover_serves_a_stop_within_range_without_a_round
 random 1.38: test/systems/tasks/test_surveying.py::test_drone_holds_the_altitude_faces_along_the_lanes_and_triggers_by_distance
 random 1.39: test/systems/tasks/test_task_validation.py::test_bad_task_is_refused_in_the_file_and_at_submission[content0-.stops[0].at_m is [4.5, 3], inside obstacles[0]]
 random 1.40: test/systems/tasks/test_task_actions.py::test_the_timeline_of_a_run_covers_each_robot_from_start_to_end
@@ -170,6 +182,7 @@ random 1.42: test/systems/tasks/test_task_runs.py::test_verdict_rejects_a_task_t
 random 1.44: test/systems/operators/test_signed_tasks.py::test_endings_finds_and_stranded_loads_are_journalled_alike_from_a_snapshot_too
 random 1.45: test/systems/tasks/test_lanes.py::test_a_rectangle_is_swept_back_and_forth
 random 1.46: test/systems/tasks/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
+random 1.47: test/systems/tasks/test_task_rounds.py::test_rover_leaves_the_others_for_a_stop_beyond_the_links_and_serves_it
 random 1.48: test/systems/tasks/test_task_board.py::test_first_find_ends_a_search_but_no_survey
 ready votes do not spread: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 robots that meet head on do not step aside: test/motion/deadlock/test_right_hand_rule.py::test_blocked_robot_turns_right_and_returns_when_free[0]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
@@ -15,11 +16,13 @@ from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Heard, Trail, Trails, decode, messages_of
 from swarm_consensus.robot import vehicle
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.messages import Odometry, TickInput, TickOutput
+from swarm_consensus.robot.messages import LifeState, Odometry, TickInput, TickOutput
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.tracking.following import follow, rest_point
+from swarm_consensus.robot.tracking.body import Body, VehicleControl
+from swarm_consensus.robot.tracking.following import VehiclePose, follow, rest_point
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.safety.config import Peer
+from swarm_consensus.safety.peer_table import is_grounded
 from swarm_consensus.safety.tracking_monitor import max_extra_error
 from swarm_consensus.safety.trail import distance_to_segment
 from swarm_consensus.safety.vehicle import FOLLOW_GAIN
@@ -256,3 +259,13 @@ def test_rover_with_inertia_is_at_ground_level_for_any_altitude_datum(orders: Or
 def test_helpers_that_version_0_1_drivers_import_remain_available() -> None:
     assert vehicle.heading_of(np.array([0.0, 0.0, 1.0, 0.0])) == pytest.approx(math.pi)
     assert not hasattr(vehicle, "lead")  # no other name is re-exported
+
+
+@pytest.mark.parametrize(("error", "grounded"), [(0.0, True), (0.3, True), (-0.3, True), (2.0, False)])
+def test_parked_drone_counts_as_grounded_despite_altitude_drift(orders: Orders, error: float, grounded: bool) -> None:
+    agent, control = copters(orders), VehicleControl()
+    control.column, control.top = LifeState.READY, 4.0
+    shield, pose = agent.parts.shield, VehiclePose(tick_input(0, (0.0, 0.0, COPTER.height + error)).odometry)
+    Body(agent.config, shield).check(0, pose, control, True, 0)
+    peer = replace(agent.config.roster[0], flies=True, height=COPTER.height)
+    assert is_grounded(peer, shield.setpoint[2], shield.tail[2]) == grounded

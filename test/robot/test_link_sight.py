@@ -10,6 +10,7 @@ import shapely
 from experiments import line_of_sight
 from msgspec import Raw
 
+from swarm_consensus.motion.mapping.corridor import mark
 from swarm_consensus.motion.mapping.tiles import OCCUPIED
 from swarm_consensus.network.decoded_frame import DecodedFrame, DecodedMessage
 from swarm_consensus.network.frame import Heard, Note
@@ -140,3 +141,16 @@ def test_a_malformed_corridor_frees_nothing(words: bytes) -> None:
     frame.remarks = [DecodedMessage(Note(link_sight.TOPIC, Raw(words)))]
     sensed.hear(frame, True)
     assert not sensed._told.get(1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("row", "clear"), [(20, False), (35, True)], ids=["on the link", "1.5 m beside it"])
+def test_one_unseen_cell_obstructs_a_link_only_where_it_lies(row: int, clear: bool) -> None:
+    judge = corner(3, 1.0, radio={"range_m": 6.0, "walls": "block"})
+    for _ in range(4):
+        judge.step(np.zeros((3, 2)))
+    agent, tiles, free = judge.agents[0], {}, np.ones((60, 40), bool)  # from (-5, -2) to (1, 2) m
+    free[27, row] = False
+    mark(tiles, -50, -20, free)
+    sight = link_sight.SensedSight(agent.config, agent.parts.shield.peers, tiles.get)
+    assert sight.is_clear(2, 0.1) == clear

@@ -3,6 +3,7 @@
 import cmath
 import json
 import math
+from dataclasses import replace
 
 import msgspec
 import numpy as np
@@ -154,3 +155,9 @@ def test_teammates_cost_little_speed_on_an_open_site():
         experiment.mean_speed(experiment.Fleet("open", 3, "360"), 0, people, 12.0) for people in (False, True)
     )
     assert limited > 0.9 * free > 0.5
+
+
+def test_a_scanner_whose_minimum_range_ends_at_the_body_shares_its_view(config):
+    scanner = replace(config.vehicle.scanners[0], position=(0.0, 0.0), min_range=config.vehicle.radius)
+    sender = replace(config, vehicle=replace(config.vehicle, scanners=(scanner,)))
+    assert speed_beside(config, sender=sender) == 1.0

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import numpy as np
 import pytest
@@ -19,8 +21,10 @@ from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.flight_record.reader import read_sessions
 from swarm_consensus.flight_record.replay import replay
-from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.network.keys import KeyFault, PrivateKey
+from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.robot.admission.ledger_store import load_ledger
+from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.run.experiment import make_engine
@@ -176,3 +180,19 @@ def test_a_signed_head_of_the_journal_is_shown_only_once_it_is_durable() -> None
     assert (journal.durable_lines(), len(queue)) == ([], 1)
     queue.flush()
     assert journal.durable_lines()[0] == b"first"
+
+
+@pytest.mark.slow
+def test_a_rover_that_cannot_store_replay_counters_blames_its_disk_and_not_the_radio() -> None:
+    shelves = [Mock(wraps=MemoryMarks()) for _ in range(3)]
+
+    def make_agent(config: Any, secrets: Any, **others: Any) -> Agent:
+        return Agent(config, secrets=replace(secrets, shelf=shelves[config.index]), **others)
+
+    described = world([[-7, 3 * robot] for robot in range(3)], [], 60, mission=MISSION, security={"seal": "identity"})
+    loop = TickLoop(engine_of(described), make_agent=make_agent)
+    loop.step()
+    shelves[0].save.side_effect = KeyFault("the disk is full")
+    first, *others = run_until(loop, 2)
+    assert "its disk cannot store the replay counters" in first.text
+    assert not any("disk" in each.text for each in others)

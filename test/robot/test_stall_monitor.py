@@ -8,8 +8,9 @@ import numpy as np
 import pytest
 from robot.recovery_rig import RATE, Rig, world
 
-from swarm_consensus.robot.messages import Odometry
-from swarm_consensus.robot.tracking.stall_monitor import GENTLE, PAUSE_S
+from swarm_consensus.robot.messages import Odometry, VelocityCommand
+from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.robot.tracking.stall_monitor import GENTLE, PAUSE_S, StallMonitor
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.vehicle import RESERVE
 
@@ -70,3 +71,15 @@ def test_slow_vehicle_that_turns_and_drives_is_not_blocked(vehicle: str) -> None
     rig.run(20.0)
     assert np.linalg.norm(rig.places[0]) > 0.5
     assert Reason.BLOCKED not in {each.reason for (each,) in rig.statuses}
+
+
+@pytest.mark.parametrize("turns", [False, True])
+def test_slowly_turning_vehicle_is_blocked_if_it_ignores_a_turn_below_its_maximum_rate(orders, turns: bool) -> None:
+    config, rate = orders(kind="rover"), 0.2  # rad/s
+    monitor = StallMonitor(replace(config, vehicle=replace(config.vehicle, yaw_rate=0.25)))
+    for tick in range(4 * config.rate):
+        half = 0.5 * turns * rate * tick * config.period
+        nose, spin = np.array([0.0, 0.0, np.sin(half), np.cos(half)]), np.array([0.0, 0.0, turns * rate])
+        monitor.update(VehiclePose(Odometry(tick, np.zeros(3), nose, np.zeros(3), spin)))
+        monitor.command(VelocityCommand(np.zeros(3), rate))
+    assert monitor.blocked == (not turns)

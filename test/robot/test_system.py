@@ -10,6 +10,9 @@ import pytest
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.plugins import PluginError
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.plugins.component import SystemComponent, VelocityConstraint
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -224,3 +227,18 @@ def test_a_mesh_channel_reaches_a_robot_out_of_radio_range(tmp_path: Path, monke
     (tmp_path / "relayed_greeting.py").write_text(RELAYED)
     monkeypatch.syspath_prepend(str(tmp_path))
     assert judged_run(parse(CHAIN + log, ""), 0).metrics["got"] == ["", "", "0 hello"]
+
+
+class Bounding(SystemComponent):
+    def constraints(self) -> list[VelocityConstraint]:
+        return [VelocityConstraint((4.0, 3.0), 0.1, "tool")]
+
+
+def test_constraint_of_a_component_bounds_the_speed_along_its_direction(orders, at) -> None:
+    agent = Agent(orders(count=1, redundancy=0, systems=(Equipment(lambda *_: Bounding(), None),)))
+    place, speeds = (0.0, 0.0, 1.0), []
+    for tick in range(20):
+        agent.tick(at(tick, place))
+        place, (east, north, _) = agent.parts.shield.setpoint, agent.parts.shield.velocity
+        speeds.append(0.8 * east + 0.6 * north)
+    assert max(speeds) == pytest.approx(0.1)  # the goal is due east

@@ -18,7 +18,7 @@ from swarm_consensus.network.frame import Frame, Heard, Sighting, Sightings, enc
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.run.experiment import parse_values
-from swarm_consensus.safety.lease import Lease
+from swarm_consensus.safety.lease import Echo, Lease
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.shield import MotionRequest, SetpointFollower, Shield
@@ -257,3 +257,16 @@ def test_the_echo_is_bounded_whatever_the_others_report():
             tables[0].update(frame)
     # two bitmaps of 15 bytes, 260 bytes of reports, 50 robots with an age of 7 bytes, and 30 bytes around them
     assert 100 < len(tables[0].lease.echo(70_000)[0]) <= 30 + 260 + 350 + 30
+
+
+def test_the_echo_passes_on_many_different_reports():
+    """In a chain, each robot misses different ones. An author whose report is left out grants nothing."""
+    tables, tick, authors = [PeerTable(config, 0) for config in row(12)], 100, range(1, 11)
+    for author in authors:
+        lease = tables[author].lease
+        for robot in set(range(12)) - {author, author + 1}:
+            lease.last[robot] = tick
+        beacon = (author, tick, tick, (0.0, 0.0, 0.0), (0.0, 0.0, 0.0), b"", False)
+        tables[0].update(DecodedFrame(Heard(*beacon, tuple(map(message_in, lease.echo(tick))))))
+    relayed = Echo(message_in(tables[0].lease.echo(tick)[0]).words)
+    assert [relayed.report_of(author) for author in authors] == [1 << author + 1 for author in authors]

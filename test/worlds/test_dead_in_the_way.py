@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import numpy as np
 import pytest
+from small_world import small_world
 
+from swarm_consensus import Simulation
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.robot.planning.navigation import PathsAroundFailed
 from swarm_consensus.run.sweep import judged_run
@@ -49,3 +52,21 @@ def test_robots_get_stuck_if_the_planner_ignores_failed_robots(monkeypatch: pyte
     monkeypatch.setattr(PathsAroundFailed, "mind", lambda *_: None)
     monkeypatch.delitem(systems.SHIPPED, "right_of_way")  # it finds a way around failed robots too
     assert not ran(*GATHER).held
+
+
+@pytest.mark.slow
+def test_a_patrol_in_the_open_plans_around_a_single_failed_robot() -> None:
+    places = {"a": [-4, 0], "b": [-4, 2], "failed": [0, 0]}
+    world = small_world(
+        robots=[{"name": name, "vehicle": "rover", "position_m": place} for name, place in places.items()],
+        radio={"range_m": 15},
+        mission={"behaviour": "patrol", "points_m": [[-4, 0], [4, 0]]},
+        faults=[{"robot": "failed", "crash_s": 0.5}],
+        control={"rate_hz": 10, "max_age_s": 0.3, "lost_after_s": 1.2},
+        duration_s=3.5,
+    )
+    simulation = Simulation(world)
+    simulation.run()
+    wreck, east = simulation.state.positions[2, :2], np.array([3.0, 0.0])
+    waypoint = simulation._loop.agents[0].parts.planner.ahead(wreck - east, wreck + east)
+    assert abs(waypoint[1] - wreck[1]) > 0.36  # m, two radii

@@ -43,6 +43,7 @@ random 1.06:
   new: |2
                 touches = (np.abs(wrapped(middle - self.cone)) < self.width + half)
   origin: drawn with seed 1
+  equivalent: The two sides differ only if two computed angles are equal to the last bit, and the bound already includes the tolerance EPSILON.
 random 1.07:
   file: safety/shield.py
   old: |2
@@ -302,6 +303,7 @@ random 1.43:
   new: |2
             return any(math.dist(part.place, place) < 101.0 * (THERE + SLACK) for part in others)
   origin: drawn with seed 1
+  equivalent: The distance within which a robot counts as working at a stop grows from 55 cm by 5.5 mm, less than the centimetre to which places are rounded. It only decides whether waiting counts as a lack of progress.
 random 1.44:
   file: systems/tasks/signed.py
   old: |2

@@ -89,3 +89,19 @@ def test_task_that_no_round_can_reach_is_refused():
     # 3 m beyond two links of 3 m: 3.3 s there, 5.6 s back, 5 s to spare, and the stay
     with pytest.raises(InputError, match=r"3.0 m beyond the links .* control.apart_s from 60 to more than 64"):
         unrecorded(outpost([{"name": "watch", "stops": [{"at_m": [9, 0], "stay_s": 50}]}]))
+
+
+def test_rover_leaves_the_others_for_a_stop_beyond_the_links_and_serves_it():
+    tasks = [{"name": "far", "stops": [{"at_m": [6.5, 1]}], "robots": ["bot_1"]}]
+    sim = unrecorded(outpost(tasks, radio={"range_m": 3.0}, duration_s=40))
+    run_until(sim, lambda: own_report(sim, 1).progress == 1)
+    assert sim.state.positions[1, 0] > 6.1
+    assert sim.state.status[1].territories
+
+
+def test_rover_serves_a_stop_within_range_without_a_round():
+    tasks = [{"name": "near", "stops": [{"at_m": [1.9, 0.8]}], "robots": ["bot_1"]}]
+    sim = unrecorded(outpost(tasks, radio={"range_m": 3.0}, duration_s=40))
+    board, due = boards(sim)[0], set()
+    run_until(sim, lambda: board.outcomes or due.update(part.due for _, part in board.held.values()))
+    assert (due, board.outcomes[0].ending) == ({0}, "done")

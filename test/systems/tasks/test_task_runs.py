@@ -1,13 +1,16 @@
 """Robots share out tasks and survive faults, judged by ground truth. Mutants without the lease or the token fail."""
 
+import json
 from unittest.mock import patch
 
 import numpy as np
 import pytest
 from experiments.task_runs import MUTANTS, boards, checked_run, delivery, random_run, world
+from robot.recovery_rig import RATE, Rig
 
 from swarm_consensus import Simulation
-from swarm_consensus.systems.routes.leg import Leg
+from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.systems.routes.leg import BLOCKED_S, Leg
 from swarm_consensus.systems.tasks.status import TaskStatus
 
 pytestmark = pytest.mark.slow
@@ -132,3 +135,15 @@ def test_takeover_needs_the_lease_and_the_token(content, mutant, problem):
     assert result.counts["takeovers"]
     with MUTANTS[mutant]():
         assert any(each.startswith(problem) for each in checked_run(content()).problems)
+
+
+def test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying():
+    rig = Rig(parse(json.dumps(world([visit("order", [1, 2.5])], robots=1)), "hall"))
+    scale = rig.agents[0].config.rate / RATE  # the rig counts seconds at its own rate
+    assert rig.run(30.0 * scale, until=lambda: rig.places[0, 1] > 2.2)
+    assert rig.run(30.0 * scale, until=lambda: rig.places[0, 1] < 2.0)
+    rig.held = True
+    rig.run((BLOCKED_S + 5.0) * scale)
+    rig.held = False
+    rig.run(10.0 * scale)
+    assert rig.places[0, 1] > 1.4  # it started at 0.7 m
