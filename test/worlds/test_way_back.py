@@ -275,3 +275,5 @@ def test_gathered_drones_hover(rows, more):
     flight = Flight(pads, pads, vehicle={"localisation_m": [1.0, 0.7]}, sortie=None, **more).run(25)
     late = np.array(flight.path[-100::5])
     assert np.linalg.norm(np.diff(late, axis=0), axis=2).sum(axis=0).max() < 0.5  # 4.8 m in these 10 s if it circles
+    if "mission" in more:  # in a rendezvous, none climbs over another
+        assert np.ptp(flight.at[:, 2]) < 0.5

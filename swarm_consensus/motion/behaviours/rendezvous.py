@@ -31,7 +31,8 @@ def rendezvous(situation: Situation) -> PreferredVelocity:
     if ahead is goal:
         # The filter holds vehicles with a command timeout farther apart. Unless the repulsion begins that much earlier,
         # they never feel it: they only press on each other, and the outer ones cannot slide into the gaps.
-        width = WIDTH + standoff
+        # Drones would slide upwards instead, and end above each other.
+        width = WIDTH + standoff if dims == 2 else WIDTH
         u, v, w = situation.repulsion(width, 0.5 * speed * (width / WIDTH))
         x, y, z = shortened(x + u, y + v, z + w, speed)
     # the disc that `count` discs of the largest spacing fill at a packing density of one half
