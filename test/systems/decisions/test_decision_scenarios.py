@@ -202,7 +202,7 @@ def test_a_bundle_needs_a_log_whose_messages_can_hold_its_announcement() -> None
 
 SIZES = [
     ({"bytes": 0}, "bundle.bytes is 0, must be at least 1"),
-    ({"bytes": 10_000_001}, "bundle.bytes is 10000001, must be at most 1e+07"),
+    ({"bytes": 10_000_001}, "bundle.bytes is 10000001, must be at most 10000000"),
     ({"chunk_bytes": 8}, "bundle.chunk_bytes is 8, must be at least 32"),
     ({"byte": 3}, "bundle.byte is not a known key; did you mean 'bytes'?"),
 ]
