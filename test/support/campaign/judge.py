@@ -16,6 +16,7 @@ from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.shared_log.status import LogStatus
 
 JAM = "jam"  # arrival is not guaranteed, so this kind of finding is counted, and fails no run
 SETTLE_S = 7.0  # after the faults: a robot that rejoins waits for lost_after_s, which is at most 5 s
@@ -67,7 +68,20 @@ class GroundTruthJudge:
         pending += [*self._stalled(verdict), *self._standing()]
         if self._monitor.series.parts.last > 1:  # of the true radio graph: work resumes only if the network allows it
             pending = [Finding(JAM, f"robots are out of radio range; {each}") for each in pending]
+        elif self._has_lost_voters():
+            pending = [Finding(JAM, f"the log waits for an operator; {each}") for each in pending]
         return [*violations, *self._ignored_halts()], pending
+
+    def _has_lost_voters(self) -> bool:
+        """A voter that is retired without a leader keeps its vote. With a blank disk too, half the votes can be lost.
+
+        No log survives that by itself. The robots must then name the retired one, for ``swarm fleet away --force``.
+        """
+        if not any(fault.new_computer for fault in self._scenario.faults):
+            return False
+        reports = [report for status in self._records[-1].status if status for report in status.reports]
+        waits = [report.waits for report in reports if isinstance(report, LogStatus)]
+        return bool(waits) and any(all(notice.robot in text for text in waits) for notice in self._scenario.notices)
 
     def _verdict(self) -> Verdict:
         return judge(self._monitor, self._engine.world.contacts, 0, {})
