@@ -57,17 +57,17 @@ def run(seed: int, loss: float, delay: int, *, squeeze: bool, silent: bool) -> f
     ]
     pieces, wishes = cut(walls)[0], rng.normal(size=(2, 3))
 
-    def wish(robot: int, heads: np.ndarray, tails: np.ndarray) -> np.ndarray:
+    def preference(robot: int, heads: np.ndarray, tails: np.ndarray) -> np.ndarray:
         if rng.random() < 0.05:
             wishes[robot] = rng.normal(size=3)
         wall = push(pieces, rng.choice([0.0, 1.0]) * (tails - heads) + heads)
         return wall + (0.0 if squeeze else 0.5) * wishes[robot]
 
-    return drive(Sight, walls, heads, dims, kinds, wish, rng, loss=loss, delay=delay)
+    return drive(Sight, walls, heads, dims, kinds, preference, rng, loss=loss, delay=delay)
 
 
-def drive(kind, walls, heads, dims, kinds, wish, rng, *, loss=0.0, delay=0, ticks=150) -> float:
-    """Move two robots in the directions that `wish` gives; return the smallest clearance of the lines between them."""
+def drive(kind, walls, heads, dims, kinds, preference, rng, *, loss=0.0, delay=0, ticks=150) -> float:
+    """Move two robots in the directions of `preference`; return the smallest clearance of the lines between them."""
     sight, space = kind(walls), FreeSpace(walls, np.zeros((0, 2)))
     pieces, heights = cut(walls)
     tails, past, news, least = heads.copy(), [(heads.copy(), heads.copy())], [0, 0], np.inf
@@ -80,7 +80,7 @@ def drive(kind, walls, heads, dims, kinds, wish, rng, *, loss=0.0, delay=0, tick
             known = past[news[i]]
             rho = np.array([other.speed * PERIOD * (tick + 1 - news[i])])
             gain = min(GAIN, 1.0 / (PERIOD + me.silence))
-            preferred = wish(i, heads, tails)[: dims[i]]
+            preferred = preference(i, heads, tails)[: dims[i]]
             preferred *= me.speed / max(float(np.linalg.norm(preferred)), 1e-9)
             both = tails[i], known[0][1 - i][None]
             limits, margin = Constraints(dims[i], me.speed), np.array([MARGIN])
@@ -116,8 +116,8 @@ def test_only_ignoring_the_tails_loses_line_of_sight(kind: type[Sight]) -> None:
     heads = np.array([[-2.0, -MARGIN - 0.1, 0.06], [2.0, -MARGIN - 0.1, 0.06]])
     kinds = [Kind(speed=2.0, lag=0.8, braking=1.0, silence=0.0), Kind(speed=2.0, lag=0.0, braking=8.0, silence=0.0)]
 
-    def wish(robot: int, *_: np.ndarray) -> np.ndarray:
+    def preference(robot: int, *_: np.ndarray) -> np.ndarray:
         return np.array([0.0, (-1.0, 1.0)[robot], 0.0])
 
-    least = drive(kind, [wall], heads, (2, 2), kinds, wish, np.random.default_rng(0), ticks=40)
+    least = drive(kind, [wall], heads, (2, 2), kinds, preference, np.random.default_rng(0), ticks=40)
     assert least < MARGIN - 0.03 if kind is Blind else least >= MARGIN - SUNK
