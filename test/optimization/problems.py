@@ -9,12 +9,12 @@ from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettin
 from swarm_consensus.optimization.terms import Quadratic, least_squares
 
 
-def network(rng: np.random.Generator, size: int) -> np.ndarray:
-    """Return a random tree with extra links, which is always connected."""
+def network(rng: np.random.Generator, size: int, share: float = 0.3) -> np.ndarray:
+    """Return a random tree with extra links between a `share` of all pairs, which is always connected."""
     links = np.zeros((size, size))
     for node in range(1, size):
         links[node, rng.integers(node)] = 1.0
-    links += np.triu(rng.random((size, size)) < 0.3, 1)
+    links += np.triu(rng.random((size, size)) < share, 1)
     return ((links + links.T) > 0).astype(float)
 
 

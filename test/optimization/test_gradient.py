@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
-import networkx as nx
+import math
+
 import numpy as np
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from problems import best, network, relative_error, ring, squares
+from scipy.linalg import block_diag
 
 from swarm_consensus.graph.weights import fastest, metropolis
 from swarm_consensus.optimization import descent, extra, tracking
 from swarm_consensus.optimization.checks import OptimizationError
 from swarm_consensus.optimization.terms import Quadratic
 
-LINKS = nx.to_numpy_array(nx.circulant_graph(50, [1, 5, 8, 13]))  # 200 links, well connected
+NODES, DIMS = 50, 5
 
 
 def test_one_node_is_plain_gradient_descent() -> None:
@@ -24,32 +26,51 @@ def test_one_node_is_plain_gradient_descent() -> None:
         assert method.run(alone, term, [[0.0]], 60, 0.25)[0, 0] == pytest.approx(3.0)
 
 
-def assert_converges(method, weights: np.ndarray, step: float, rounds: int) -> None:
-    """Of 15 problems, most are solved to 1e-9 in `rounds` rounds, and the hardest in 700.
+def contraction(recurrence: np.ndarray, dims: int) -> float:
+    """Return the factor by which an error shrinks per round. A conserved sum accounts for `dims` eigenvalues of 1."""
+    return float(np.sort(abs(np.linalg.eigvals(recurrence)))[-dims - 1])
 
-    `step` is the step size times the largest curvature. The rounds depend on the condition number of the problem. If
-    they suffice for nine problems in ten, a false alarm has a probability of 3e-5.
-    """
-    rng = np.random.default_rng(0)
-    problems = [squares(rng, 50, 5) for _ in range(15)]
 
-    def error(terms: Quadratic, rounds: int) -> float:
-        points = method.run(weights, terms, np.zeros((50, 5)), rounds, step / terms.curvature()[1])
+def assert_converges(method, weights: np.ndarray, terms: Quadratic, size: float, recurrence: np.ndarray) -> None:
+    """The error reaches 1e-9 when the published recurrence says so, and is far from it after half of the rounds."""
+    rounds = math.log(1e-9) / math.log(contraction(recurrence, DIMS))
+
+    def error(share: float) -> float:
+        points = method.run(weights, terms, np.zeros((NODES, DIMS)), math.ceil(share * rounds), size)
         return relative_error(points, best(terms))
 
-    errors = [error(terms, rounds) for terms in problems]
-    assert np.median(errors) < 1e-9
-    assert error(problems[np.argmax(errors)], 700) < 1e-9
+    assert error(1.15) < 1e-9 < error(0.5)
+
+
+def random_problem(seed: int) -> tuple[np.ndarray, Quadratic]:
+    rng = np.random.default_rng(seed)
+    return network(rng, NODES, share=0.12), squares(rng, NODES, DIMS)
+
+
+def stacked(weights: np.ndarray, terms: Quadratic) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
+    """Return the identity, W and the Hessian for the stacked points of all nodes."""
+    return np.eye(NODES * DIMS), np.kron(weights, np.eye(DIMS)), block_diag(*terms.hessian)
 
 
 @pytest.mark.slow
-def test_extra_usually_reaches_1e_9_within_210_rounds() -> None:
-    weights = 0.8 * fastest(LINKS) + 0.2 * np.eye(50)  # lifts the least eigenvalue, on which the step depends
-    assert_converges(extra, weights, 0.98 * extra.largest_step(weights, 1.0), 210)
+@pytest.mark.parametrize("seed", range(2))
+def test_extra_converges_at_the_rate_of_its_recurrence(seed: int) -> None:
+    links, terms = random_problem(seed)
+    weights = 0.8 * fastest(links) + 0.2 * np.eye(NODES)  # lifts the least eigenvalue, on which the step depends
+    size = 0.98 * extra.largest_step(weights, terms.curvature()[1])
+    one, mix, hessian = stacked(weights, terms)
+    recurrence = np.block([[one + mix - size * hessian, size * hessian - (one + mix) / 2], [one, 0 * one]])
+    assert_converges(extra, weights, terms, size, recurrence)
 
 
-def test_tracking_usually_reaches_1e_9_within_220_rounds() -> None:
-    assert_converges(tracking, metropolis(LINKS), 1.2, 220)
+@pytest.mark.parametrize("seed", range(2))
+def test_tracking_converges_at_the_rate_of_its_recurrence(seed: int) -> None:
+    links, terms = random_problem(seed)
+    weights = metropolis(links)
+    size = 0.6 * tracking.largest_step(weights, terms.curvature()[1])
+    one, mix, hessian = stacked(weights, terms)
+    recurrence = np.block([[mix, -size * mix], [mix @ hessian @ (mix - one), mix - size * mix @ hessian @ mix]])
+    assert_converges(tracking, weights, terms, size, recurrence)
 
 
 def test_descent_alone_stalls_where_it_is_predicted_to() -> None:
