@@ -101,6 +101,7 @@ class PrioritisedPlanner:
     def clear(self) -> None:
         """Leave the robot to its behaviour."""
         self.course, self._found, self._escape, self.blocker, self._pinned = None, None, None, NOBODY, math.inf
+        self._elastic = False
         self._pushed_back.clear()
 
     def keep_to(self, points: list[list[float]] | None, returns: bool) -> None:
@@ -270,14 +271,15 @@ class PrioritisedPlanner:
     def _search(self, reserved: Reservations, direct: Trajectory, speed: float, stays: bool) -> Resumable[Found | None]:
         """Search for a trajectory to the end of the direct one."""
         field, alone = (yield from finish(lambda: self._field_along(direct))), direct[-1][0] - reserved.now
-        self._planned, self._elastic = reserved.now, False
+        was_elastic, self._planned, self._elastic = self._elastic, reserved.now, False
         found = yield from self._fastest(field, reserved, speed, stays, math.inf)
         bound = min(math.inf if found is None else found.cost - _WORTH, 1.15 * alone + 1.0)
         if bound > 1.05 * alone and self._plan_field is None:  # two robots fit a corridor if both keep to its sides
             reserved.elastic = self._roadmap
             squeezed = yield from self._fastest(field, reserved, speed, stays, bound)
             reserved.elastic = None
-            if squeezed is not None and squeezed.complete and not squeezed.waits:
+            # Just before the two meet, the other counts as standing for `HEAD_START`, so passing it begins with a wait.
+            if squeezed is not None and squeezed.complete and (was_elastic or not squeezed.waits):
                 self._elastic = True
                 return squeezed
         return found
