@@ -108,14 +108,16 @@ class Flight:
 
 
 @pytest.mark.release
-def test_drones_return_to_pads_that_are_close_together_twice():
+@pytest.mark.parametrize("turn", [4, 8, 12])
+def test_drones_return_to_pads_that_are_close_together_twice(turn):
+    """They are called home when the first has flown `turn` metres, while others still pass over the pads."""
     pads = [[3.0 * i, 0.0] for i in range(4)]
-    names = [f"c_{i + 1}" for i in range(4)]
-    orders = [(Sortie().boot_s + 2.5, "arm", names), (35, "home", names), (85, "arm", names), (115, "home", names)]
-    referee = sorties.fly(world(pads, [[9 - x, 14] for x, _ in pads]), orders)
-    assert (referee.finish(), referee.starts) == (set(), 8)
+    flight = Flight(world(pads, [[9 - x, 14] for x, _ in pads]))
+    for _ in range(2):
+        flight.arm().until(lambda: flight.positions[:, 1].max() > turn).order("home").stand()
     # a spot counts as reached within 0.3 m, twice
-    assert referee.positions[-1, :, :2] == pytest.approx(np.array(pads), abs=0.6)
+    assert flight.ends() == pytest.approx(np.array(pads), abs=0.6)
+    assert flight.referee.starts == 8
 
 
 @pytest.mark.release

@@ -400,7 +400,7 @@ class SortieControl:
         else:
             self.cause = self._inputs.unfit or Hold(Reason.LOW_BATTERY, f"{what}: low battery")
         landing = Landing(self._config, self._geofence, self._site, descent, (x, y, z), self.ground, self.top)
-        self._site.review(context.neighbours, context.reference, False)
+        self._site.review(context.neighbours, context.reference, False, landing.returns)
         return landing
 
     def hold(self) -> Hold | None:

@@ -88,7 +88,7 @@ class Landing:
     def _review(self, context: TickContext, inputs: LifeCycleInputs, cut_off: bool) -> None:
         """Update the landing spot, and apply the timeouts for a lack of progress."""
         site, here = self._site, context.neighbours.here
-        site.review(context.neighbours, context.reference, self.phase is not LandingPhase.APPROACH)
+        site.review(context.neighbours, context.reference, self.phase is not LandingPhase.APPROACH, self.returns)
         if self.returns:
             patience = RETURN_PATIENCE_S if inputs.forced is Descent.NONE else RETURN_PATIENCE_S // 2
             if self._config.vehicle.dims == 3 and site.stalled >= patience:

@@ -18,6 +18,7 @@ NOISE: Final = 0.05  # m, tolerance for noise in the positions of stationary rob
 _PROGRESS: Final = 0.2  # m, minimum approach that counts as progress
 _RINGS: Final = 12  # rings of candidate spots around the preferred one, half a separation apart
 _CHANGES: Final = 5  # a change of spot counts as progress at most this many times
+_PASSING_S: Final = 5  # for which a drone in flight may be in the way before a return gives up its pad
 _CORNERS: Final = 50  # maximum number of corners when a path is measured
 
 
@@ -30,22 +31,26 @@ class LandingSite:
         self._walls = shapely.STRtree([shapely.Polygon(wall.polygon) for wall in config.obstacles])
         self._preferred = self.spot = (0.0, 0.0)  # m
         self._best, self._changes = math.inf, 0
+        self._occupied = 0  # s for which the preferred spot has been occupied
         self.stalled = 0  # s without progress
 
     def aim(self, x: float, y: float) -> None:
         """Begin a landing with a preferred spot, m."""
         self._preferred = self.spot = (x, y)
-        self._best, self._changes, self.stalled = math.inf, 0, 0
+        self._best, self._changes, self._occupied, self.stalled = math.inf, 0, 0, 0
 
-    def review(self, neighbours: Neighbours, here: Array, settled: bool) -> None:
+    def review(self, neighbours: Neighbours, here: Array, settled: bool, returns: bool = False) -> None:
         """Choose another spot if this one is occupied, and measure progress. Call this once per second.
 
         `here` is the setpoint, (3,) m. `settled` is true once the descent has begun. The robot then keeps its spot even
-        if the preferred one becomes free.
+        if the preferred one becomes free. A robot that `returns` to its pad lets drones in flight pass first.
         """
         kept = (self.spot,) if settled else (self._preferred, self.spot)
         near = math.dist(here[:2], self._preferred) < 6.0 * self._step
         others = [robot for robot in neighbours.placed if self._is_in_the_way(neighbours, robot, near)]
+        self._occupied = 0 if self._is_free(neighbours, others, self._preferred, -NOISE) else self._occupied + 1
+        if returns and self._occupied <= _PASSING_S:
+            others = [robot for robot in others if self._is_in_the_way(neighbours, robot, False)]
         spot = next((each for each in kept if self._is_free(neighbours, others, each, -NOISE)), None)
         excursion = self._planner.excursion  # a holder that returns first can reach its home once it has released
         if math.isfinite(excursion.time_left) and excursion.area.distance(shapely.Point(self._preferred)) > self._step:
