@@ -172,3 +172,13 @@ def test_open_space_that_a_scanner_cannot_tell_from_being_covered_is_a_warning(w
 def test_a_failed_verdict_says_why_a_robot_has_stopped_in_open_space() -> None:
     verdict = Simulation(hall({"like": "lds_01"}) | {"expect": {"arrived_within_m": 0.5}}).run()
     assert re.search(r"stopped at the end: a \(.*has something within its range", str(verdict))
+
+
+def test_people_must_keep_away_from_where_an_autopilot_takes_off_and_lands() -> None:
+    def notes(like: str) -> list[str]:
+        drone = {"kind": "multirotor", "like": like, "scanner": {}}
+        world = site({}, people={}, vehicles={"mine": drone}, robots=[PAIR[0] | {"position_m": [0, 0, 1.5]}])
+        return [note for note in weaker(parsed(world)) if "take off and land" in note]
+
+    assert notes("crazyflie")
+    assert not notes("multirotor")

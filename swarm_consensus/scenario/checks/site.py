@@ -189,6 +189,8 @@ def unmapped_notes(scenario: Scenario) -> list[str]:
         )
     if scenario.pedestrians and people is None:
         notes.append("there are pedestrians but no section people: robots may touch a moving person at full speed")
+    if people is not None and any(model.dims == 3 and model.trails for model in models_of(scenario)):
+        notes.append("an autopilot does not slow down near people: keep them away from where drones take off and land")
     speeds = [top_speed(each) for each in scenario.pedestrians]
     if people is not None and (count := sum(speed > people.walking_speed_m_s + _ROUNDED for speed in speeds)):
         notes.append(
