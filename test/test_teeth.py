@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from experiments.safety import KINDS, failures, random_run
+from experiments.safety import KINDS, failures
 
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.find import load
@@ -23,13 +23,6 @@ def test_world_keeps_its_guarantees_in_the_first_seconds(name: str) -> None:
     assert len(judged) >= 2
     assert all(each.held for each in judged), judged
     assert min(verdict.metrics["path_length_m"].values()) > 0.1
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [0, 9, 10])
-def test_random_run_meets_its_expectations(seed: int) -> None:
-    verdict = random_run(seed)
-    assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
 @pytest.mark.parametrize("kind", ["ours", "deaf"])

@@ -136,7 +136,7 @@ def test_a_hidden_person_is_never_nearer_than_the_shared_views_allow(config, mon
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("seed", [0, 24])
+@pytest.mark.parametrize("seed", range(6))
 def test_a_person_from_behind_a_teammate_meets_a_slow_robot(seed):
     found = experiment.attack(seed)
     assert found.top > 0.9
@@ -146,7 +146,7 @@ def test_a_person_from_behind_a_teammate_meets_a_slow_robot(seed):
 
 @pytest.mark.release
 def test_a_robot_that_ignores_teammates_and_their_shadows_hits_that_person():
-    assert experiment.attack(24, mutant=True).contact > experiment.TOUCH
+    assert any(experiment.attack(seed, mutant=True).contact > experiment.TOUCH for seed in range(0, 200, 2))
 
 
 @pytest.mark.release

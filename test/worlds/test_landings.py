@@ -14,7 +14,6 @@ from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.scenario import Sortie
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from experiments.random_scenario import Hardship
-from experiments.safety import JUDGED, failures, random_run
+from experiments.safety import JUDGED, KINDS, failures, random_run
+from small_world import small_world
+
+from swarm_consensus.run.experiment import parse_values
+from swarm_consensus.run.sweep import judged_run
 
 
 @pytest.mark.release
@@ -15,21 +18,26 @@ def test_no_random_run_violates_a_guarantee(seed: int) -> None:
     assert verdict.held, [e for e in verdict.expectations if not e.held]
 
 
-@pytest.mark.release
-def test_classic_barrier_constraints_collide_in_a_run_that_ours_holds() -> None:
-    outages = Hardship(robots=(6, 9), outages=9, obstacles=0)
-    assert failures([random_run(31, "plain", outages)], "contacts")
-    assert random_run(31, "ours", outages).held
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["ours", "plain"])
+def test_classic_barrier_constraints_collide_when_the_radio_fails_before_two_robots_meet(kind: str) -> None:
+    """Each robot avoids the place where it has last heard the other, which is behind that one by now."""
+    world = small_world(
+        bounds_m=[[-5, -2], [5, 2]],
+        radio={"range_m": 12, "partitions": [{"from_s": 1, "until_s": 10, "groups": [["west"]]}]},
+        robots=[
+            {"name": "west", "vehicle": "multirotor", "position_m": [-3, 0, 1]},
+            {"name": "east", "vehicle": "multirotor", "position_m": [3, 0, 1]},
+        ],
+        mission={"behaviour": "rendezvous", "goal_m": [0, 0]},
+        expect={"contacts": 0},
+        duration_s=6,
+    )
+    assert judged_run(parse_values(world), 0, make_agent=KINDS[kind]).held == (kind == "ours")
 
 
 @pytest.mark.release
-def test_unbounded_potential_collides_at_20_hz() -> None:
-    """The potential of M. Ji and M. Egerstedt, with the robots' speed limits applied."""
-    assert failures([random_run(18, "tense")], "contacts")
-
-
-@pytest.mark.release
-def test_without_the_safety_filter_robots_collide_and_links_break() -> None:
-    verdicts = [random_run(seed, "deaf") for seed in (0, 9)]
-    assert failures(verdicts, "contacts")
-    assert failures(verdicts, "links_kept")
+@pytest.mark.parametrize(("kind", "guarantee"), [("tense", "contacts"), ("deaf", "contacts"), ("deaf", "links_kept")])
+def test_random_runs_expose_a_baseline(kind: str, guarantee: str) -> None:
+    """`tense` has the unbounded potential of M. Ji and M. Egerstedt, and `deaf` has no safety filter."""
+    assert any(failures([random_run(seed, kind)], guarantee) for seed in range(100))

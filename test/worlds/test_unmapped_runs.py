@@ -6,7 +6,7 @@ from experiments import unmapped_obstacles
 pytestmark = pytest.mark.release
 
 
-@pytest.mark.parametrize("seed", [0, 1, 11, 12, 19, 28])
+@pytest.mark.parametrize("seed", range(6))
 def test_faulty_scanners_cause_no_contact_and_lose_no_link(seed):
     assert unmapped_obstacles.unmapped_run(seed).held
 

@@ -101,7 +101,7 @@ def test_verdict_rejects_a_task_that_only_the_log_has_as_done():
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("seed", [0, 5, 16])  # 5: the whole fleet loses power
+@pytest.mark.parametrize("seed", range(6))  # in the last, the whole fleet loses power
 def test_random_faults_lose_and_duplicate_no_task(seed):
     assert random_run(seed).problems == []
 
