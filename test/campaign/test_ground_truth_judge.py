@@ -115,6 +115,29 @@ def test_log_that_commits_nothing_after_the_faults_is_found() -> None:
     assert "log_commits" in kinds(run(case(agreement={"report_s": 1, "election_s": 2}, faults=dead_voter)))
 
 
+def test_second_log_is_found_and_blamed_on_the_lost_disk_of_the_only_voter() -> None:
+    blank = case(
+        control={"rate_hz": 5, "starts": "anywhere"},
+        agreement={"report_s": 1, "election_s": 2},
+        faults=[{"robot": "a", "crash_s": 10, "restart_s": 11, "new_computer": True}],
+        expect={"one_log": True},
+    )
+    (found,) = run(blank)
+    assert found.kind == "one_log"
+    assert "broken assumption A12" in found.text
+
+
+def test_fast_contact_with_a_person_below_the_scan_plane_is_found() -> None:
+    scanner = {"range_m": 6, "beams": 180, "rate_hz": 5, "thinnest_m": 0.25}
+    unseen = case(
+        vehicles={"cart": {"kind": "rover", "like": "rover", "speed_m_s": 0.6, "tracking_m": 0.2, "scanner": scanner}},
+        people={},
+        pedestrians=[{"path_m": [[-2, 2]], "height_m": 0.05}],
+        duration_s=8,
+    )
+    assert "pedestrian_contacts" in kinds(run(unseen))
+
+
 def test_robot_that_moves_during_a_halt_is_found() -> None:
     order = {"operator": "ada", "heard_by": ["a", "b"]}
     halted = case(

@@ -12,6 +12,7 @@ from swarm_consensus.robot.presets import presets
 
 CALM_S = 24.0  # all faults have ended by then
 PATIENCE_S = 70.0  # after that, for work to resume
+SURVEY = "field"  # the name of that task
 _Item = TypeVar("_Item")
 
 

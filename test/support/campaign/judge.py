@@ -8,9 +8,11 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from campaign.draft import CALM_S
+from campaign.draft import CALM_S, SURVEY
 from swarm_consensus.arrays import Array
+from swarm_consensus.evaluation.judge import Expectation
 from swarm_consensus.evaluation.monitor import Monitor
+from swarm_consensus.evaluation.pedestrians import PedestrianJudge
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.safety.reasons import Reason
@@ -23,7 +25,10 @@ SETTLE_S = 7.0  # after the faults: a robot that rejoins waits for lost_after_s,
 _MOVED_M = 0.3
 _ARRIVED_M = 0.5  # beyond the tracking error
 _BRAKING_S = 2.5  # for a halt to arrive, and a rover to stop
-_EVENTUAL = {"tasks_done", "orders_agree", "active_by_s", "decided_alike"}  # expectations that may still be open
+_EVENTUAL = (  # expectations that may still be open; some names go on with that of a quantity or a choice
+    *("tasks_done", "orders_agree", "active_by_s", "decided_alike", "barriers_at_least"),
+    *("mean_within", "agreed_within", "chosen_within"),
+)
 _TRAFFIC = {Reason.BLOCKED, Reason.WAITING, Reason.GIVING_WAY}
 
 
@@ -58,14 +63,17 @@ class GroundTruthJudge:
         """Return the violations so far, which are final, and the work that has not resumed yet."""
         verdict = self._verdict()
         breaches = "".join(f"; broken assumption {each}" for each in verdict.breaches)
+        has_gap = any(each.name == "tasks_falsely_done" and each.detail == SURVEY for each in verdict.expectations)
         unmet = [
             Finding(each.name, f"{each.value}; {each.detail}{breaches}")
             for each in verdict.expectations
-            if not each.held and not (each.name == "connected" and self._is_split_excused())
+            if not each.held and not self._is_excused(each, has_gap)
         ]
-        violations = [each for each in unmet if each.kind not in _EVENTUAL]
-        pending = [each for each in unmet if each.kind in _EVENTUAL]
+        violations = [each for each in unmet if not each.kind.startswith(_EVENTUAL)]
+        pending = [each for each in unmet if each.kind.startswith(_EVENTUAL)]
         pending += [*self._stalled(verdict), *self._standing()]
+        if has_gap:  # a stretch that a robot goes around is left out, and coverage is not guaranteed
+            pending.append(Finding(JAM, "the survey has ended with a gap"))
         if self._monitor.series.parts.last > 1:  # of the true radio graph: work resumes only if the network allows it
             pending = [Finding(JAM, f"robots are out of radio range; {each}") for each in pending]
         elif self._has_lost_voters():
@@ -85,6 +93,24 @@ class GroundTruthJudge:
 
     def _verdict(self) -> Verdict:
         return judge(self._monitor, self._engine.world.contacts, 0, {})
+
+    def _is_excused(self, unmet: Expectation, has_gap: bool) -> bool:
+        if unmet.name == "connected":
+            return self._is_split_excused()
+        if unmet.name == "pedestrian_contacts":
+            return self._are_touches_excused()
+        if has_gap and unmet.name == "tasks_done":
+            return int(unmet.value) + 1 >= self._scenario.expect.tasks_done
+        return has_gap and unmet.name == "tasks_falsely_done"
+
+    def _are_touches_excused(self) -> bool:
+        """By A10, people keep away from a drone while its autopilot takes off or lands."""
+        (people,) = [each for each in self._monitor.judges if isinstance(each, PedestrianJudge)]
+        return self._scenario.sortie is not None and all(
+            touch.robot in next(each for each in reversed(self._records) if each.time < touch.time).may_land
+            for touch in people.touches
+            if touch.at_fault
+        )
 
     def _is_split_excused(self) -> bool:
         """S1 holds until a robot is without power, or has been silent for so long that its links are released."""

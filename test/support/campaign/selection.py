@@ -1,6 +1,7 @@
 """Selects the features of a seed: one row of a covering array, and some more at random.
 
-Every pair of compatible features is in some row, so any `ROWS` consecutive seeds contain all pairs.
+Every pair of compatible features is in some row, so any `ROWS` consecutive seeds contain all pairs. The features in
+`LARGE` are in no row, and only seeds from `ROWS` on draw them.
 """
 
 from __future__ import annotations
@@ -10,10 +11,11 @@ from functools import cache
 from itertools import combinations, cycle, islice
 from random import Random
 
-from campaign.features import FEATURES, INCOMPATIBLE, MISSIONS
+from campaign.features import FEATURES, INCOMPATIBLE, LARGE, MISSIONS
 
 ROWS = 48
 _SHARE = 0.04  # of the features outside its row that a seed gets
+PAIRED = [name for name in FEATURES if name not in LARGE]
 
 
 def with_needs(names: Iterable[str]) -> frozenset[str]:
@@ -26,7 +28,7 @@ def are_compatible(names: frozenset[str]) -> bool:
 
 
 def compatible_pairs() -> list[tuple[str, str]]:
-    return [pair for pair in combinations(FEATURES, 2) if are_compatible(with_needs(pair))]
+    return [pair for pair in combinations(PAIRED, 2) if are_compatible(with_needs(pair))]
 
 
 @cache
@@ -45,7 +47,7 @@ def covering_array() -> list[frozenset[str]]:
 
 def features_of_seed(seed: int) -> frozenset[str]:
     chosen = covering_array()[seed % ROWS]
-    for name in FEATURES:
+    for name in PAIRED if seed < ROWS else FEATURES:
         more = chosen | with_needs([name])
         if Random(f"{seed} {name}").random() < _SHARE and are_compatible(more):
             chosen = more

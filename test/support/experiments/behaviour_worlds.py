@@ -1,20 +1,72 @@
 """Random worlds for each behaviour, with obstacles between the robots and their goals, and crashes on the way.
 
 Every gap is passable, so all robots can arrive. Only safety is expected of `coverage`, since links limit its spread.
+Unlike the mixed campaign, these worlds have up to 14 robots and judge arrival. See ``bench/campaigns/behaviours.py``.
 """
 
 from __future__ import annotations
 
 from itertools import pairwise
+from typing import Any
 
 import numpy as np
 import shapely
+import yaml
 
-from experiments.world_parts import Rng, World, base, group, one_of, up_to
+from swarm_consensus.errors import SwarmError
+from swarm_consensus.run.sweep import judged_run
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.reading.loading import parse
 
+World = dict[str, Any]
+Rng = np.random.Generator
+SAFE = {"links_kept": True, "contacts": 0, "inside_fence": True}
 GAP = 1.8  # m, minimum gap between obstacles and to the geofence
 AREA = (-9.0, -7.0, 9.0, 7.0)  # the bounds that `base` sets
 START = (-8.0, -5.0, -3.5, 5.0)
+
+
+def one_of(rng: Rng, low: int, high: int) -> int:
+    """Draw an integer in [low, high]."""
+    return int(rng.integers(low, high + 1))
+
+
+def up_to(rng: Rng, high: float, low: float = 0.0) -> float:
+    """Draw a uniform number, rounded to two decimals."""
+    return round(float(rng.uniform(low, high)), 2)
+
+
+def base(
+    rng: Rng, kind: str, seconds: float, reach: tuple[float, float], bad: tuple[float, float] = (0.4, 0.15)
+) -> World:
+    """Return a world without robots. `reach` bounds the radio range, m; `bad` is the maximum loss and delay, s."""
+    return {
+        "file_version": 1,
+        "name": kind,
+        "description": "Drawn at random.",
+        "bounds_m": [[-9, -7], [9, 7]],
+        "altitude_m": [0.3, 3],
+        "radio": {
+            "range_m": up_to(rng, reach[1], reach[0]),
+            "loss": up_to(rng, bad[0]),
+            "delay_s": up_to(rng, bad[1]),
+            "jitter_s": up_to(rng, 0.1),
+            "duplicate": up_to(rng, 0.2),
+            "reorder": up_to(rng, 0.2),
+        },
+        "mission": {"behaviour": "rendezvous", "goal_m": [2, 0]},
+        "duration_s": seconds,
+        "expect": dict(SAFE),
+    }
+
+
+def group(name: str, count: int, area: tuple[float, float, float, float], vehicle: str = "rover") -> World:
+    """Return a group that spawns in the rectangle (west, south, east, north), m."""
+    west, south, east, north = area
+    spawn: World = {"polygon_m": [[west, south], [east, south], [east, north], [west, north]], "spacing_m": 1.0}
+    if vehicle == "multirotor":
+        spawn["altitude_m"] = 1.4
+    return {"group": name, "vehicle": vehicle, "count": count, "spawn": spawn}
 
 
 def obstacles(rng: Rng, most: int) -> list[World]:
@@ -171,4 +223,30 @@ def office(rng: Rng) -> World:
     return world
 
 
-KINDS = (gather, around, formation, flocking, coverage, follow, informed, explore, office)
+KINDS = {
+    each.__name__: each for each in (gather, around, formation, flocking, coverage, follow, informed, explore, office)
+}
+
+
+def world_of(kind: str, seed: int, walls: str | None = None) -> World:
+    """Draw a world. `walls` (``pass`` or ``block``) overrides the drawn effect of walls on the radio."""
+    world = KINDS[kind](np.random.default_rng([seed, *kind.encode()]))
+    if walls is not None:
+        world["radio"]["walls"] = walls
+    return world
+
+
+def drawn(kind: str, seed: int, walls: str | None = None) -> Scenario:
+    """Draw and parse a world. Raises `SwarmError` if `swarm check` would reject it."""
+    text = yaml.safe_dump(world_of(kind, seed, walls), sort_keys=False)
+    return parse(text, f"{kind} {seed}")
+
+
+def failed(kind: str, seed: int, walls: str | None = None) -> tuple[str, ...] | None:
+    """Run a world and return its failed expectations, or None if it is invalid."""
+    try:
+        world = drawn(kind, seed, walls)
+    except SwarmError:
+        return None
+    verdict = judged_run(world, seed)
+    return tuple(f"{each.name}: {each.value}" for each in verdict.expectations if not each.held)

@@ -5,6 +5,11 @@ from swarm_consensus.robot.presets import presets
 from swarm_consensus.scenario.models import models_of
 
 
+@feature(lambda case: len(case.scenario.robots) >= 8, robots=8)
+def eight_robots(vehicles, rng):
+    """The declaration sets the number."""
+
+
 @feature(lambda case: any(model.dims == 3 for model in models_of(case.scenario)))
 def drones(vehicles, rng):
     for index in rng.sample(range(len(vehicles)), rng.randint(1, len(vehicles))):

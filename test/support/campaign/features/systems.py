@@ -1,6 +1,6 @@
 """Optional systems: the log and its users, operators, docks, sorties and a fleet that changes."""
 
-from campaign.draft import CALM_S, PATIENCE_S, between, pick, rectangle
+from campaign.draft import CALM_S, PATIENCE_S, SURVEY, between, pick, rectangle
 from campaign.feature import feature
 
 END_S = CALM_S + PATIENCE_S
@@ -26,6 +26,29 @@ def log(draft, rng):
 def jobs(draft, rng):
     draft.set("agreement", jobs=[{"name": "report", "every_s": rng.randint(4, 9)}])
     draft.set("expect", jobs_within_s=END_S)
+
+
+@feature(lambda case: case.scenario.agreement and case.scenario.agreement.replace_s, needs="log", robots=4)
+def succession(draft, rng):
+    draft.set("agreement", replace_s=4)
+    draft.world["expect"].pop("minority_commits", None)
+
+
+@feature(lambda case: case.scenario.squads, needs="log", robots=12)
+def squads(draft, rng):
+    draft.set("squads", size=4, barrier_s=15)
+    draft.set("expect", barriers_at_least=2)
+    draft.world["expect"].pop("minority_commits", None)
+
+
+@feature(lambda case: any(task.survey for task in case.scenario.tasks), needs="tasks")
+def survey(draft, rng):
+    (centre,), half = draft.site.places(rng, 1), 0.9 * draft.site.unit
+    corners = rectangle(*centre, half, half)
+    for corner in corners:
+        draft.site.keep_free(corner)
+    draft.append("tasks", name=SURVEY, at_s=between(rng, 0, 10), survey={"polygon_m": corners, "swath_m": half})
+    draft.set("expect", tasks_done=len(draft.world["tasks"]))
 
 
 @feature(lambda case: case.scenario.security)
@@ -73,11 +96,14 @@ def revocation(draft, rng):
     for at_s, goal in zip((dismissed - 3, dismissed + 5), draft.site.places(rng, 2), strict=True):
         _order(draft, round(at_s, 2), "goto", "bob", goal_m=goal, to=[rng.choice(draft.workers)])
     _order(draft, dismissed, "revoke", who="bob")
+    draft.set("expect", dismissed_obeyed_s=2.6)
 
 
 @feature(lambda case: case.scenario.bundle, needs="operators")
 def bundle(draft, rng):
     draft.set("bundle", name="plan", source=draft.names[0], signed_by="ada", bytes=rng.randint(100, 5000))
+    if "short_range" not in draft.features and "blocking_walls" not in draft.features:  # there is a way past it
+        draft.set("bundle", corrupting=[draft.names[-1]])
     draft.set("expect", active_by_s=END_S)
 
 

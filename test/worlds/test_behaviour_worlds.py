@@ -1,9 +1,9 @@
-"""A sample of the random worlds of bench/campaigns/features.py."""
+"""A sample of the random worlds of bench/campaigns/behaviours.py."""
 
 from __future__ import annotations
 
 import pytest
-from experiments.features import KINDS, drawn, failed
+from experiments.behaviour_worlds import KINDS, drawn, failed
 
 from swarm_consensus.errors import SwarmError
 
@@ -23,11 +23,11 @@ def test_robot_that_follows_a_link_through_a_wall_goes_around_the_wall() -> None
 
 @pytest.mark.slow
 def test_seed_and_kind_determine_the_world() -> None:
-    assert drawn("power", 3) == drawn("power", 3) != drawn("power", 4)
+    assert drawn("gather", 3) == drawn("gather", 3) != drawn("gather", 4)
 
 
 def test_invalid_scenario_counts_as_rejected_and_not_as_failed(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setitem(KINDS, "power", lambda rng: {"file_version": 1})
-    assert failed("power", 0) is None
+    monkeypatch.setitem(KINDS, "gather", lambda rng: {"file_version": 1})
+    assert failed("gather", 0) is None
     with pytest.raises(SwarmError):
-        drawn("power", 0)
+        drawn("gather", 0)

@@ -1,6 +1,6 @@
-"""Random kinematic worlds per feature: log, docks, jobs, operators, choices, Byzantine robots, files, behaviours.
+"""Random kinematic worlds for each behaviour, in which the robots must also arrive.
 
-``python bench/campaigns/features.py [SEEDS] [--kind KIND ...]`` runs that many seeds (default 20) of each kind, in
+``python bench/campaigns/behaviours.py [SEEDS] [--kind KIND ...]`` runs that many seeds (default 20) of each kind, in
 memory. Safety is always expected, and liveness where the network permits it. Exit status 1 if an expectation fails. A
 kind and a seed reproduce a world, and ``--show`` prints it. Impossible missions are not generated; worlds that fail
 validation are counted separately.
@@ -13,11 +13,7 @@ import sys
 
 import _support  # noqa: F401
 import yaml
-from experiments.features import (
-    KINDS,
-    failed,
-    world_of,
-)
+from experiments.behaviour_worlds import KINDS, failed, world_of
 from joblib import Parallel, delayed
 from rich.console import Console
 from rich.table import Table
