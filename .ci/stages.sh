@@ -8,7 +8,7 @@ export ROS_AUTOMATIC_DISCOVERY_RANGE=LOCALHOST
 clone=$PWD
 python=$(command -v python3.11 || command -v python3)
 work=$(mktemp -d)
-declare -A compilers  # process of each build that runs in the background
+declare -A background  # process of each command that `begin` has started
 trap 'wait; rm -rf "$work"' EXIT
 
 # Run the stages named, which are the functions stage_NAME, and print the time of each.
@@ -48,23 +48,31 @@ need_programs() {
     "${as_root[@]}" apt-get install -qq -y --no-install-recommends "${packages[@]}" >/dev/null
 }
 
-# Begin the build `default` or `full` in the background: pip, mypy and mkdocs use only one core meanwhile.
-begin_wheel() {
-    [ -z "${compilers[$1]-}" ] || return 0
-    copy_clone "$1-source"
-    SWARM_COMPILED=$1 "$python" -m pip wheel -q --no-deps --wheel-dir "$work/$1-wheel" "$work/$1-source" &
-    compilers[$1]=$!
+# Begin a command in the background, once. `await` does the same, and waits for its result.
+begin() {
+    [ -z "${background[$*]-}" ] || return 0
+    "$@" &
+    background[$*]=$!
 }
 
-need_wheel() {
-    begin_wheel "$1"
-    wait "${compilers[$1]}"
+await() {
+    begin "$@"
+    wait "${background[$*]}"
+}
+
+# Leave the processor to the tests, if they run meanwhile. Only for a command in the background.
+yield_processor() { renice -n 19 -p $BASHPID >/dev/null; }
+
+# The build is `default` or `full`.
+build_wheel() {
+    copy_clone "$1-source"
+    SWARM_COMPILED=$1 "$python" -m pip wheel -q --no-deps --wheel-dir "$work/$1-wheel" "$work/$1-source"
 }
 
 # Install a build into a venv. A wheel is built even if compilation fails; `swarm --version` then gives the reason.
 install_wheel() {
     local version
-    need_wheel "$2"
+    await build_wheel "$2"
     install_into "$1" --force-reinstall --no-deps "$work/$2-wheel"/*.whl
     version=$("$work/$1/bin/swarm" --version)
     echo "$1: $version"
@@ -91,10 +99,10 @@ need_installation() {
     ln -s "$work/$1"/lib/python*/site-packages/swarm_consensus "$tests/swarm_consensus"
 }
 
-# Install ROS 2 Kilted and a build, with the extras named.
-need_kilted() {
-    copy_clone uncompiled
+# Install ROS 2 Kilted, the package's dependencies with the extras in $1, and further packages.
+prepare_kilted() {
+    yield_processor
+    copy_clone kilted-source
     new_venv kilted
-    SWARM_COMPILED=0 install_into kilted -r "$clone/constraints/kilted.txt" "$work/uncompiled[$2]" "${@:3}"
-    need_installation kilted "$1"
+    SWARM_COMPILED=0 install_into kilted -r "$clone/constraints/kilted.txt" "$work/kilted-source[$1]" "${@:2}"
 }
