@@ -99,6 +99,12 @@ def test_all_robots_pass_random_narrow_layouts(kind: str) -> None:
 
 
 @pytest.mark.release
+def test_blocked_robot_with_right_of_way_lets_others_try() -> None:
+    """Regression: in this layout two robots had no room to yield, and two waited for them."""
+    assert passed("bays", 2, 1005).time is not None
+
+
+@pytest.mark.release
 def test_two_pairs_pass_each_other_in_19_of_20_random_lanes_with_bays() -> None:
     runs = [passed("bays", 2, seed) for seed in range(20)]
     assert min(run.nearest for run in runs) > 0.36
