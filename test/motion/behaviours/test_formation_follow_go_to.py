@@ -180,6 +180,13 @@ def test_followers_near_the_leader_arrive_and_keep_their_distance() -> None:
     assert preferred.velocity[0] < 0.0
 
 
+def test_rover_arrives_beside_a_leader_that_flies_high_above_it() -> None:
+    below = situation([[0.9, 0.0]], index=1, distance=np.array([5.0]))
+    preferred = BEHAVIOURS["follow"](briefing("follow", 1))(below)
+    assert preferred.arrived
+    assert not preferred.pushing
+
+
 @pytest.mark.source
 def test_hidden_leader_triggers_replanning_every_four_metres(monkeypatch: pytest.MonkeyPatch) -> None:
     wall = shapely.box(2.0, -6.0, 2.5, 6.0)

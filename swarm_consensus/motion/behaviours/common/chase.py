@@ -69,9 +69,12 @@ class Chase:
 
 
 def is_near(situation: Situation, row: int) -> bool:
-    """Return whether the robot is within the area that the group needs behind the robot in `row`."""
+    """Return whether the robot is within the area that the group needs behind the robot in `row`.
+
+    Only the horizontal distance counts, because a follower keeps its own altitude.
+    """
     packed = max(situation.separation.tolist()) * math.sqrt(situation.count)  # radius of a half disc for all robots
-    return bool(situation.distance[row] <= max(packed, GAP * situation.separation[row]))
+    return bool(math.hypot(*situation.offset[row, :2].tolist()) <= max(packed, GAP * situation.separation[row]))
 
 
 def _apart(first: Array, second: Array) -> float:
