@@ -49,6 +49,8 @@ def survey(draft, rng):
         draft.site.keep_free(corner)
     draft.append("tasks", name=SURVEY, at_s=between(rng, 0, 10), survey={"polygon_m": corners, "swath_m": half})
     draft.set("expect", tasks_done=len(draft.world["tasks"]))
+    slowest = min(each["speed_m_s"] for each in draft.world["vehicles"].values())
+    draft.world["duration_s"] += round(2 * (8 * half + 2 * draft.site.half_x) / slowest)  # twice the lanes and the way
 
 
 @feature(lambda case: case.scenario.security)
