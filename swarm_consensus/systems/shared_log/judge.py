@@ -124,13 +124,16 @@ class LogJudge(Judge):
             interval.allowed = max(interval.allowed, commit)
             return
         allowed = interval.allowed
-        if self._is_mute(robot, time):  # it still receives what the majority commits
+        if self._may_hear_majority(robot, time):
             allowed = max([allowed, *self.commit[list(interval.majority)].tolist()])
         if commit - allowed > self.minority:
             self.minority = commit - allowed
             self.minority_who = f"{self._names[robot]} at {time:.2f} s"
 
-    def _is_mute(self, robot: int, time: float) -> bool:
+    def _may_hear_majority(self, robot: int, time: float) -> bool:
+        """Return whether a robot is only mute, or an attacker may have replayed frames across the partition."""
+        if any("replay" in attacker.does and attacker.from_s <= time for attacker in self._scenario.attackers):
+            return True
         return any(
             fault.mute_s is not None and fault.mute_s <= time < (fault.until_s or math.inf)
             for fault in self._scenario.faults

@@ -140,6 +140,15 @@ def test_only_a_mute_robot_may_follow_the_majority_and_never_pass_it(fault: str,
     assert not told.held()["minority_commits"]
 
 
+@pytest.mark.parametrize(("attack", "is_excused"), [("replay", True), ("garbage", False)])
+def test_only_replayed_frames_carry_commits_across_a_partition(attack: str, is_excused: bool) -> None:
+    told = Told(f"{TEXT}security: {{}}\nattackers: [{{name: eve, position_m: [0, 1], does: [{attack}]}}]")
+    for tick in range(190):
+        told.commit[:] = [tick // 10] * 2 + [(tick + 1) // 10] * 3  # a frame takes a tick
+        told.say(tick)
+    assert told.held()["minority_commits"] == is_excused
+
+
 def test_a_part_that_stands_still_is_found_after_the_cut_and_after_the_healing() -> None:
     told = Told()
     told.run(80)
