@@ -52,7 +52,7 @@ def in_memory(tmp_path_factory: pytest.TempPathFactory) -> str:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("processes", ["one", pytest.param("each", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("processes", [pytest.param("one", marks=pytest.mark.release), "each"])
 def test_trajectory_matches_in_memory_runner(tmp_path: Path, in_memory: str, processes: str) -> None:
     # one robot dies at 4 s, another one at 6 s and comes back at 10 s
     assert digest(tmp_path / "run", "--transport", "dds", "--processes", processes) == in_memory

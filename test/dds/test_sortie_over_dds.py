@@ -45,7 +45,7 @@ def flown(folder: Path, *options: str) -> dict[str, Any]:
     return dict(json.loads((folder / "run" / "verdict.json").read_text())["metrics"])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_lockstep_sortie_matches_in_memory_runner(tmp_path: Path) -> None:
     in_memory = flown(tmp_path / "memory", "--transport", "memory")
     assert "lowest flight altitude, 0.5 m" in (tmp_path / "memory" / "run" / "report.html").read_text()
