@@ -37,6 +37,11 @@ class Finding:
     kind: str  # an expectation, "ignored_halt", "standstill", "exception" or `JAM`
     text: str
 
+    @property
+    def is_eventual(self) -> bool:
+        """Whether the expectation may still be met. With squads, a dismissal waits for a barrier."""
+        return self.kind.startswith(_EVENTUAL) or self.text.startswith("nobody was dismissed")
+
     def __str__(self) -> str:
         return f"{self.kind}: {self.text}"
 
@@ -69,8 +74,8 @@ class GroundTruthJudge:
             for each in verdict.expectations
             if not each.held and not self._is_excused(each, has_gap)
         ]
-        violations = [each for each in unmet if not each.kind.startswith(_EVENTUAL)]
-        pending = [each for each in unmet if each.kind.startswith(_EVENTUAL)]
+        violations = [each for each in unmet if not each.is_eventual]
+        pending = [each for each in unmet if each.is_eventual]
         pending += [*self._stalled(verdict), *self._standing()]
         if has_gap:  # a stretch that a robot goes around is left out, and coverage is not guaranteed
             pending.append(Finding(JAM, "the survey has ended with a gap"))

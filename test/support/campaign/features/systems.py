@@ -111,7 +111,8 @@ def bundle(draft, rng):
 
 @feature(lambda case: case.scenario.decisions, needs="authentication", robots=4)
 def decision(draft, rng):
-    draft.append("decisions", name="go", about="mission", captured=[rng.choice(draft.names)])
+    members = draft.names[:10]  # no more may vote
+    draft.append("decisions", name="go", about="mission", members=members, captured=[rng.choice(members)])
     draft.set("expect", decided_alike=True)
 
 
