@@ -56,7 +56,7 @@ def test_product_refuses_the_pairs_that_are_excluded_for_that_reason(pair: tuple
     refused = 0
     for attempt in range(5):
         try:
-            case = drawn(0, attempt, with_needs([*pair, "patrol"]))
+            case = drawn(0, attempt, with_needs(pair if "tasks" in pair else [*pair, "patrol"]))
         except UnsuitableDrawError:
             continue
         with pytest.raises(

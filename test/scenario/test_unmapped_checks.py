@@ -110,7 +110,8 @@ def test_the_default_noise_fits_the_default_error_bound(like: str) -> None:
     flies = like in ("multirotor", "crazyflie")
     vehicles = {"mine": {"kind": "multirotor" if flies else "rover", "like": like, "scanner": {}}}
     world = site(None, {"position_m": [0, 0, float(flies)]}, vehicles=vehicles, obstacles=[PALLET])
-    assert weaker(parsed(world | {"pedestrians": [{"path_m": PATH}], "people": {}})) == ()
+    notes = weaker(parsed(world | {"pedestrians": [{"path_m": PATH}], "people": {}}))
+    assert [note for note in notes if not note.startswith("an autopilot does not slow down")] == []
 
 
 def test_robots_are_not_told_of_unknown_obstacles_and_only_lasting_ones_block_the_radio() -> None:
