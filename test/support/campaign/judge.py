@@ -169,6 +169,9 @@ class GroundTruthJudge:
     def _may_rest(self, index: int, status: Status) -> bool:
         """A status alone excuses nothing: the world must contain its cause."""
         scenario, robot = self._scenario, self._engine.robots[index]
+        route = scenario.mission.routes_m.get(robot.name)
+        if route and status.reason is Reason.NONE and math.dist(route[0][:2], route[-1][:2]) < 2.0 * _MOVED_M:
+            return True  # it shuttles between points that are too close together to show that it moves
         orders = {each.order for each in scenario.commands}
         is_ordered_down = bool(orders & {"home", "land", "disarm"})
         has_autopilot = robot.model.dims == 3 and scenario.sortie is not None
