@@ -19,6 +19,7 @@ RENAMED = {  # the names in earlier releases
     "bundles": "file_distribution",
     "claims": "dock_reservations",
     "council": "byzantine_mesh",
+    "features": "behaviours",
     "hostile": "hostile_commands",
     "hundred": "hundred_robots",
     "liars": "byzantine_agreement",
