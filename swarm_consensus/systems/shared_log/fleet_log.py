@@ -76,7 +76,7 @@ class FleetLog(LogNode):
         self._fleet = fleet
         self._led: int | None = None  # tick of the last contact with a leader, or of the start
         self._offers: dict[int, tuple[CopyOffer, int]] = {}  # by robot, with the tick of arrival
-        self._awaited: list[int] = []
+        self._waits = ""  # for whom the log waits, with the repair
         self._copied = 0  # the last generation before which it has kept a copy
         self._is_new = True  # it has had no leader since its start
         config = replace(config, replace=config.replace or SILENCE * config.settings.election_ticks)
@@ -127,7 +127,7 @@ class FleetLog(LogNode):
         self._led = tick if self._led is None else self._led
         waited = tick - self._led
         if self.leads or any(isinstance(each, Append | Chunk) and each.term == state.term for each in received):
-            self._led, self._offers, self._awaited, self._is_new = tick, {}, [], False
+            self._led, self._offers, self._waits, self._is_new = tick, {}, "", False
         elif waited >= _QUIET * settings.election_ticks:
             self._look_for_voters(replica, waited)
         elif self._is_new and waited < settings.election_ticks and state.log.last and state.may_lead():
@@ -158,16 +158,21 @@ class FleetLog(LogNode):
         offer = recovery.offer_of(self._named, is_idle=waited >= self._config.lock_lease.lease_ticks)
         self._send_offer(offer, period)
         offers = {robot: each for robot, (each, when) in self._offers.items() if tick - when < _FRESH * period}
-        self._awaited = recovery.awaited(offers, self._fleet)
+        self._waits = self._advice(offers)
         if recovery.must_recover(own, offers, self._fleet):
             start = recovery.generation_start(own, tick // self._rate, offer.generation)
             self._machines.reveal()
             recovery.recover(replica.node, replica.sessions, self._state_machines, start)
             self._led, self._offers = tick, {}
 
+    def _advice(self, offers: Mapping[int, CopyOffer]) -> str:
+        """Return for whom the log waits, or ''. A robot that is running is awaited only if its disk does not count."""
+        awaited, name = recovery.awaited(offers, self._fleet), self._named.roster.name
+        who = ", ".join(map(name, awaited))
+        if awaited and all(robot in offers for robot in awaited):
+            return f"too few voters have the log: switch {name(min(awaited))} off, and 'swarm fleet away --force'"
+        return who and f"waiting for {who}: switch on, or 'swarm fleet away --force'"
+
     def standing(self, names: Sequence[str]) -> LogStatus | None:
         status = super().standing(names)
-        if status is None or not self._awaited:
-            return status
-        who = ", ".join(map(self._named.roster.name, self._awaited))
-        return replace(status, leader="", waits=f"waiting for {who}: switch on, or 'swarm fleet away --force'")
+        return replace(status, leader="", waits=self._waits) if status is not None and self._waits else status

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
@@ -133,6 +134,27 @@ def test_forced_log_waits_for_a_member_that_may_have_a_better_copy() -> None:
     days.crash(3)
     assert not days.works(100)
     assert days.waits(0).startswith("waiting for r3:")
+
+
+def test_log_names_a_repair_that_works_if_most_voters_run_with_new_disks() -> None:
+    days = started(3, 3)
+    kept = days.write(0)
+    assert days.works()
+    days.crash(1, 2)
+    for robot in (1, 2):
+        days.disks[robot] = MemoryStorage(days.orders.config(3), NUMBERED + 10 + robot)
+    days.boot(1, 2)
+    assert not days.works(150)
+    advice = re.fullmatch(
+        r"too few voters have the log: switch r(.) off, and 'swarm fleet away --force'", days.waits(0)
+    )
+    named = int(advice[1])
+    days.crash(named)
+    days.force(named)
+    assert days.works(300)
+    days.boot(named)
+    assert days.works(300)
+    assert kept in days.diaries[named].lines
 
 
 def test_log_begins_by_force_if_its_first_voters_never_start() -> None:
