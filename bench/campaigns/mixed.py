@@ -1,10 +1,10 @@
 """Random worlds that mix all features and faults: every guarantee holds, and work resumes when the faults have ended.
 
 ``python bench/campaigns/mixed.py [RUNS] [--first SEED]`` runs 100 seeds by default. Any 48 consecutive seeds contain
-every pair of compatible features. A world has kinematic physics and 2 to 5 robots, or from seed 48 on up to 12. Its
-faults end after 24 s, and the run ends when its outcome is settled. Exit status 1 if a run fails. A *jam* is counted
-but is no failure: a robot stays blocked by another robot, a link or a wall, or is left out of radio range, a survey
-has a gap, or the log waits for an operator. Seeds in a record file are skipped while the code is unchanged.
+every pair of compatible features. A world has kinematic physics and 2 to 12 robots. Its faults end after 24 s,
+and the run ends when its outcome is settled. Exit status 1 if a run fails. A *jam* is counted but is no failure: a
+robot stays blocked by another robot, a link or a wall, or is left out of radio range, a survey has a gap, or the log
+waits for an operator. Seeds in a record file are skipped while the code is unchanged.
 
 ``--shrink SEED`` removes all that the failure or jam of one seed does not need, and writes the rest as a world file.
 """

@@ -8,7 +8,7 @@ import pytest
 from campaign.cases import Case, case_of, drawn
 from campaign.draft import UnsuitableDrawError
 from campaign.features import FEATURES, INCOMPATIBLE
-from campaign.selection import PAIRED, ROWS, compatible_pairs, features_of_seed, with_needs
+from campaign.selection import ROWS, compatible_pairs, features_of_seed, with_needs
 
 from swarm_consensus.errors import InputError
 
@@ -46,7 +46,7 @@ def test_no_feature_counts_in_a_world_that_lacks_it() -> None:
 
 def test_only_declared_reasons_exclude_a_pair() -> None:
     assert all(set(pair) <= FEATURES.keys() for pair in INCOMPATIBLE)
-    for pair in set(combinations(PAIRED, 2)) - set(compatible_pairs()):
+    for pair in set(combinations(FEATURES, 2)) - set(compatible_pairs()):
         assert any(with_needs(pair).issuperset(each) for each in INCOMPATIBLE)
 
 

@@ -104,6 +104,15 @@ def test_robot_that_resumes_passes() -> None:
     assert run(case(faults=[CRASH])) == []
 
 
+def test_only_a_very_short_route_excuses_a_robot_that_shows_no_travel() -> None:
+    def shuttle(length: float) -> Case:
+        routes = SHUTTLE["routes_m"] | {"a": [[-2, 0], [-2, length]]}
+        return case(faults=[CRASH], radio={"range_m": 9}, mission=SHUTTLE | {"routes_m": routes})
+
+    assert run(shuttle(0.4)) == []
+    assert "standstill" in kinds(run(shuttle(0.7), partial(NeverResumes, reason=Reason.NONE)))
+
+
 def test_robots_that_their_link_holds_back_are_a_jam_and_no_failure() -> None:
     found = run(case(mission=PARTING))
     assert kinds(found) == {JAM}

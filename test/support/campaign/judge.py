@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 import numpy as np
@@ -18,6 +18,7 @@ from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.shared_log.configuration import log_config_of
 from swarm_consensus.systems.shared_log.status import LogStatus
 
 JAM = "jam"  # arrival is not guaranteed, so this kind of finding is counted, and fails no run
@@ -44,6 +45,10 @@ class Finding:
 
     def __str__(self) -> str:
         return f"{self.kind}: {self.text}"
+
+
+def _log_reports(statuses: Iterable[Status | None]) -> list[LogStatus]:
+    return [report for status in statuses if status for report in status.reports if isinstance(report, LogStatus)]
 
 
 class GroundTruthJudge:
@@ -86,15 +91,25 @@ class GroundTruthJudge:
         return [*violations, *self._ignored_halts()], pending
 
     def _has_lost_voters(self) -> bool:
-        """A voter that is retired without a leader keeps its vote. With a blank disk too, half the votes can be lost.
+        """No log survives by itself if half its voters lack it or are gone. The robots must then name the repair.
 
-        No log survives that by itself. The robots must then name the retired one, for ``swarm fleet away --force``.
+        One blank disk is enough for that beside a voter that had not received the log yet, or was retired without a
+        leader.
         """
-        if not any(fault.new_computer for fault in self._scenario.faults):
+        scenario, log = self._scenario, log_config_of(self._scenario)
+        blank = [fault for fault in scenario.faults if fault.new_computer]
+        if log is None or not blank:
             return False
-        reports = [report for status in self._records[-1].status if status for report in status.reports]
-        waits = [report.waits for report in reports if isinstance(report, LogStatus)]
-        return bool(waits) and any(all(notice.robot in text for text in waits) for notice in self._scenario.notices)
+        gone = {each.robot for each in (*blank, *scenario.notices)}
+        before = [record for record in self._records if record.time < blank[0].crash_s]
+        intact = [
+            voter
+            for voter in log.voters
+            if self._engine.robots[voter].name not in gone
+            and any(report.commit for record in before for report in _log_reports([record.status[voter]]))
+        ]
+        waits = [report.waits for report in _log_reports(self._records[-1].status)]
+        return 2 * len(intact) <= len(log.voters) and bool(waits) and all("away --force" in text for text in waits)
 
     def _verdict(self) -> Verdict:
         return judge(self._monitor, self._engine.world.contacts, 0, {})

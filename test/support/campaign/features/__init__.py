@@ -8,7 +8,6 @@ from campaign.features import faults, fleet, missions, numbers, radio, roles, si
 FLEET = features_of(fleet)
 MISSIONS = features_of(missions)
 FEATURES = features_of(fleet, roles, missions, systems, numbers, site, radio, faults)
-LARGE = ("eight_robots", "squads", "succession")  # their fleets are too slow for CI, so only later seeds draw them
 
 INCOMPATIBLE = {
     **dict.fromkeys(combinations(MISSIONS, 2), "a world has one mission"),

@@ -2,7 +2,7 @@
 
 from itertools import pairwise
 
-from campaign.draft import CALM_S, UnsuitableDrawError, between, interval, pick
+from campaign.draft import CALM_S, UnsuitableDrawError, between, interval, pick, rectangle
 from campaign.feature import feature
 
 
@@ -90,6 +90,15 @@ def blank_disk(draft, rng):
     robot = draft.switch_off(rng, begin, CALM_S, late if "log" in draft.features else ())
     draft.append("faults", robot=robot, crash_s=begin, restart_s=CALM_S, new_computer=True)
     _note_fresh_start(draft, robot)
+
+
+@feature(lambda case: case.scenario.parking_m, needs="anywhere")
+def parking(draft, rng):
+    """As A11 requires, a robot that has never run stands in a parking area. One more area is empty."""
+    half = round(0.5 * draft.site.unit, 2)
+    late = [draft.starts[name] for name, robot in draft.robots.items() if "joins_s" in robot]
+    centres = [*late, draft.site.free_area(rng, half, half, inset=half)]
+    draft.world["parking_m"] = [rectangle(*centre, half, half) for centre in centres]
 
 
 @feature(_has_sensor_fault("drift_std_m", "jump_m", "gap_s"))

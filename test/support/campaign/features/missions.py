@@ -1,6 +1,8 @@
 """The missions, of which each world has one."""
 
-from campaign.draft import CALM_S, between
+import math
+
+from campaign.draft import CALM_S, UnsuitableDrawError, between
 from campaign.feature import feature
 
 
@@ -26,8 +28,11 @@ def routes(draft, rng):
 
 @feature(lambda case: case.scenario.tasks, needs="log")
 def tasks(draft, rng):
-    """The last task is submitted when the faults have ended."""
-    first, second, third, last = draft.site.places(rng, 4)
+    """The last task is submitted when the faults have ended. No stop is under the base, which never moves."""
+    first, second, third, last = stops = draft.site.places(rng, 4)
+    base = draft.world.get("mission", {}).get("base")
+    if base and any(math.dist(stop, draft.starts[base]) < 1.3 * draft.site.unit for stop in stops):
+        raise UnsuitableDrawError
     delivery = [{"at_m": first, "action": "load"}, {"at_m": second, "action": "unload"}]
     draft.set("mission", behaviour="tasks")
     draft.append("tasks", name="delivery", at_s=between(rng, 0, 10), stops=delivery)
