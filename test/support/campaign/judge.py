@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
@@ -94,22 +95,22 @@ class GroundTruthJudge:
         """No log survives by itself if half its voters lack it or are gone. The robots must then name the repair.
 
         One blank disk is enough for that beside a voter that had not received the log yet, or was retired without a
-        leader.
+        leader. Votes move, so any robot may be a voter.
         """
         scenario, log = self._scenario, log_config_of(self._scenario)
         blank = [fault for fault in scenario.faults if fault.new_computer]
         if log is None or not blank:
             return False
-        gone = {each.robot for each in (*blank, *scenario.notices)}
         before = [record for record in self._records if record.time < blank[0].crash_s]
-        intact = [
-            voter
-            for voter in log.voters
-            if self._engine.robots[voter].name not in gone
-            and any(report.commit for record in before for report in _log_reports([record.status[voter]]))
-        ]
+        lacking = {each.robot for each in (*blank, *scenario.notices)} | {
+            robot.name
+            for index, robot in enumerate(self._engine.robots)
+            if not any(report.commit for report in _log_reports(record.status[index] for record in before))
+        }
         waits = [report.waits for report in _log_reports(self._records[-1].status)]
-        return 2 * len(intact) <= len(log.voters) and bool(waits) and all("away --force" in text for text in waits)
+        named = {robot.name for robot in self._engine.robots} & set(re.findall(r"\w+", " ".join(waits)))
+        has_repair = bool(waits) and all("away --force" in text for text in waits)
+        return has_repair and named <= lacking and 2 * len(lacking) >= len(log.voters)
 
     def _verdict(self) -> Verdict:
         return judge(self._monitor, self._engine.world.contacts, 0, {})
