@@ -37,7 +37,10 @@ class LandingSite:
     def aim(self, x: float, y: float) -> None:
         """Begin a landing with a preferred spot, m."""
         self._preferred = self.spot = (x, y)
-        self._best, self._changes, self._occupied, self.stalled = math.inf, 0, 0, 0
+        self._best = math.inf
+        self._changes = 0
+        self._occupied = 0
+        self.stalled = 0
 
     def review(self, neighbours: Neighbours, here: Array, settled: bool, returns: bool = False) -> None:
         """Choose another spot if this one is occupied, and measure progress. Call this once per second.
