@@ -117,6 +117,7 @@ class EchoNote(msgspec.Struct, array_like=True, gc=False):
     unknown: Bitmap = b""  # robots whose reports it does not pass on
     reports: tuple[tuple[Bitmap, Bitmap], ...] = ()  # authors and their silent robots; any other robot reports none
     silent: tuple[tuple[Index, Count], ...] = ()  # each robot of these reports, with the age of its last sign of life
+    doubts: tuple[Bitmap | None, ...] = ()  # for each report, the robots that it doubts; None: it is no evidence
 
 
 class Values(msgspec.Struct, array_like=True, frozen=True, tag="values"):

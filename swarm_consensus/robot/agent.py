@@ -94,6 +94,8 @@ class Agent:
         now = self._now = TickContext(given, shield, robot.neighbours, self.sensed, notes, self.decision.active)
 
         # Advance the state machines.
+        if robot.neighbours.lost or robot.neighbours.lease.withheld:
+            robot.silence.update(tick)
         admission.observe(robot.neighbours, sortie, robot.systems, tick)
         shield.supervise(admission.started and admission.out, admission.hold)
         robot.guidance.observe(now, admission.started)

@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any
 
 from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.admission.silence_store import SilenceStore
 from swarm_consensus.robot.admission.start_up import admission_for
 from swarm_consensus.robot.admission.territory_store import load_territories, save_territories
 from swarm_consensus.robot.config import AgentConfig
@@ -43,6 +44,7 @@ class Parts:
         self.neighbours = Neighbours(config, 0, planner.map, fleet if config.anywhere else None)
         stored, save = load_territories(config, disk), partial(save_territories, config, disk)
         territories = Territories(config, self.neighbours, stored, save)
+        self.silence = SilenceStore(config, self.neighbours.lease, disk)
         self.shield = shield(config, self.neighbours, territories)
         self.tracking = VehicleTracking(config, self.shield)
         self.sortie = SortieControl(config, self.shield, orders, geofence, planner, disk)
@@ -86,6 +88,7 @@ class Parts:
     def switch_on(self, tick: int) -> None:
         """Set the tick at which the robot starts."""
         self.neighbours.boot(tick)
+        self.silence.load()
         self.radio.sequence = tick  # one frame per tick, so no sequence number from before a restart is reused
 
     def _grow(self) -> None:

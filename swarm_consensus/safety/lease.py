@@ -10,6 +10,10 @@ The others treat a lost robot as stationary, so it must stop even if it still re
 
 Two quorums share a robot, so both cannot hold at once. Reports travel with the relayed states and link advertisements
 of their authors, and take no space while no robot is silent.
+
+A restarted robot has forgotten its grants, none of which is later than its start. Its report therefore counts only
+from L after the start. It also *doubts* each robot of which it has no sign of life as new as the grants that it may
+have given. Only a quorum without doubt shows that a stationary robot has stopped near its last known state.
 """
 
 from __future__ import annotations
@@ -46,7 +50,7 @@ class Echo:
         self.count: i64 = 0
         self.age: i64 = 0
         self.heard, self.unknown = 0, _UNKNOWN
-        self.reports: list[tuple[int, int]] = []
+        self.reports: list[tuple[int, int, int]] = []  # authors, their silent robots, and those that they doubt
         self.silent: tuple[tuple[int, int], ...] = ()
         try:
             said = _decoder.decode(payload or b"")
@@ -54,14 +58,23 @@ class Echo:
             return
         self.count, self.age = said.count, said.age
         self.heard, self.unknown, self.silent = _bits(said.heard), _bits(said.unknown), said.silent
-        self.reports = [(_bits(authors), _bits(silent)) for authors, silent in said.reports]
+        for number, (authors, silent) in enumerate(said.reports):
+            doubts = said.doubts[number] if number < len(said.doubts) else None
+            self.reports.append((_bits(authors), _bits(silent), _UNKNOWN if doubts is None else _bits(doubts)))
 
     def report_of(self, robot: int) -> int:
         """Return the bitmap of the robots that are silent for this one."""
-        for authors, silent in self.reports:
+        for authors, silent, _ in self.reports:
             if authors >> robot & 1:
                 return silent
         return _UNKNOWN if self.unknown and self.unknown >> robot & 1 else 0
+
+    def doubts_of(self, robot: int) -> int:
+        """Return the bitmap of the robots that this one doubts; unknown if its report does not count."""
+        for authors, _, doubts in self.reports:
+            if authors >> robot & 1:
+                return doubts
+        return _UNKNOWN
 
 
 _NO_ECHO: Final = Echo(None)
@@ -81,21 +94,29 @@ class Lease:
         self.last: vec[i64] = vec[i64]([NEVER] * count)  # of its last sign of life
         self.granted: vec[i64] = vec[i64]([0] * count)  # that it has granted this robot
         self.direct: vec[i64] = vec[i64]([NEVER] * count)  # of the newest frame that it sent itself
+        self.forgotten: vec[i64] = vec[i64]([0] * count)  # newest that this robot may have granted it before its start
         self._reported: vec[i64] = vec[i64]([NEVER] * count)  # at or after which it made its newest report
         self.last[self._own] = self._reported[self._own] = FOR_EVER
         self._reports = [0] * count  # those reports
+        self._doubts = [_UNKNOWN] * count  # and their doubts
+        self.withheld = 0  # bitmap of the robots that get no grant, because the disk says that they are silent
+        self._boot: i64 = 0  # tick at which this robot was switched on
         self._newest: i64 = 0  # tick of the newest frame
         self._echo = _NO_ECHO  # of the frame that is being read
 
     def switch_on(self, tick: i64) -> None:
         """Begin with a lease, which the admission protocol keeps the robot from using before it is heard."""
+        self._boot = tick
         for robot in range(len(self.granted)):
             self.granted[robot] = FOR_EVER if robot == self._own else tick
+            self.forgotten[robot] = tick
 
     def grow(self) -> None:
         self.last, self._reported = append(self.last, NEVER), append(self._reported, NEVER)
         self.granted, self.direct = append(self.granted, NEVER), append(self.direct, NEVER)
+        self.forgotten = append(self.forgotten, self._boot)
         self._reports = [_UNKNOWN] * len(self.last)  # they say nothing of the new robot
+        self._doubts = [_UNKNOWN] * len(self.last)
 
     def hear(self, frame: DecodedFrame) -> None:
         """Read the echo of a frame. Then call `note_alive` for the states and advertisements in it."""
@@ -118,6 +139,7 @@ class Lease:
         self.last[robot] = max(self.last[robot], tick)
         if tick > self._reported[robot] or (tick == self._reported[robot] and self._reports[robot] == _UNKNOWN):
             report = self._reports[robot] = self._echo.report_of(int(robot))
+            self._doubts[robot] = self._echo.doubts_of(int(robot)) if report else _UNKNOWN
             self._reported[robot] = tick
             if not report >> self._own & 1:
                 self.granted[robot] = max(self.granted[robot], self._silent_before(tick))
@@ -146,46 +168,71 @@ class Lease:
         direct = self.direct[robot]
         return direct != NEVER and direct >= max(self.last[robot] - self._epoch, tick - self._length)
 
-    def witnesses(self, robot: int, since: i64) -> int:
-        """Return who has reported a robot silent at or after a tick, and after its lease must have ended."""
-        last, found = self.last[robot], 1 << self._own
+    def witnesses(self, robot: int, since: i64, is_sure: bool = True) -> int:
+        """Return who has reported a robot silent at or after a tick, and after its lease must have ended.
+
+        With `is_sure`, those that doubt it are left out.
+        """
+        last = self.last[robot]
+        found = 0 if is_sure and last < self.forgotten[robot] else 1 << self._own
         oldest = since if last == NEVER else max(since, last + self._length + 2)
         for other in range(len(self._reports)):
-            report = self._reports[other]
-            if self._reported[other] >= oldest and report != _UNKNOWN and report >> robot & 1:
+            report, doubts = self._reports[other], self._doubts[other]
+            is_valid = self._reported[other] >= oldest and report != _UNKNOWN and doubts != _UNKNOWN
+            if is_valid and report >> robot & 1 and not (is_sure and doubts >> robot & 1):
                 found |= 1 << other
         return found
 
     def is_stationary(self, robot: int, tick: i64) -> bool:
         """Return whether a lost robot's lease has certainly lapsed, and it cannot move again before this tick ends."""
+        return self._is_quorum(self.witnesses(robot, tick - self._length + 2, False))
+
+    def is_located(self, robot: int, tick: i64) -> bool:
+        """Return whether it is stationary, and no quorum has granted it a tick after its last sign of life."""
         return self._is_quorum(self.witnesses(robot, tick - self._length + 2))
 
     def echo(self, tick: i64) -> tuple[Raw, ...]:
         """Return the echo for the frame with this tick."""
         # Alternately: heard with the last two frames, for a prompt grant, and within `max_age`, for a reliable one.
         age = min(max(tick - self._newest, 0) + 1, self._epoch) if tick % 2 else self._epoch
-        count = len(self._reports)
-        heard, everybody = _bitmap(bits_from(self.last, tick - age)), (1 << count) - 1
-        audible = bits_from(self.last, max(self._silent_before(tick), 0))
-        self._reports[self._own] = everybody & ~audible if self._is_quorum(audible) else _UNKNOWN
+        count, heard = len(self._reports), _bitmap(bits_from(self.last, tick - age) & ~self.withheld)
+        self._make_report(tick)
         if not any(self._reports):
             return note(TOPIC, _encoder.encode((count, age, heard)))
-        groups = {self._reports[self._own]: 0}
+        return note(TOPIC, _encoder.encode((count, age, heard, *self._relayed_reports(tick))))
+
+    def _make_report(self, tick: i64) -> None:
+        count, own = len(self._reports), self._own
+        audible = bits_from(self.last, max(self._silent_before(tick), 0)) & ~self.withheld
+        silent = self._reports[own] = ((1 << count) - 1) & ~audible if self._is_quorum(audible) else _UNKNOWN
+        self._doubts[own] = _UNKNOWN
+        if silent > 0 and tick >= self._boot + self._length + 2:
+            self._doubts[own] = 0
+            for robot in range(count):
+                if silent >> robot & 1 and self.last[robot] < self.forgotten[robot]:
+                    self._doubts[own] |= 1 << robot
+
+    def _relayed_reports(self, tick: i64) -> tuple[object, ...]:
+        """Return the last four fields of an `EchoNote`."""
+        count, own = len(self._reports), self._own
+        groups = {(self._reports[own], self._doubts[own]): 0}
         for robot, report in enumerate(self._reports):
-            groups[report] = groups.get(report, 0) | 1 << robot
-        groups.pop(0, None)
-        unknown, named, running = groups.pop(_UNKNOWN, 0), 0, self._running()
+            key = (report, self._doubts[robot])
+            groups[key] = groups.get(key, 0) | 1 << robot
+        unknown, named, running, left = 0, 0, self._running(), _BUDGET
         reports: list[tuple[bytes, bytes]] = []
-        most = _BUDGET // (5 + 2 * ((count + 7) // 8))  # each is two bitmaps
-        for report, authors in sorted(groups.items(), key=_size, reverse=True):
-            if len(reports) < most and ((named | report) & running).bit_count() <= _NAMED:
+        doubts: list[bytes | None] = []
+        for (report, doubted), authors in sorted(groups.items(), key=_size, reverse=True):
+            size = 7 + 2 * ((count + 7) // 8) + (doubted.bit_length() + 7) // 8  # three bitmaps
+            if report > 0 and size <= left and ((named | report) & running).bit_count() <= _NAMED:
                 named |= report
+                left -= size
                 reports.append((_bitmap(authors), _bitmap(report)))
-            else:
+                doubts.append(None if doubted == _UNKNOWN else _bitmap(doubted))
+            elif report:
                 unknown |= authors
         robots = [robot for robot in range(count) if (named & running) >> robot & 1 and self.last[robot] >= 0]
-        silent = [(robot, max(tick - self.last[robot], 0)) for robot in robots]
-        return note(TOPIC, _encoder.encode((count, age, heard, _bitmap(unknown), reports, silent)))
+        return _bitmap(unknown), reports, [(robot, max(tick - self.last[robot], 0)) for robot in robots], doubts
 
 
 def bits_from(ticks: vec[i64], oldest: i64) -> int:
@@ -197,7 +244,7 @@ def bits_from(ticks: vec[i64], oldest: i64) -> int:
     return bits
 
 
-def _size(group: tuple[int, int]) -> int:
+def _size(group: tuple[tuple[int, int], int]) -> int:
     return group[1].bit_count()
 
 

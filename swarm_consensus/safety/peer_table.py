@@ -84,6 +84,7 @@ class PeerTable:
         # robots that never sent a frame, with their start positions, m
         self.absent: dict[int, tuple[float, float, float]] = {}
         self.lost: tuple[int, ...] = ()  # presumed failed, or absent
+        self.doubted: int | None = None  # a lost robot that may have moved on the grants of one that has restarted
         self._dropped: tuple[int, ...] = ()  # lost robots whose links were dropped
         self.heard_bits = 0  # bitmap of the other robots with a known state
         self._note_known()
@@ -102,8 +103,10 @@ class PeerTable:
         self.links.grow(peer.name, self.max_length[self.places.count - 1] + self.extra_errors[self._own])
 
     def note_departure(self, robot: int, stopped: int, place: Vector | None) -> None:
-        """Treat a robot that has stood since a tick as lost. `place` is avoided if no state of it is known, m."""
+        """Treat a robot that has stood since a tick as lost. `place`, m, is avoided unless it has a recent state."""
         self._departed[robot] = stopped
+        if 0 <= self.newest(robot) < stopped - self._config.rate:  # it may have gone anywhere since
+            self.forget(robot, stopped - self._config.rate - 2)
         if place is not None and self.newest(robot) < 0 and robot not in self._accounted:
             self.absent[robot] = place
             self._put(robot, place)
@@ -325,6 +328,7 @@ class PeerTable:
         if not self._is_noted:
             self._note_known()
         self.liveness.update(tick)
+        self.doubted = None
         for robot in self.lost:
             is_covered = self._is_covered(robot) or (self.is_apart and not self.liveness.quorate(tick))
             self.places.travel_ticks[robot] = 0 if is_covered else self._walk_of(robot, tick)
@@ -423,7 +427,7 @@ class PeerTable:
         """
         config, places, peer = self._config, self.places, self._config.roster[robot]
         state, last, departed = places.ticks[robot], self.lease.last[robot], self._departed.get(robot)
-        if departed is None and self.liveness.quorate(int(tick)) and not self.lease.is_stationary(robot, tick):
+        if departed is None and self.liveness.quorate(int(tick)) and not self._has_stopped(robot, tick):
             return FOR_EVER
         if robot in self.absent:  # it may have started off its position by its tracking error bound, and turned
             if departed is None and last >= 0:  # other robots have received it, and will relay its state
@@ -440,10 +444,23 @@ class PeerTable:
         timeout: int = math.ceil(peer.silence * config.rate)  # its vehicle may keep the last command this long
         return int(last - state + lease) + 2 + timeout
 
+    def _has_stopped(self, robot: int, tick: i64) -> bool:
+        """Return whether a quorum confirms that a lost robot is stationary, and near its state if there is one."""
+        if self.lease.is_located(robot, tick):
+            return True
+        if not self.lease.is_stationary(robot, tick):
+            return False
+        if self.places.ticks[robot] < 0:
+            return True
+        self.doubted = robot
+        return False
+
     def _confine(self, robot: int) -> None:
         """Shrink the uncertainty radius of a stationary robot to the limit on its unacknowledged `travel`."""
         places = self.places
-        if not self.is_stationary(robot) or 0 <= places.ticks[robot] < self.lease.last[robot]:
+        if not self.is_stationary(robot) or robot in self._departed:
+            return
+        if 0 <= places.ticks[robot] < self.lease.last[robot]:
             return  # the limit applies to its last state, which other robots have and will relay
         if self.is_confined:  # that limit has not applied to this robot since it left
             places.rho[robot] = min(places.rho[robot], places.max_travel[robot])

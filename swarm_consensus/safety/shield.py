@@ -208,6 +208,10 @@ class Shield:
         if robot is not None:
             name = config.roster[robot].name
             return Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}", name)
+        if peers.doubted is not None:
+            name, away = config.roster[peers.doubted].name, ", or run 'swarm fleet away'" if config.anywhere else ""
+            text = f"waiting for {name}: a restart has left its position in doubt; switch it on{away}"
+            return Hold(Reason.WAITING_FOR_ROBOT, text, name, (name,))
         return None if liveness.quorate(tick) else _REJOINING
 
     @property

@@ -12,7 +12,7 @@ def echo(count, silent=None, tick=0):
     heard = pack_ids(robot for robot in range(count) if robot not in (silent or {}))
     ages = [(robot, tick - last) for robot, last in (silent or {}).items()]
     reports = [(heard, pack_ids(silent))] if silent else []
-    return Note("echo", msgspec.Raw(msgspec.msgpack.encode((count, 0, heard, b"", reports, ages))))
+    return Note("echo", msgspec.Raw(msgspec.msgpack.encode((count, 0, heard, b"", reports, ages, [b""] * len(reports)))))
 
 
 def roll_call(count):
