@@ -179,7 +179,7 @@ class BehaviourArbiter:
         return go_to(replace(whole(situation), waypoint=way, beside=straight), aim[: self._dims])
 
     def _step_aside(self, share: Array) -> PreferredVelocity:
-        """Leave a wall's radio shadow; `share` is the direction, (2,), as a share of the speed."""
+        """Move to where a link can form; `share` is the direction, (2,), as a share of the speed."""
         velocity = np.zeros(self._dims)
         velocity[:2] = self._speed * share
         return PreferredVelocity(saturate(velocity, self._speed), arrived=False)

@@ -20,6 +20,7 @@ from swarm_consensus.safety.known_places import ROWS, KnownPlaces
 from swarm_consensus.safety.lease import bits_from
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.topology_control import FORM
 
 RECEPTION_S: Final = 2  # over which `Neighbours.reception` is measured
 _SPLIT: Final = 3  # epochs; for fewer, late advertisements can make a connected swarm look split
@@ -38,7 +39,7 @@ class Neighbours(PeerTable):
         self._received_before = [0] * ROWS  # the same when `reception` was last measured
         self._reception_due: i64 = boot + RECEPTION_S * config.rate  # tick
         self.reception: float | None = None  # share of frames received from the worst neighbour; None: it has none
-        self.aside: Array | None = None  # (2,) direction out of a wall's radio shadow, as a share of the speed
+        self.aside: Array | None = None  # (2,) direction in which it gains a link, as a share of the speed
         self._unlinked: list[int] = []  # robots to which no path of links leads, if it `senses_walls`
         self._has_asked = False  # its last request for relays named a robot
         self._split = 0  # epochs for which there have been some
@@ -84,19 +85,13 @@ class Neighbours(PeerTable):
         return wants_note(states, claims) if has_asked or self._has_asked else ()
 
     def view_from(self, setpoint: Vector, tick: int, tail: Vector | None = None) -> None:
-        """Also update the link state, the reception, and the way out of a radio shadow."""
+        """Also update the link state, the reception, and the way to a link."""
         super().view_from(setpoint, tick, tail)
         if tick >= self._reception_due:
             self._measure_reception(tick)
         self.link_state.look(tick, self.links.bitmap, self.lost, self.links.anchor)
-        seeks = self._split >= _SPLIT or (
-            not self.links.maintained and (self.walls is not None or self.sensed is not None)
-        )
-        self.aside = (
-            self._into_sight(np.array(setpoint), tick)
-            if seeks and not self.is_confined and not self._accounted
-            else None
-        )
+        seeks = self._split >= _SPLIT or not self.links.maintained
+        self.aside = self._towards_a_link(setpoint, tick) if seeks and self.links.enabled and not self.is_confined else None
 
     def _tight(self, distances: Array) -> set[int]:
         """Also note whether the links leave the swarm split, and look along those that lack clearance."""
@@ -127,25 +122,34 @@ class Neighbours(PeerTable):
         self.reception = min(min(counts) / (period + tick - int(self._reception_due)), 1.0) if counts else None
         self._received_before, self._reception_due = received, tick + period
 
-    def _into_sight(self, setpoint: Array, tick: int) -> Array | None:
+    def _towards_a_link(self, setpoint: Vector, tick: int) -> Array | None:
         """Return the direction in which a robot can gain a link that it lacks, (2,), or None.
 
         Near a wall every line of sight lacks clearance, so neither end would form a link. A robot without links leaves
-        known walls. Among unmapped ones, a robot approaches the nearest unlinked robot that it receives directly.
+        known walls. Otherwise it approaches the nearest robot that it receives directly, if that is too far away for a
+        link or, among unmapped walls, unlinked.
 
         It moves only while it has fresh states of a quorum.
         """
-        heard = bits_from(self.places.ticks[: self.places.count], max(tick - self._max_age, 0))  # including this robot
-        if not self.links.enabled or heard.bit_count() < 2 or not self.liveness.is_quorum(heard):
+        oldest, here = max(tick - self._max_age, 0), np.array(setpoint)
+        heard = bits_from(self.places.ticks[: self.places.count], oldest)  # including this robot
+        if heard.bit_count() < 2 or not self.liveness.is_quorum(heard):
             return None
-        walls = None if self.links.maintained else self.walls
-        away = None if walls is None else escape_velocity(walls.wall_offsets(setpoint, self._widest), self._widest)
-        direct = [robot for robot in self._unlinked if self._frames[robot].tick > max(tick - self._max_age, 0)]
+        walls = None if self.links.maintained or self._accounted else self.walls
+        away = None if walls is None else escape_velocity(walls.wall_offsets(here, self._widest), self._widest)
+        unlinked = [] if self._accounted else self._unlinked
+        direct = [robot for robot in unlinked or self._out_of_reach() if self._frames[robot].tick > oldest]
         if away is not None or not direct:
             return away
         distance, nearest = min([(self.places.distance[robot], robot) for robot in direct])
-        towards: Array = (self.positions([nearest])[0] - setpoint)[:2] / max(distance, _NOISE)
+        towards: Array = (self.positions([nearest])[0] - here)[:2] / max(distance, _NOISE)
         return towards
+
+    def _out_of_reach(self) -> list[int]:
+        """Return the running robots if this one has no link, and is too far from all of them to form one."""
+        places, running = self.places, [robot for robot in self._known if robot not in self.adrift]
+        near = [robot for robot in running if places.far[robot] + places.rho[robot] <= FORM * self.max_length[robot]]
+        return [] if near or self.links.maintained else running
 
     def can_make_room(self, x: float, y: float) -> bool:
         """Return whether every robot that moves away from this robot's setpoint also leaves the point (x, y), m."""
