@@ -59,8 +59,10 @@ class UnheardRobots:
         self._parking = shapely.union_all([shapely.Polygon(area.polygon) for area in config.parking])
         shapely.prepare(self._parking)
 
-    def hold(self, neighbours: Neighbours, is_due: bool) -> Hold | None:
+    def hold(self, neighbours: Neighbours, tick: int, is_due: bool) -> Hold | None:
         """Return for whom the robot must wait, or None; close the parking areas if one may be there.
+
+        Any silent robot may have been shut down and carried there, since the news of that need not arrive.
 
         `is_due` says that the wait for robots that boot late is over.
         """
@@ -69,7 +71,11 @@ class UnheardRobots:
         unseen = [robot for robot in sorted(unheard) if not is_scanned(config, robot)]
         # a member that has run and has not left lost its power or its radio wherever it was
         parked = [robot for robot in unseen if config.parking and (ledger.is_gone(robot) or not seats[robot].boot)]
-        neighbours.parking_closed = bool(parked)
+        silent = [robot for robot in neighbours.lost if config.parking and seats[robot].stage is not Stage.AWAY]
+        carried = sorted({*parked, *[robot for robot in silent if not is_scanned(config, robot)]})
+        is_inside = bool(carried) and self._is_parked(neighbours)
+        may_leave = is_inside and all(self._has_just_left(robot, tick) for robot in carried)
+        neighbours.parking_closed = bool(carried) and not may_leave
         late = [robot for robot in unheard if not is_due or not neighbours.is_stationary(robot)]
         wrong = [robot for robot in neighbours.misplaced if not is_scanned(config, robot)]
         if late:
@@ -79,9 +85,14 @@ class UnheardRobots:
             return waiting_for(config, anywhere, "position unknown; switch it on, or run 'swarm fleet away'")
         if wrong:
             return waiting_for(config, wrong, "its position is implausible")
-        if parked and self._is_parked(neighbours):
-            return waiting_for(config, parked, "it may be in this parking area")
+        if is_inside and not may_leave:
+            return waiting_for(config, carried, "it may be in this parking area")
         return None
+
+    def _has_just_left(self, robot: int, tick: int) -> bool:
+        """Return whether a robot has shut down too recently to have been put down elsewhere (A11)."""
+        seat = self._ledger.seats[robot]
+        return seat.place is not None and tick < seat.since * self._config.rate + self._config.lost_after
 
     def _is_parked(self, neighbours: Neighbours) -> bool:
         here = shapely.Point(neighbours.here.x, neighbours.here.y)
@@ -274,7 +285,7 @@ class Membership:
                 self.out = True
                 neighbours.liveness.note_admitted(tick, not (ledger.members | ledger.joiners) & ~gossip.shared)
         assert self._due is not None
-        waits = self._unheard.hold(neighbours, tick >= self._due)
+        waits = self._unheard.hold(neighbours, tick, tick >= self._due)
         waits = crowded or self._unadmitted(neighbours) or waits
         longer = self._longer if waits and tick - self._longer_since > self._config.lost_after else None
         lags = self._differs(longer, "an added robot that this one does not accept", tick)
