@@ -8,6 +8,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.arrivals import visit_notes
 from swarm_consensus.scenario.checks.site import unmapped_notes
 from swarm_consensus.scenario.losses import losses
+from swarm_consensus.scenario.stacking import stacking_notes
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.scenario.world import stop_of
 
@@ -28,6 +29,7 @@ def weaker(scenario: Scenario) -> tuple[str, ...]:
             what = "robots that are cut off for that long are marked as lost, so connectivity is not guaranteed"
             notes.append(f"{path} lasts longer than control.lost_after_s: {what}")
     notes.append(weakness(scenario))
+    notes += stacking_notes(scenario)
     notes += losses(scenario)
     notes += unmapped_notes(scenario)
     notes += visit_notes(scenario)

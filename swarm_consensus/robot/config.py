@@ -63,6 +63,7 @@ class AgentConfig(SafetyConfig):
     additions: tuple[bytes, ...] = ()  # the notices that added the last robots of the roster
     fingerprint: Fingerprint | None = None  # of the world file; None: it is neither sent nor compared
     apart: float = 0.0  # s for which it may work out of radio range, in a territory
+    stacked: bool = False  # a drone with an autopilot may be above or below another robot
 
     @property
     def dims(self) -> int:

@@ -26,6 +26,11 @@ class Peer:
     sees: bool = False  # it has a scanner
     creep_reach: float = 0.0  # m, tracking error bound at creeping speed, or less
 
+    @property
+    def lands(self) -> bool:
+        """Whether it has an autopilot, which lands it where it is if its node or its radio fails."""
+        return self.flies and self.trails
+
 
 def start_tolerance(reach: float, error: float) -> float:
     """Return the tolerance of the start position, m, from the tracking and horizontal localisation error bounds.
@@ -80,6 +85,7 @@ class SafetyConfig:
     anywhere: bool
     begins: bool
     parking: tuple[Prism, ...]
+    stacked: bool
 
     @property
     def restarted(self) -> bool:

@@ -11,6 +11,8 @@ It has the two cases of `separation`, with the same invariance proof:
 - *Fallback*, otherwise: neither the horizontal nor the vertical distance to any possible position of the other robot
   may shrink. f increases with both distances, so f does not shrink. This rule does not depend on H and V, so robots
   that disagree on the bounds still respect the smaller ones.
+
+A drone that can land by itself keeps its column free with the same constraint, and an infinite V.
 """
 
 from __future__ import annotations
@@ -28,10 +30,12 @@ class Gap:
     """The horizontal and vertical distances between the segments of two robots.
 
     `radius` and `height` are H and V, m. If `column` is true, the other robot may descend at any time and is treated as
-    occupying everything down to the ground.
+    occupying everything down to the ground. If `is_planar` is true, only the horizontal distance counts towards f.
     """
 
-    def __init__(self, own: RobotPlace, other: RobotPlace, radius: float, height: float, column: bool) -> None:
+    def __init__(
+        self, own: RobotPlace, other: RobotPlace, radius: float, height: float, column: bool, is_planar: bool = False
+    ) -> None:
         self.own, self.other, self.radius, self.height = own, other, radius, height
         ax, ay, bx, by = own.x - own.u, own.y - own.v, other.x - other.u, other.y - other.v
         cx, cy = own.u - other.u, own.v - other.v
@@ -49,14 +53,15 @@ class Gap:
         self.side = 1.0 if above >= below else -1.0  # 1: this robot is the higher one
         self.edge = self.top if above >= below else bottom  # m, the other's nearest altitude
         self.up = max(above, below, 0.0)  # m, vertical distance
-        self.beside, self.over = max(self.across - radius, 0.0), max(self.up - height, 0.0)  # m, beyond the cylinder
+        self.beside = max(self.across - radius, 0.0)  # m, beyond the cylinder
+        self.over = 0.0 if is_planar else max(self.up - height, 0.0)
         self.distance = math.sqrt(self.beside * self.beside + self.over * self.over)  # m, a lower bound on f
 
 
 def keep_outside(into: Constraints, gap: Gap, apart: float, rho: float, gain: float, escapes: bool, limit: Any) -> None:
     """Add the separation constraints for one other robot.
 
-    `escapes` is true if the other robot runs no safety filter, so that it can enclose this one. An enclosed robot may
+    `escapes` is true if the other robot is flown without its filter, so that it can enclose this one. An enclosed robot may
     move in every direction that does not approach the other's estimated position. The remaining parameters are as in
     `swarm_consensus.safety.separation.keep_apart`.
     """

@@ -58,10 +58,11 @@ def keep_others(into: Constraints, peers: PeerTable, horizon: float, step: float
     places, apart, max_lengths, holds = peers.places, peers.apart, peers.max_length, peers.links.holds
     gap, far, rho = places.gap, places.far, places.rho
     for robot in range(places.count):
-        if peers.is_uncertain[robot]:
-            escapes = robot in peers.adrift or (peers.is_stationary(robot) and peers.descends(robot))
+        is_near = gap[robot] - rho[robot] - apart[robot] < horizon
+        if peers.is_uncertain[robot] or (is_near and places.lands[robot]):
+            escapes = robot in peers.adrift and robot not in peers.lost
             keep_outside(into, peers.gap(robot), peers.contact[robot], rho[robot], gain, escapes, _NEAR[robot])
-        elif gap[robot] - rho[robot] - apart[robot] < horizon:
+        elif is_near:
             keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, _NEAR[robot])
         if holds[robot] and max_lengths[robot] - far[robot] - rho[robot] < horizon + step:
             keep_linked(into, places.span(robot), max_lengths[robot], rho[robot], step, gain, _LINK[robot])

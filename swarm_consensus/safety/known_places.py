@@ -26,6 +26,7 @@ from mypy_extensions import i64
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.safety.config import Peer, SafetyConfig
+from swarm_consensus.safety.cylinder import Gap
 from swarm_consensus.safety.span import RobotPlace, Span
 
 ROWS: Final[int] = ROBOTS  # of a table by robot index, so that a robot can join without a reallocation
@@ -43,6 +44,8 @@ class KnownPlaces:
         self._silent: i64 = math.ceil(peers[own].silence * config.rate)  # ticks of this robot's command timeout
         self.trails: vec[bool] = vec[bool]([False] * ROWS)  # whether each body has inertia
         self.trailing = False  # whether any has
+        self.lands: vec[bool] = vec[bool]([False] * ROWS)  # whether it or this robot can land by itself
+        self._is_lander: bool = peers[own].lands
         self.here = RobotPlace(0.0, 0.0, 0.0)
         self.here.trails = peers[own].trails
         self.ticks: vec[i64] = vec[i64]([NEVER] * ROWS)  # tick of each state
@@ -60,7 +63,7 @@ class KnownPlaces:
         self.rho: vec[float] = vec[float]([0.0] * ROWS)  # m, position uncertainty during this tick
         self.rho_running: vec[float] = vec[float]([0.0] * ROWS)  # m, the same without the command timeout
         self.distance: vec[float] = vec[float]([0.0] * ROWS)  # m, between the setpoints
-        self.gap = self.far = self.distance  # m, smallest and largest distance between the two segments
+        self.gap = self.far = self.distance  # m, least (in the plane, if `lands`) and greatest between the segments
         self._span = Span(self.here, RobotPlace(_FAR, _FAR, _FAR))
         for peer in peers:
             self.add(peer, config.period)
@@ -69,6 +72,7 @@ class KnownPlaces:
     def add(self, peer: Peer, period: float) -> None:
         """Use the next row for a robot, which has no state yet."""
         self.trails[self.count], self._steps[self.count] = peer.trails, peer.speed * period
+        self.lands[self.count] = peer.lands or self._is_lander
         self.count += 1
         if peer.trails and not self.trailing:  # tails and gaps have been the columns of setpoints and distances so far
             self.trailing = True
@@ -116,6 +120,8 @@ class KnownPlaces:
             while robot < self.count:
                 span = self.span(robot)
                 self.gap[robot], self.far[robot] = span.gap, span.far
+                if self.lands[robot]:
+                    self.gap[robot] = Gap(here, span.other, 0.0, 0.0, False).across
                 robot += 1
 
     def span(self, robot: i64) -> Span:

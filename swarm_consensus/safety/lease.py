@@ -93,7 +93,6 @@ class Lease:
         # ticks, by robot index; this robot's own are FOR_EVER
         self.last: vec[i64] = vec[i64]([NEVER] * count)  # of its last sign of life
         self.granted: vec[i64] = vec[i64]([0] * count)  # that it has granted this robot
-        self.direct: vec[i64] = vec[i64]([NEVER] * count)  # of the newest frame that it sent itself
         self.forgotten: vec[i64] = vec[i64]([0] * count)  # newest that this robot may have granted it before its start
         self._reported: vec[i64] = vec[i64]([NEVER] * count)  # at or after which it made its newest report
         self.last[self._own] = self._reported[self._own] = FOR_EVER
@@ -113,7 +112,7 @@ class Lease:
 
     def grow(self) -> None:
         self.last, self._reported = append(self.last, NEVER), append(self._reported, NEVER)
-        self.granted, self.direct = append(self.granted, NEVER), append(self.direct, NEVER)
+        self.granted = append(self.granted, NEVER)
         self.forgotten = append(self.forgotten, self._boot)
         self._reports = [_UNKNOWN] * len(self.last)  # they say nothing of the new robot
         self._doubts = [_UNKNOWN] * len(self.last)
@@ -126,7 +125,7 @@ class Lease:
                 echo = remark.meaning = remark.meaning or Echo(remark.words)  # once for all receivers in this process
                 break
         self._echo, sender = echo if echo.count == len(self.last) else _NO_ECHO, frame.sender
-        self.direct[sender], self._newest = max(self.direct[sender], frame.tick), max(self._newest, frame.tick)
+        self._newest = max(self._newest, frame.tick)
         if echo.heard >> self._own & 1:
             self.granted[sender] = max(self.granted[sender], frame.tick - echo.age)
         for robot, age in echo.silent:
@@ -155,18 +154,6 @@ class Lease:
     def is_granted_by(self, robot: int, tick: i64) -> bool:
         """Return whether one robot knows that, or else a quorum."""
         return self.granted[robot] >= tick or self.is_granted(tick)
-
-    def newest_grant(self) -> i64:
-        newest: i64 = 0
-        for granted in self.granted:
-            if granted != FOR_EVER:
-                newest = max(newest, granted)
-        return newest
-
-    def is_direct(self, robot: i64, tick: i64) -> bool:
-        """Return whether a robot is not lost, and was last received without a relay, so that its echo can arrive."""
-        direct = self.direct[robot]
-        return direct != NEVER and direct >= max(self.last[robot] - self._epoch, tick - self._length)
 
     def witnesses(self, robot: int, since: i64, is_sure: bool = True) -> int:
         """Return who has reported a robot silent at or after a tick, and after its lease must have ended.

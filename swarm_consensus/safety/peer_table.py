@@ -60,6 +60,7 @@ class PeerTable:
         self._departed: dict[int, int] = {}  # robots that have left or are away, with a tick by which they had stopped
         self._accounted: set[int] = set()  # robots that need no state: they are in their territories, or off the site
         self.is_confined = False  # the others may take this robot to be in its territory, and then ignore its states
+        self.placed_at: i64 = boot  # tick at which this robot's segment last jumped sideways
         self.is_apart = False  # it is there, and ignores theirs
         self.parking_closed = False  # a robot whose position is unknown may be in a parking area
         self.extra_errors = [0.0] * ROWS  # m, extra tracking error that each robot reports
@@ -261,13 +262,33 @@ class PeerTable:
 
     def descends(self, robot: int) -> bool:
         """Return whether a drone may descend without notice: its autopilot is in control, or it is lost."""
-        peer = self._config.roster[robot]
-        return bool(peer.flies and peer.trails) and (robot in self.adrift or robot in self.lost)
+        return self._config.roster[robot].lands and (robot in self.adrift or robot in self.lost)
+
+    def keeps_column(self, robot: int) -> bool:
+        """Return whether the two robots keep their separation in the plane, so that either can land where it is.
+
+        If a pilot or a failsafe has put one above the other, they keep it in space while they move apart.
+        """
+        if not self.places.lands[robot] or self._config.stacked:
+            return False
+        own, peer = self._config.roster[self._own], self._config.roster[robot]
+        return self.places.gap[robot] >= _contact(own, peer) + own.localisation[0] + peer.localisation[0] - _NOISE
+
+    def slack(self, robot: int, is_planar: bool = False) -> float:
+        """Return by how much the last state of a robot exceeds the separation with the world file's bounds, m."""
+        own, peer = self._config.roster[self._own], self._config.roster[robot]
+        wide, high = own.localisation[0] + peer.localisation[0], own.localisation[1] + peer.localisation[1]
+        span = self.places.span(robot)
+        if not (wide or high or is_planar):
+            return span.gap - _contact(own, peer)
+        gap = Gap(self.here, span.other, wide, high, False, is_planar)
+        inside = 0.0 if gap.distance > 0.0 else wide - gap.across  # of the cylinder, which it must leave first
+        return gap.distance - inside - _contact(own, peer)
 
     def gap(self, robot: int) -> Gap:
         """Return the distances to a robot. They are valid until the next call."""
         other = self.places.span(robot).other
-        return Gap(self.here, other, self.wide[robot], self.high[robot], self.descends(robot))
+        return Gap(self.here, other, self.wide[robot], self.high[robot], self.descends(robot), self.keeps_column(robot))
 
     def note_advertisement(self, advertisement: LinkClaim) -> None:
         """Read a new relayed link advertisement.
@@ -462,17 +483,16 @@ class PeerTable:
             return
         if 0 <= places.ticks[robot] < self.lease.last[robot]:
             return  # the limit applies to its last state, which other robots have and will relay
-        if self.is_confined:  # that limit has not applied to this robot since it left
-            places.rho[robot] = min(places.rho[robot], places.max_travel[robot])
-            return
-        distance, least = places.gap[robot], self.contact[robot]
-        extra = 3.0 * places.rounding[robot]  # covers two errors: of the distance, and of the region's centre
-        bound = min(places.max_travel[robot], farthest_travel(distance + extra, distance - least))
-        places.max_travel[robot] = bound
-        if self.is_uncertain[robot] or not self._config.roster[self._own].flies:
-            gap = self.gap(robot)  # above or below the region, this robot must still be able to leave sideways
-            bound = min(bound, farthest_travel(gap.across + extra, gap.distance - least))
-        places.rho[robot] = min(places.rho[robot], bound)
+        if not self.is_confined and self.knows_place(robot):  # else it has not limited its travel for this robot
+            way_out = max(places.gap[robot], self.contact[robot]) if places.lands[robot] else places.gap[robot]
+            extra = 3.0 * places.rounding[robot]  # covers two errors: of the distance, and of the region's centre
+            bound = farthest_travel(way_out + extra, self.slack(robot, self.keeps_column(robot)))
+            places.max_travel[robot] = min(places.max_travel[robot], bound)
+        places.rho[robot] = min(places.rho[robot], places.max_travel[robot])
+
+    def knows_place(self, robot: int) -> bool:
+        """Return whether a robot has acknowledged a state of this one from after its last placement."""
+        return self.lease.granted[robot] > self.placed_at
 
     def is_stationary(self, robot: int) -> bool:
         """Return whether a robot is lost, and known to have stopped."""
@@ -495,6 +515,11 @@ class PeerTable:
 def is_grounded(peer: Peer, setpoint: float, tail: float) -> bool:
     """Return whether a segment with these altitudes, m, is the column of a drone that is on the ground or lands."""
     return bool(peer.flies and setpoint <= peer.height + _NOISE and tail >= peer.height + LIFT - _NOISE)
+
+
+def _contact(first: Peer, second: Peer) -> float:
+    """Return the minimum separation without position errors or extra tracking errors, m."""
+    return first.radius + first.reach + second.radius + second.reach
 
 
 def bits_of(robots: Iterable[int]) -> int:

@@ -116,6 +116,8 @@ class Shield:
 
     def reset(self, setpoint: Vector, tail: Vector | None, drift: Vector | None) -> None:
         """Put the segment at a vehicle that is starting, or that ignores commands and moves by `drift` per tick; m."""
+        if setpoint[0] != self._setpoint[0] or setpoint[1] != self._setpoint[1]:
+            self.peers.placed_at = max(self._tick + 1, self.peers.liveness.boot)
         self._setpoint, self._tail, self._drift, self.is_placed = setpoint, tail, drift, True
 
     def occupy(self, x: float, y: float, ground: float, top: float, rises: bool) -> None:

@@ -6,9 +6,12 @@ keeps the invariant
 
 .. math:: u \le \max(\beta D, D - S), \qquad \beta < 1.
 
-The moving robot keeps it with `Odometer.speed_limit`. Its neighbour keeps it with the separation constraint: a
-certificate implies u <= D - S, and the fallback does not shrink D. The neighbour is thus outside the region in which
-the lost robot has stopped (`farthest_travel`), and the fallback lets it back away.
+The moving robot keeps it with `Odometer.speed_limit`. It counts from the newest tick that the neighbour or a quorum has
+granted, since the neighbour has at least that state once a quorum reports the robot silent. The neighbour keeps it with
+the separation constraint: a certificate implies u <= D - S, and the fallback does not shrink D. The neighbour is thus
+outside the region in which the lost robot has stopped (`farthest_travel`), and the fallback lets it back away.
+
+If either robot can land by itself, the first D is the horizontal distance, or S if that is more.
 """
 
 from __future__ import annotations
@@ -46,6 +49,7 @@ class Odometer:
         self._ticks = vec[i64]([NEVER for _ in range(self._window)])  # of the steps, as a ring
         self._lengths = vec[float]([0.0 for _ in range(self._window)])  # m
         self._newest: i64 = 0  # its index
+        self._by_quorum: i64 = 0  # a tick that a quorum has granted
 
     def add(self, tick: i64, length: float) -> None:
         self._newest = self._newest + 1 if self._newest + 1 < self._window else 0
@@ -69,14 +73,23 @@ class Odometer:
 
     def speed_limit(self, tick: i64, places: KnownPlaces, lease: Lease, contact: vec[float]) -> float:
         """Return the speed that keeps the invariant with every robot, m/s. `contact` is S by robot index, m."""
-        allowed, anybody = math.inf, lease.newest_grant()
+        allowed = math.inf
         robot: i64 = 0
         while robot < len(lease.granted):
-            granted = max(lease.granted[robot] if lease.is_direct(robot, tick) else anybody, tick - self._window)
+            granted = max(lease.granted[robot], self._by_quorum, tick - self._window)
             near, least = places.gap[robot] - places.rho[robot], contact[robot]
             most = self._stride * float(tick - granted)
             if robot != self._own and most + self._longest > _BETA * max(near - most, least):
-                travel = self._since(granted)  # D was at least S at that state, and is at least near - travel
+                if allowed == math.inf:  # few ticks need it
+                    self._follow_quorum(tick, lease)
+                travel = self._since(max(granted, self._by_quorum))
+                # D was at least S at that state, and is at least near - travel
                 allowed = min(allowed, _BETA * max(near - travel, least) - travel)
             robot += 1
         return max(allowed, 0.0) / self._ahead
+
+    def _follow_quorum(self, tick: i64, lease: Lease) -> None:
+        """Find the newest tick that a quorum has granted. It usually advances by one."""
+        self._by_quorum = max(self._by_quorum, tick - self._window)
+        while self._by_quorum < tick and lease.is_granted(self._by_quorum + 1):
+            self._by_quorum += 1

@@ -21,6 +21,7 @@ from swarm_consensus.scenario.fingerprint import fingerprint_of
 from swarm_consensus.scenario.identities import simulated_notice, trust_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking, prisms, solids, start_links, unlocated
 from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by, names_of
+from swarm_consensus.scenario.stacking import is_stacked
 from swarm_consensus.scenario.systems import systems_of
 
 
@@ -43,7 +44,7 @@ def agent_configs(
     walls = tuple(solids(scenario, known_only=True))
     for wall in walls:
         wall.polygon.flags.writeable = False  # systems can read it
-    fence = fence_corners(scenario.bounds_m)
+    fence, stacked = fence_corners(scenario.bounds_m), is_stacked(scenario)
     trust, fingerprint = trust_of(scenario), fingerprint_of(scenario, robots)
     systems = systems_of(scenario) if equipped else ()
     configs = tuple(
@@ -63,6 +64,7 @@ def agent_configs(
             land_after=round(control.land_after_s * control.rate_hz),
             drift=control.drift_m_s,
             apart=control.apart_s,
+            stacked=stacked,
             redundancy=control.redundancy,
             start=np.array(robot.position) if placed else None,
             heading=robot.heading or None if placed else None,  # 0 is the default, and means any heading

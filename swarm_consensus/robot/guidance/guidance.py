@@ -74,7 +74,15 @@ class Airspace:
             depth = self._wanted(neighbours, robot, gap) - gap.distance
             if depth > deepest:
                 found, deepest = (robot, self._way_out(neighbours, robot, gap, band[1])), depth
-        return found
+        return found or self._leave_column(neighbours)
+
+    def _leave_column(self, neighbours: Neighbours) -> tuple[int, Vector] | None:
+        """Return a running robot that is above or below this one against the rule, and the way out; or None."""
+        for robot in () if self._config.stacked else neighbours.heard:
+            if neighbours.places.lands[robot] and not neighbours.keeps_column(robot) and robot not in neighbours.lost:
+                x, y, _ = self._way_out(neighbours, robot, neighbours.gap(robot), -math.inf)
+                return robot, (x, y, 0.0)
+        return None
 
     def _wanted(self, neighbours: Neighbours, robot: int, gap: Gap) -> float:
         """Return the distance from a robot's cylinder below which this robot gives way, m."""
@@ -109,7 +117,9 @@ class Airspace:
         own = 1.0 if _easterly(preferred[0], preferred[1]) > 0.0 else -1.0
         side, lack = 0.0, -math.inf  # direction (1 up, -1 down) and size, m, of the largest vertical shortfall
         for robot in neighbours.uncertain:
-            if neighbours.wide[robot] <= neighbours.high[robot] or not self._meets(neighbours, robot, preferred):
+            if neighbours.wide[robot] <= neighbours.high[robot] or neighbours.keeps_column(robot):
+                continue
+            if not self._meets(neighbours, robot, preferred):
                 continue
             level = neighbours.places.z[robot]
             needed = neighbours.contact[robot] + neighbours.high[robot] + neighbours.places.rho[robot] + _SPARE
@@ -187,8 +197,9 @@ class MotionGuidance:
 
     def look_out(self) -> None:
         """Check whether a drone needs the space that this robot is in."""
-        gives_way = bool(self._neighbours.uncertain) and not (self._shield.reserves or self._neighbours.is_apart)
-        self._way_out = self._airspace.give_way(self._neighbours, self._geofence.band) if gives_way else None
+        neighbours = self._neighbours
+        gives_way = neighbours.has_cylinders and not (self._shield.reserves or neighbours.is_apart)
+        self._way_out = self._airspace.give_way(neighbours, self._geofence.band) if gives_way else None
 
     @property
     def is_urgent(self) -> bool:

@@ -44,6 +44,7 @@ class Neighbours(PeerTable):
         self._has_asked = False  # its last request for relays named a robot
         self._split = 0  # epochs for which there have been some
         self.lost_names: tuple[str, ...] = ()
+        self.has_cylinders = False  # the separation from some robot is not a sphere
         self._separations: Array | None = None  # cache for `separations`
         self._widest_kept = -1.0  # m, cache for `widest`; -1: invalid
         self._living: NDArray[np.intp] | None = None
@@ -107,6 +108,7 @@ class Neighbours(PeerTable):
         super()._note_known()
         failed = [robot for robot in self.lost if robot not in self._departed and robot not in self._accounted]
         self.lost_names = tuple([self._config.roster[robot].name for robot in failed])
+        self.has_cylinders = bool(self.uncertain) or any([self.places.lands[robot] for robot in self.placed])
         self._separations, self._widest_kept, self._living = None, -1.0, None
 
     def _measure_reception(self, tick: int) -> None:

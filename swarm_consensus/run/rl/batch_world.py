@@ -55,7 +55,8 @@ class BatchPeers(PeerTable):
     def __init__(self, config: AgentConfig) -> None:
         super().__init__(config, 0)
         self.config = config
-        self.is_plain: bool = self.walls is None and not any(any(peer.localisation) for peer in config.roster)
+        has_cylinders = any(any(peer.localisation) or peer.lands for peer in config.roster)
+        self.is_plain: bool = self.walls is None and not has_cylinders
 
     def new_links(self, start: frozenset[int]) -> LinkMaintenance:
         return LinkMaintenance(replace(self.config, start_links=start), self.places.used(self.max_length), self._widest)
@@ -68,7 +69,7 @@ class BatchPeers(PeerTable):
                 state = robot.received[sender]
                 self._place(sender, state.tick, state.setpoint[0], state.setpoint[1], state.setpoint[2], 0.0)
                 self.places.trail(sender, state.tail[0], state.tail[1], state.tail[2])
-                self.lease.direct[sender], self.lease.granted[sender] = state.tick, robot.granted[sender]
+                self.lease.granted[sender] = robot.granted[sender]
                 if is_due and state.tick:
                     self.links.topology.note_links(sender, state.tick - 1, state.advertised[0], state.advertised[1])
         self.here.move(robot.setpoint[0], robot.setpoint[1], robot.setpoint[2])

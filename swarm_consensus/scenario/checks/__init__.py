@@ -13,6 +13,7 @@ from swarm_consensus.scenario.checks import apart, control, fleet, missions, rob
 from swarm_consensus.scenario.checks.paths import in_map_terms
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.partly import path_of, sure, without
+from swarm_consensus.scenario.stacking import stacking_problems
 from swarm_consensus.scenario.systems import plugin_problems, system_problems
 
 
@@ -48,6 +49,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
         apart.apart_problems: False,
         missions.goal_problems: True,
         starts.start_problems: False,
+        stacking_problems: False,
         missions.chain_problems: False,
         missions.sight_problems: False,
         partial(system_problems, method=lambda system: system.check_places): True,

@@ -1,0 +1,72 @@
+"""Whether a drone with an autopilot may be above another robot, on which it would land after a radio failure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import product
+
+import numpy as np
+
+from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.models import model_of, models_of
+from swarm_consensus.scenario.placement import separation
+from swarm_consensus.scenario.roster import goal_named, names_of
+
+_LEVEL = 0.05  # m, difference in altitude up to which two places are side by side
+_Place = tuple[str, Sequence[float], VehicleModel]  # with the field that gives it
+
+
+def is_stacked(scenario: Scenario) -> bool:
+    """Return ``control.stacked_flight``, which by default is true if the file puts one robot above another."""
+    chosen = scenario.control.stacked_flight
+    return bool(_stacked_places(scenario)) if chosen is None else chosen
+
+
+def stacking_problems(scenario: Scenario) -> Iterator[str]:
+    if scenario.control.stacked_flight is False and (found := _stacked_places(scenario)):
+        yield f"control.stacked_flight is false, but {found}; move them apart, or set it to true"
+
+
+def stacking_notes(scenario: Scenario) -> Iterator[str]:
+    if is_stacked(scenario) and any(_lands(model) for model in models_of(scenario)):
+        why = "" if scenario.control.stacked_flight else f", because {_stacked_places(scenario)}"
+        yield f"control.stacked_flight is true{why}: a drone whose radio or node fails may land on a robot below it"
+
+
+def _lands(model: VehicleModel) -> bool:
+    return model.dims == 3 and model.trails
+
+
+def _stacked_places(scenario: Scenario) -> str:
+    """Return a text on the first two starts, goals or slots that share a column; '' if there are none."""
+    models = models_of(scenario)
+    if not any(map(_lands, models)):
+        return ""
+    starts: list[_Place] = []
+    goals: list[_Place] = []
+    for index, entry in enumerate(scenario.robots):
+        model = model_of(scenario, entry.vehicle)
+        if entry.position_m is not None:
+            starts.append((f"robots[{index}].position_m", entry.position_m, model))
+        for name in names_of(entry) if scenario.mission.goals_m else ():
+            goal = goal_named(scenario.mission, name)
+            if goal is not None and goal is not scenario.mission.goal_m:  # robots gather round a common goal
+                goals.append((f"the goal of {name}", [*goal, *(entry.position_m or [])[len(goal) :]], model))
+    drone = min(filter(_lands, models), key=lambda model: separation(model, model))
+    shapes = {"mission.slots_m": scenario.mission.slots_m}
+    shapes |= {f"mission.shapes[{index}].slots_m": each.slots_m for index, each in enumerate(scenario.mission.shapes)}
+    slots = [[(f"{path}[{i}]", slot, drone) for i, slot in enumerate(shape)] for path, shape in shapes.items()]
+    return next(filter(None, map(_first_stack, (starts, goals, *slots))), "")
+
+
+def _first_stack(places: Sequence[_Place]) -> str:
+    points = np.array([[*point, 0.0][:3] for _, point, _ in places]).reshape(-1, 3)
+    offsets = points[:, None] - points[None]
+    across, models = np.hypot(offsets[..., 0], offsets[..., 1]), {model for _, _, model in places}
+    widest = max([separation(*pair) for pair in product(models, models)], default=0.0)
+    for upper, lower in np.argwhere((across < widest) & (offsets[..., 2] > _LEVEL)).tolist():
+        (above, _, first), (below, _, second) = places[upper], places[lower]
+        if (_lands(first) or _lands(second)) and across[upper, lower] < (least := separation(first, second)):
+            return f"{above} is above {below}, {across[upper, lower]:.2f} m to its side instead of {least:.2f} m"
+    return ""
