@@ -95,6 +95,7 @@ COMPILED = (
     "robot/tracking/response_monitor.py",
     "robot/tracking/stall_monitor.py",
     "robot/tracking/tracking.py",
+    "safety/base_case.py",
     "safety/cylinder.py",
     "safety/filter.py",
     "safety/known_places.py",

@@ -17,7 +17,7 @@ def first_stop(robot: Parts) -> ActiveStop | None:
         hold = check(robot)
         if hold is not None:
             regains = check is _stalled or (check is _off_setpoint and robot.tracking.regains)
-            is_admitted = robot.shield.admitted
+            is_admitted = robot.shield.admitted and robot.shield.base_case.hold is None
             hold = robot.radio.explained(hold)
             return ActiveStop(hold, idle or not is_admitted, regains and is_admitted and _cut_off(robot) is None)
     return None
@@ -76,6 +76,10 @@ def _not_admitted(robot: Parts) -> Hold | None:
     return None if robot.shield.admitted else robot.shield.cut_off or robot.admission.unacknowledged()
 
 
+def _no_clearance(robot: Parts) -> Hold | None:
+    return robot.shield.base_case.hold
+
+
 def _no_scan(robot: Parts) -> Hold | None:
     return None if robot.guidance.is_urgent or robot.sortie.has_goal else robot.shield.filter.perception.fault
 
@@ -120,6 +124,7 @@ TABLE: Final[tuple[tuple[Callable[[Parts], Hold | None], bool], ...]] = (
     (_disk_failed, False),
     (_cut_off, False),
     (_not_admitted, True),
+    (_no_clearance, True),
     (_no_scan, False),
     (_parting, False),
     (_alone, False),

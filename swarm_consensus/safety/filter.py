@@ -192,6 +192,10 @@ class SafetyFilter:
             into.add_stop(UNSEEN)
         return into
 
+    def nearest_obstacle(self, own: RobotPlace, radius: float) -> WallPiece | None:
+        """Return the nearest piece of a mapped obstacle within `radius`, m, of the segment `own`; or None."""
+        return self._space.nearest_obstacle(own, radius, self._dims == 3)
+
     def keep_on_site(self, into: Constraints, own: RobotPlace) -> None:
         """Keep the segment `own` clear of walls, fences and unseen space."""
         if self.margin is not None:

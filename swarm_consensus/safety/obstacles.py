@@ -140,6 +140,16 @@ class FreeSpace:
         self._update_nearby(own.x, own.y, radius + norm(own.x - own.u, own.y - own.v))
         return [piece for piece in self._near if piece.measure(own, False) <= radius]
 
+    def nearest_obstacle(self, own: RobotPlace, radius: float, flies: bool) -> WallPiece | None:
+        """Return the nearest piece of an obstacle within `radius`, m, measured from a robot's segment; or None."""
+        self._locate(own)
+        self._update_nearby(own.x, own.y, radius + norm(own.x - own.u, own.y - own.v))
+        found: WallPiece | None = None
+        for piece in self._near:
+            if piece.limit.kind == "obstacle" and piece.measure(own, flies) < radius:
+                found, radius = piece, piece.distance
+        return found
+
     def _locate(self, own: RobotPlace) -> None:
         u, v = (own.u, own.v) if own.trails else (own.x, own.y)
         if self._enclosure.holds(own.x, own.y, u, v) != self._is_fenced:

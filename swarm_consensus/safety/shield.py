@@ -7,7 +7,7 @@ occupies the *segment* from its tail to the setpoint (`trail`).
 Behaviours, systems, planners and users' programs only make a `MotionRequest`. Whatever it contains, `Shield.step` keeps
 the speed limit, the constraints, the announced stops and the stop for stale data. The setpoint changes in one other
 way: while the safety filter does not control the vehicle, the named requests `reset`, `occupy` and `leave_column` put
-the segment where the vehicle is.
+the segment where the vehicle is. `BaseCase` checks each such placement.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from typing import Final
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Vector, norm
+from swarm_consensus.safety.base_case import BaseCase
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints, FilterResult
 from swarm_consensus.safety.filter import Closed, SafetyFilter
@@ -76,6 +77,7 @@ class Shield:
     def __init__(self, config: SafetyConfig, peers: PeerTable, territories: Territories | None = None) -> None:
         self.config, self.peers, self.filter = config, peers, SafetyFilter(config)
         self.territories = territories or Territories(config, peers, (), lambda _: None)  # then none can be stored
+        self.base_case = BaseCase(config, peers, self.filter)
         self._odometer = Odometer(config)
         self._period: float = config.period
         self._peer = config.roster[config.index]
@@ -118,6 +120,7 @@ class Shield:
         """Put the segment at a vehicle that is starting, or that ignores commands and moves by `drift` per tick; m."""
         if setpoint[0] != self._setpoint[0] or setpoint[1] != self._setpoint[1]:
             self.peers.placed_at = max(self._tick + 1, self.peers.liveness.boot)
+        self.base_case.note_placement()
         self._setpoint, self._tail, self._drift, self.is_placed = setpoint, tail, drift, True
 
     def occupy(self, x: float, y: float, ground: float, top: float, rises: bool) -> None:
@@ -187,6 +190,10 @@ class Shield:
         self.territories.update(self._tick, admitted and self.cut_off is None)
         if self.territories.holds:
             self.admitted, self.cut_off = True, None
+        if self._drift is None:
+            self.base_case.check(self.admitted and self.cut_off is None)
+        else:
+            self.base_case.waive()
         if before is None and self.cut_off is not None:
             self._spare = self._odometer.spare(self._tick, self.peers.lease, self.peers.contact)
 
@@ -262,7 +269,11 @@ class Shield:
         start, drift, tail = self._setpoint, self._drift, self._tail
         is_heard = self._must_land or (self.cut_off is None and self.in_column is None)
         is_free = self.admitted and is_heard and not self.stays and drift is None
-        if request is not None and is_free and (stop is None or stop.regains):
+        may_move = stop is None or stop.regains
+        if self.base_case.hold is not None:  # the vehicle stands
+            retreat = self.base_case.retreat
+            request, may_move = None if retreat is None else MotionRequest(retreat), self.cut_off is None
+        if request is not None and is_free and may_move:
             result = self._filtered(request)
         else:
             result = FilterResult(0.0, 0.0, 0.0, [], True)

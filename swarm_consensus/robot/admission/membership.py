@@ -38,20 +38,10 @@ def is_scanned(config: AgentConfig, robot: int) -> bool:
     return bool(config.vehicle.scanners) and config.vehicle.dims == 2 and not config.roster[robot].flies
 
 
-def too_close(config: AgentConfig, neighbours: Neighbours) -> Hold | None:
-    """Return the hold of a starting rover that lacks more separation than its tracking error explains, or None."""
-    for robot in neighbours.heard if config.vehicle.dims == 2 else ():
-        if neighbours.places.gap[robot] < neighbours.contact[robot] - config.vehicle.tracking:
-            name = config.roster[robot].name
-            text = f"too close to {name} for a start: must be {neighbours.contact[robot]:.2f} m from it"
-            return Hold(Reason.NO_CLEARANCE, text, name)
-    return None
-
-
 class UnheardRobots:
-    """With ``starts: anywhere``: whether a robot may move although another one is very close, or may be anywhere.
+    """With ``starts: anywhere``: whether a robot may move although another one is silent.
 
-    Such a robot is stationary once it is lost, and may be anywhere. A scanner or a parking area must cover it.
+    A lost robot is stationary. If it has no known position, a scanner or a parking area must cover it.
     """
 
     def __init__(self, config: AgentConfig, ledger: Ledger) -> None:
@@ -277,16 +267,15 @@ class Membership:
             gossip.shared |= 1 << own
         silent = neighbours.lost_bits & ~bits_of(self._awaited)
         self._lacking = (ledger.members | ledger.joiners) & ~silent & ~gossip.shared
-        crowded = None if self.out else too_close(self._config, neighbours)
         if not self._lacking and not self.is_leaving and ledger.may_admit(gossip.shared):
             ledger.admit(gossip.shared)
             gossip.refresh(tick)
-            if is_placed and crowded is None and not self.out and ledger.stage(own) is Stage.MEMBER:
+            if is_placed and not self.out and ledger.stage(own) is Stage.MEMBER:
                 self.out = True
                 neighbours.liveness.note_admitted(tick, not (ledger.members | ledger.joiners) & ~gossip.shared)
         assert self._due is not None
         waits = self._unheard.hold(neighbours, tick, tick >= self._due)
-        waits = crowded or self._unadmitted(neighbours) or waits
+        waits = self._unadmitted(neighbours) or waits
         longer = self._longer if waits and tick - self._longer_since > self._config.lost_after else None
         lags = self._differs(longer, "an added robot that this one does not accept", tick)
         self.hold = self._differs(gossip.conflict, "other added robots", tick) or lags or waits

@@ -92,7 +92,9 @@ class Neighbours(PeerTable):
             self._measure_reception(tick)
         self.link_state.look(tick, self.links.bitmap, self.lost, self.links.anchor)
         seeks = self._split >= _SPLIT or not self.links.maintained
-        self.aside = self._towards_a_link(setpoint, tick) if seeks and self.links.enabled and not self.is_confined else None
+        self.aside = (
+            self._towards_a_link(setpoint, tick) if seeks and self.links.enabled and not self.is_confined else None
+        )
 
     def _tight(self, distances: Array) -> set[int]:
         """Also note whether the links leave the swarm split, and look along those that lack clearance."""

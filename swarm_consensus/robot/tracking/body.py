@@ -264,6 +264,9 @@ class Body:
         head, low = self._shield.setpoint, z < control.floor  # a multirotor on the ground takes off as at its start
         off = self._off_segment(pose.position, head, low)
         away_by = self._off_segment(pose.position, head, False) if low and z < -ASTRAY else off
+        if self._shield.base_case.hold is not None and off > self.traits.tracking + self.traits.lookahead:
+            self.begin(pose)  # it gets no command, so somebody has moved it
+            head, off, away_by = self._shield.setpoint, 0.0, 0.0
         before = self.off
         self.off = self._jump.update(tick, pose.position, away_by, self._shield.filter.perception.newest, resumed)
         if control.carried:

@@ -1,0 +1,113 @@
+"""The base case of S2: a vehicle is driven only from a segment that keeps its separation and its wall clearance.
+
+The constraints preserve these invariants, but cannot establish them. They may be false after a *placement*, which puts
+the segment where the vehicle is: at a start, at a restart, and after the vehicle was out of control. The vehicle is
+then commanded zero until they hold. So is the vehicle of any other robot that the placement has come too close to.
+
+A vehicle that has kept its tracking error bound usually lacks only centimetres. Its setpoint then retreats alone,
+through the filter, within the bound of the standing vehicle. Any greater lack needs a person, or the other robot to
+leave.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from swarm_consensus.arrays import Vector, norm
+from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.filter import CLEARANCE, SafetyFilter, wall_clearance
+from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.vehicle import LEASH
+
+_BEYOND: Final = 0.002  # m, by which a retreat aims past the bound, because states are rounded
+_EXACT: Final = 1e-9  # m, a start exactly at a bound is valid
+
+
+class BaseCase:
+    """Call `note_placement` for each placement, and `check` in each tick in which the filter controls the vehicle.
+
+    Attributes
+    ----------
+    hold
+        Why the vehicle must get no command; None if the invariants hold.
+    retreat
+        The velocity with which the setpoint can establish them, m/s; None if it must stay.
+    """
+
+    def __init__(self, config: SafetyConfig, peers: PeerTable, safety_filter: SafetyFilter) -> None:
+        vehicle = config.vehicle
+        self._config = config
+        self._peers = peers
+        self._filter = safety_filter
+        self._clearance: float = wall_clearance(config) - CLEARANCE
+        # m; the others allow for `reach` about the old setpoint, and the new one may lead the vehicle by its leash
+        self._spare: float = vehicle.reach - vehicle.offset - LEASH * vehicle.tracking
+        self._is_due = False
+        self._worst = 0.0  # m, the greatest lack in this tick
+        self._way: Vector = (0.0, 0.0, 0.0)  # m, sum of the displacements that would remove each lack
+        self.hold: Hold | None = None
+        self.retreat: Vector | None = None
+
+    def note_placement(self) -> None:
+        self._is_due = True
+
+    def waive(self) -> None:
+        """Skip this tick's check, because the filter does not control the vehicle."""
+        self.hold = None
+        self.retreat = None
+
+    def check(self, is_admitted: bool) -> None:
+        """Check the invariants. They are established only once the robot `is_admitted`, and so knows all others."""
+        self._is_due = self._is_due or self._is_crowded()
+        if not self._is_due:
+            return
+        self.waive()
+        self._worst = 0.0
+        self._way = (0.0, 0.0, 0.0)
+        self._check_walls()
+        self._check_robots()
+        if self.hold is None:
+            self._is_due = not is_admitted
+        elif self._worst <= self._spare:
+            rate = self._config.rate
+            self.retreat = (rate * self._way[0], rate * self._way[1], rate * self._way[2])
+
+    def _is_crowded(self) -> bool:
+        """Return whether another robot was placed closer than its standing vehicle can explain."""
+        peers = self._peers
+        for robot in peers.heard:
+            if peers.places.gap[robot] < peers.apart[robot] + peers.high[robot] and self._counts(robot):
+                if peers.slack(robot) < -self._config.roster[robot].reach:
+                    return True
+        return False
+
+    def _counts(self, robot: int) -> bool:
+        """A robot must be free to leave a vehicle that is out of control. In a territory, the border protects it."""
+        return robot not in self._peers.adrift and not self._peers.is_confined
+
+    def _check_walls(self) -> None:
+        wall = self._filter.nearest_obstacle(self._peers.here, self._clearance)
+        if wall is not None:
+            self._note(self._clearance - wall.distance, wall.offset, wall.limit.name, "")
+
+    def _check_robots(self) -> None:
+        peers = self._peers
+        for robot in peers.placed:
+            # one that knows of the placement has not come closer since its state
+            is_bound = peers.knows_place(robot) and robot not in peers.lost
+            lack = (0.0 if is_bound else peers.places.rho[robot]) - peers.slack(robot)
+            if lack > _EXACT and self._counts(robot):
+                span, name = peers.places.span(robot), self._config.roster[robot].name
+                span.find_nearest_points()
+                self._note(lack, (span.wx, span.wy, span.wz), name, name)
+
+    def _note(self, lack: float, away: Vector, what: str, robot: str) -> None:
+        """Note a lack of clearance, m, from something in the direction opposite to `away`."""
+        if lack <= _EXACT:
+            return
+        share = (lack + _BEYOND) / max(norm(away[0], away[1], away[2]), _EXACT)
+        self._way = (self._way[0] + share * away[0], self._way[1] + share * away[1], self._way[2] + share * away[2])
+        if lack > self._worst:
+            self._worst = lack
+            self.hold = Hold(Reason.NO_CLEARANCE, f"too close to {what}: move it {lack + 0.005:.2f} m away", robot)
