@@ -77,9 +77,9 @@ class BaseCase:
         """Return whether another robot was placed closer than its standing vehicle can explain."""
         peers = self._peers
         for robot in peers.heard:
-            if peers.places.gap[robot] < peers.apart[robot] + peers.high[robot] and self._counts(robot):
-                if peers.slack(robot) < -self._config.roster[robot].reach:
-                    return True
+            is_near = peers.places.gap[robot] < peers.apart[robot] + peers.high[robot]
+            if is_near and self._counts(robot) and peers.slack(robot) < -self._config.roster[robot].reach:
+                return True
         return False
 
     def _counts(self, robot: int) -> bool:

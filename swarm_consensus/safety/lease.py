@@ -165,7 +165,7 @@ class Lease:
         oldest = since if last == NEVER else max(since, last + self._length + 2)
         for other in range(len(self._reports)):
             report, doubts = self._reports[other], self._doubts[other]
-            is_valid = self._reported[other] >= oldest and report != _UNKNOWN and doubts != _UNKNOWN
+            is_valid = self._reported[other] >= oldest and report > 0 and doubts != _UNKNOWN
             if is_valid and report >> robot & 1 and not (is_sure and doubts >> robot & 1):
                 found |= 1 << other
         return found

@@ -57,7 +57,8 @@ def _stacked_places(scenario: Scenario) -> str:
     shapes = {"mission.slots_m": scenario.mission.slots_m}
     shapes |= {f"mission.shapes[{index}].slots_m": each.slots_m for index, each in enumerate(scenario.mission.shapes)}
     slots = [[(f"{path}[{i}]", slot, drone) for i, slot in enumerate(shape)] for path, shape in shapes.items()]
-    return next(filter(None, map(_first_stack, (starts, goals, *slots))), "")
+    found = [_first_stack(places) for places in [starts, goals, *slots]]
+    return next(filter(None, found), "")
 
 
 def _first_stack(places: Sequence[_Place]) -> str:

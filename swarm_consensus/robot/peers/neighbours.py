@@ -110,7 +110,7 @@ class Neighbours(PeerTable):
         super()._note_known()
         failed = [robot for robot in self.lost if robot not in self._departed and robot not in self._accounted]
         self.lost_names = tuple([self._config.roster[robot].name for robot in failed])
-        self.has_cylinders = bool(self.uncertain) or any([self.places.lands[robot] for robot in self.placed])
+        self.has_cylinders = bool(self.uncertain) or any(self.places.lands[robot] for robot in self.placed)
         self._separations, self._widest_kept, self._living = None, -1.0, None
 
     def _measure_reception(self, tick: int) -> None:
