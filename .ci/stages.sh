@@ -41,7 +41,7 @@ install_into() { "$work/$1/bin/pip" install -qq --no-compile "${@:2}"; }
 
 need_programs() {
     local as_root=(env DEBIAN_FRONTEND=noninteractive)
-    local packages=(chromium colcon python3-colcon-ros python3-colcon-recursive-crawl python3-venv python3-dev)
+    local packages=(spin chromium colcon python3-colcon-ros python3-colcon-recursive-crawl python3-venv python3-dev)
     ! dpkg -s "${packages[@]}" &>/dev/null || return 0
     [ "$(id -u)" = 0 ] || as_root=(sudo -n "${as_root[@]}")
     "${as_root[@]}" apt-get update -qq

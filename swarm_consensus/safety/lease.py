@@ -162,7 +162,7 @@ class Lease:
         """
         last = self.last[robot]
         found = 0 if is_sure and last < self.forgotten[robot] else 1 << self._own
-        oldest = since if last == NEVER else max(since, last + self._length + 2)
+        oldest = max(since, max(last, self._boot) + self._length + 2)  # this robot may have granted it until its start
         for other in range(len(self._reports)):
             report, doubts = self._reports[other], self._doubts[other]
             is_valid = self._reported[other] >= oldest and report > 0 and doubts != _UNKNOWN

@@ -32,13 +32,14 @@ class LoneShield:
         self.territories = Territories(self.config, self.peers, (), lambda _: lambda: self.disk_works)
         self.shield = Shield(self.config, self.peers, self.territories)
         self.is_mute = False  # the others report that they have never heard it
+        self.silent = None  # the robots that they report silent, with their last signs of life
         self.tick = 0
         here = tuple(self.config.start.tolist())
         self.shield.reset(here, here if self.config.vehicle.trails else None, None)
 
     def hear(self, robot, links=(0,), messages=None):
         """Deliver a frame of this tick. By default it has only an echo."""
-        messages = messages or (echo(len(self.config.roster), {0: 0} if self.is_mute else None, self.tick),)
+        messages = messages or (echo(len(self.config.roster), {0: 0} if self.is_mute else self.silent, self.tick),)
         home = self.config.roster[robot].home
         self.peers.update(
             DecodedFrame(Heard(robot, self.tick, self.tick, home, STILL, pack_ids(links), False, messages))

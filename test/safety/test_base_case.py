@@ -1,0 +1,71 @@
+"""After a placement, a vehicle is driven only once its segment keeps its separation and its wall clearance."""
+
+from __future__ import annotations
+
+import pytest
+from safety.lone_shield import EAST, NORTH, LoneShield
+
+from swarm_consensus.safety.filter import CLEARANCE, wall_clearance
+from swarm_consensus.safety.reasons import Reason
+
+WALL = {"polygon_m": [[2, -1], [3, -1], [3, 1], [2, 1]]}
+VAGUE = {"vague": {"kind": "rover", "like": "rover", "speed_m_s": 0.4, "localisation_m": [1.0, 0.0]}}
+
+
+def put(robot: LoneShield, x: float, y: float) -> None:
+    robot.run(3)
+    robot.shield.reset((x, y, robot.shield.setpoint[2]), None, None)
+
+
+@pytest.mark.parametrize(("vehicle", "error"), [("rover", 0.0), ("vague", 1.0)])
+def test_robot_that_is_put_too_close_to_another_stands_and_says_how_far_to_move_it(vehicle, error):
+    robot = LoneShield([[0, 4]], vehicle, vehicles=VAGUE)
+    put(robot, 0.0, 4.0 - robot.peers.contact[1] - error + 0.1)
+    assert robot.run(20, EAST) == 0.0
+    hold = robot.shield.base_case.hold
+    assert (hold.reason, hold.detail) == (Reason.NO_CLEARANCE, "r1")
+    assert hold.text in ("too close to r1: move it 0.10 m away", "too close to r1: move it 0.11 m away")
+    put(robot, 0.0, robot.shield.setpoint[1] - 0.11)
+    assert robot.run(20, EAST) > 0.5
+
+
+@pytest.mark.parametrize(("vehicle", "error"), [("rover", 0.0), ("vague", 1.0)])
+def test_robot_that_is_put_too_close_to_a_wall_stands(vehicle, error):
+    robot = LoneShield([], vehicle, vehicles=VAGUE, obstacles=[WALL])
+    assert wall_clearance(robot.config) > error
+    put(robot, 2.0 - wall_clearance(robot.config) + CLEARANCE + 0.1, 0.0)
+    assert robot.run(20, NORTH) == 0.0
+    assert robot.shield.base_case.hold.text.startswith("too close to obstacle 1: move it 0.1")
+
+
+def test_setpoint_removes_a_small_lack_before_it_follows_a_request():
+    robot = LoneShield([[0, 4]])
+    edge = 4.0 - robot.peers.contact[1]
+    put(robot, 0.0, edge + 0.02)
+    robot.run(1, EAST)
+    assert robot.shield.base_case.hold is not None
+    assert robot.shield.setpoint[0] == pytest.approx(0.0, abs=1e-9)
+    assert robot.run(10, EAST) > 0.3
+    assert robot.shield.base_case.hold is None
+
+
+@pytest.mark.parametrize(("share", "stands"), [(0.5, False), (1.5, True)])
+def test_running_robot_stands_if_another_appears_closer_than_its_tracking_error_explains(share, stands):
+    robot = LoneShield([[0, 4]])
+    robot.run(20)
+    peers, y = robot.peers, robot.peers.contact[1] - share * robot.config.roster[1].reach
+    peers.places.put(1, 0.0, y, peers.places.z[1])
+    assert (robot.run(1, (0.0, -9.0, 0.0), heard=()) == 0.0) == stands
+
+
+def test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_travel():
+    """That robot limited its travel by its distance from the others, as it knew them."""
+    robot = LoneShield([[0, 6], [0, 4]], control={"redundancy": 0, "lost_after_s": 4})
+    robot.run(5)
+    robot.silent = {2: robot.tick}
+    robot.run(60, heard=[1])
+    put_at, reach = 4.0 - robot.peers.contact[2] - 0.5, robot.peers.places.rho[2]
+    assert robot.peers.is_stationary(2)
+    robot.shield.reset((0.0, put_at, robot.shield.setpoint[2]), None, None)
+    assert robot.run(5, EAST, heard=[1]) == 0.0
+    assert robot.peers.places.rho[2] == reach > 2.0

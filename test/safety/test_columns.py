@@ -1,0 +1,83 @@
+"""A drone that can land by itself is above no other robot, unless the world needs stacked flight."""
+
+from __future__ import annotations
+
+import math
+
+import pytest
+from safety.lone_shield import NORTH, LoneShield
+from small_world import small_world
+
+from swarm_consensus.errors import InputError
+from swarm_consensus.evaluation.weaker import weaker
+from swarm_consensus.run.experiment import parse_values
+from swarm_consensus.scenario.stacking import is_stacked
+
+SKY = {"altitude_m": [1.5, 12], "radio": {"range_m": 60}}
+CONTROL = {"margin_m": 0.4, "redundancy": 0, "max_age_s": 1.0, "lost_after_s": 5.0}
+
+
+def drone(**control) -> LoneShield:
+    return LoneShield([[0, 6], [4, -4]], "copter_450", (0, 0, 8), control=CONTROL | control, **SKY)
+
+
+@pytest.mark.parametrize("stacked", [False, True])
+def test_drone_passes_above_a_rover_only_with_stacked_flight(stacked):
+    robot = drone(stacked_flight=stacked)
+    robot.run(50, NORTH)
+    assert (robot.shield.setpoint[1] > 6.0 - robot.peers.apart[1]) == stacked
+
+
+def test_drone_that_is_not_heard_travels_less_than_its_horizontal_distance_from_a_rover():
+    robot = LoneShield([[0, 3], [8, -8]], "copter_450", (0, 0, 10), control=CONTROL, **SKY)
+    robot.run(80)
+    robot.is_mute = True
+    assert 1.0 < robot.run(50, (0.0, -9.0, 0.0)) <= 0.866 * 3.0
+
+
+def test_drone_that_a_pilot_has_left_above_a_rover_can_leave_its_column():
+    robot = drone()
+    robot.run(3)
+    robot.shield.reset((0.0, 6.0, 8.0), (0.0, 6.0, 8.0), None)
+    robot.run(20, (9.0, 0.0, 0.0))
+    robot.run(40, (-9.0, 0.0, 0.0))
+    assert math.dist(robot.shield.setpoint[:2], (0, 6)) >= robot.peers.apart[1] - 0.05
+    assert robot.shield.setpoint[0] > 0.0
+
+
+def world(upper, vehicle="crazyflie", **keys):
+    robots = [
+        {"name": "low", "vehicle": vehicle, "position_m": [0, 0, 2]},
+        {"name": "high", "vehicle": vehicle, "position_m": upper},
+    ]
+    return small_world(**{"robots": robots, "mission": {"behaviour": "wait"}} | SKY | keys)
+
+
+@pytest.mark.parametrize(
+    ("described", "cause"),
+    [
+        (world([0, 0, 4]), "robots[1].position_m is above robots[0].position_m, 0.00 m to its side instead of"),
+        (
+            world([3, 0, 4], mission={"behaviour": "go_to", "goals_m": {"low": [5, 5], "high": [5, 5]}}),
+            "the goal of high is above the goal of low",
+        ),
+        (
+            world([3, 0, 4], mission={"behaviour": "formation", "slots_m": [[0, 0, 1], [0, 0, -1]]}),
+            "mission.slots_m[0] is above mission.slots_m[1]",
+        ),
+    ],
+    ids=["starts", "goals", "slots"],
+)
+def test_world_that_needs_stacked_flight_gets_it_with_a_warning_unless_it_is_forbidden(described, cause):
+    scenario = parse_values(described)
+    assert is_stacked(scenario)
+    assert any(cause in note and "may land on a robot" in note for note in weaker(scenario))
+    with pytest.raises(InputError, match=r"control.stacked_flight is false, but .* move them apart, or set it to true"):
+        parse_values(described | {"control": {"stacked_flight": False}})
+
+
+@pytest.mark.parametrize("described", [world([3, 0, 4]), world([0, 0, 4], "multirotor")], ids=["apart", "no autopilot"])
+def test_other_worlds_get_no_stacked_flight_and_no_warning(described):
+    scenario = parse_values(described)
+    assert not is_stacked(scenario)
+    assert not any("stacked_flight" in note for note in weaker(scenario))
