@@ -39,9 +39,8 @@ def _lands(model: VehicleModel) -> bool:
 
 
 def _stacked_places(scenario: Scenario) -> str:
-    """Return a text on the first two starts, goals or slots that share a column; '' if there are none."""
-    models = models_of(scenario)
-    if not any(map(_lands, models)):
+    """Return a text on the first two starts or goals that share a column; '' if there are none."""
+    if not any(map(_lands, models_of(scenario))):
         return ""
     starts: list[_Place] = []
     goals: list[_Place] = []
@@ -53,12 +52,7 @@ def _stacked_places(scenario: Scenario) -> str:
             goal = goal_named(scenario.mission, name)
             if goal is not None and goal is not scenario.mission.goal_m:  # robots gather round a common goal
                 goals.append((f"the goal of {name}", [*goal, *(entry.position_m or [])[len(goal) :]], model))
-    drone = min(filter(_lands, models), key=lambda model: separation(model, model))
-    shapes = {"mission.slots_m": scenario.mission.slots_m}
-    shapes |= {f"mission.shapes[{index}].slots_m": each.slots_m for index, each in enumerate(scenario.mission.shapes)}
-    slots = [[(f"{path}[{i}]", slot, drone) for i, slot in enumerate(shape)] for path, shape in shapes.items()]
-    found = [_first_stack(places) for places in [starts, goals, *slots]]
-    return next(filter(None, found), "")
+    return _first_stack(starts) or _first_stack(goals)
 
 
 def _first_stack(places: Sequence[_Place]) -> str:

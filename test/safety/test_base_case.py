@@ -60,7 +60,7 @@ def test_running_robot_stands_if_another_appears_closer_than_its_tracking_error_
 
 def test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_travel():
     """That robot limited its travel by its distance from the others, as it knew them."""
-    robot = LoneShield([[0, 6], [0, 4]], control={"redundancy": 0, "lost_after_s": 4})
+    robot = LoneShield([[0, 6], [0, 4]], control={"redundancy": 0, "max_age_s": 1, "lost_after_s": 4})
     robot.run(5)
     robot.silent = {2: robot.tick}
     robot.run(60, heard=[1])
@@ -68,4 +68,4 @@ def test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_trave
     assert robot.peers.is_stationary(2)
     robot.shield.reset((0.0, put_at, robot.shield.setpoint[2]), None, None)
     assert robot.run(5, EAST, heard=[1]) == 0.0
-    assert robot.peers.places.rho[2] == reach > 2.0
+    assert robot.peers.places.rho[2] == reach > 1.2

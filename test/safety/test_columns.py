@@ -61,12 +61,8 @@ def world(upper, vehicle="crazyflie", **keys):
             world([3, 0, 4], mission={"behaviour": "go_to", "goals_m": {"low": [5, 5], "high": [5, 5]}}),
             "the goal of high is above the goal of low",
         ),
-        (
-            world([3, 0, 4], mission={"behaviour": "formation", "slots_m": [[0, 0, 1], [0, 0, -1]]}),
-            "mission.slots_m[0] is above mission.slots_m[1]",
-        ),
     ],
-    ids=["starts", "goals", "slots"],
+    ids=["starts", "goals"],
 )
 def test_world_that_needs_stacked_flight_gets_it_with_a_warning_unless_it_is_forbidden(described, cause):
     scenario = parse_values(described)

@@ -184,4 +184,4 @@ def test_link_that_was_taut_before_an_outage_forms_again(seed):
         run.step(run.state.positions * [1, 0, 0])
     assert math.dist(*run.state.positions) > 5.3
     assert run.run().held
-    assert [each.links for each in run.state.status] == [("b",), ("a",)]
+    assert [each.held for each in run.state.status] == [("b",), ("a",)]
