@@ -98,6 +98,7 @@ COMPILED = (
     "safety/base_case.py",
     "safety/cylinder.py",
     "safety/filter.py",
+    "safety/gate.py",
     "safety/known_places.py",
     "safety/lease.py",
     "safety/link_maintenance.py",

@@ -7,11 +7,12 @@ from typing import Any, TypeVar
 
 from mypy_extensions import mypyc_attr
 
+from swarm_consensus.arrays import spatial
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Secrets
-from swarm_consensus.robot.messages import STOP, LifeState, Motors, Odometry, TickInput, TickOutput
+from swarm_consensus.robot.messages import STOP, LifeState, Motors, Odometry, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.plugins.component import Subscriber, Switch, SystemComponent
 from swarm_consensus.robot.sortie.local_orders import LocalOrder
@@ -119,9 +120,19 @@ class Agent:
 
             # Act.
             decision = self.decision = guidance.learn(now, request, step)
-            command = tracking.command(step, stop, decision)
+            command = self.gated(tracking.command(step, stop, decision), now.tick)
             frame = robot.radio.send(shield, tracking.body, decision, guidance.arbiter.topic, now.tick)
         return TickOutput(command, frame, status_of(robot, self._given, self.decision) if report else None)
+
+    def gated(self, command: VelocityCommand, now: int) -> VelocityCommand:
+        """Return what the shield lets through of the last tick's command. Call it again before sending that.
+
+        `now` is the tick by the robot's clock at that moment.
+        """
+        share = self.parts.shield.gate.share(spatial(command.linear), command.yaw_rate, now)
+        if share == 1.0:
+            return command
+        return VelocityCommand(share * command.linear, share * command.yaw_rate) if share else STOP
 
     def situation(self) -> Situation | None:
         """Return what a behaviour sees after `perceive`; None until the robot has had a position."""

@@ -57,7 +57,7 @@ class Overruns:
             self.missed[config.names[config.index]] += 1
         if given.tick >= computer.due:
             ready, computer.late = computer.late, None
-            computer.sent = ready if given.tick == computer.began else TickOutput(STOP, ready.frame, ready.status)
+            computer.sent = TickOutput(agent.gated(ready.command, given.tick), ready.frame, ready.status)
             return computer.sent
         timed_out = (given.tick - computer.began) / config.rate >= config.vehicle.silence
         return TickOutput(STOP if timed_out else computer.sent.command, b"", computer.sent.status)

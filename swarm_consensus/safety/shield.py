@@ -7,7 +7,7 @@ occupies the *segment* from its tail to the setpoint (`trail`).
 Behaviours, systems, planners and users' programs only make a `MotionRequest`. Whatever it contains, `Shield.step` keeps
 the speed limit, the constraints, the announced stops and the stop for stale data. The setpoint changes in one other
 way: while the safety filter does not control the vehicle, the named requests `reset`, `occupy` and `leave_column` put
-the segment where the vehicle is. `BaseCase` checks each such placement.
+the segment where the vehicle is. `BaseCase` checks each such placement, and `CommandGate` each command.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ from swarm_consensus.safety.base_case import BaseCase
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints, FilterResult
 from swarm_consensus.safety.filter import Closed, SafetyFilter
+from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.peer_table import PeerTable, is_grounded
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
 from swarm_consensus.safety.territories import Territories
@@ -78,6 +79,7 @@ class Shield:
         self.config, self.peers, self.filter = config, peers, SafetyFilter(config)
         self.territories = territories or Territories(config, peers, (), lambda _: None)  # then none can be stored
         self.base_case = BaseCase(config, peers, self.filter)
+        self.gate = CommandGate(config)
         self._odometer = Odometer(config)
         self._period: float = config.period
         self._peer = config.roster[config.index]
@@ -269,6 +271,10 @@ class Shield:
         start, drift, tail = self._setpoint, self._drift, self._tail
         is_heard = self._must_land or (self.cut_off is None and self.in_column is None)
         is_free = self.admitted and is_heard and not self.stays and drift is None
+        if self.admitted and self.base_case.hold is None and (stop is None or not stop.idle):
+            self.gate.open(self._tick)
+        else:
+            self.gate.close()
         may_move = stop is None or stop.regains
         if self.base_case.hold is not None:  # the vehicle stands
             retreat = self.base_case.retreat

@@ -254,9 +254,7 @@ class Control(Strict, frozen=True):
     land_after_s: Positive = 60.0  # a drone that is cut off from the majority for this long lands where it is
     drift_m_s: Positive = 5.0  # fastest drift of a drone without a position estimate: the strongest wind
     apart_s: NotNegative = 0.0  # robots may work out of radio range for this long; 0: only on their way home
-    stacked_flight: bool | None = (
-        None  # drones with autopilots may be above other robots; default: if the file needs it
-    )
+    stacked_flight: bool | None = None  # drones with autopilots may be above robots; default: if the file needs it
 
 
 class Battery(Strict, frozen=True):

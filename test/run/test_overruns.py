@@ -34,6 +34,9 @@ class Echo:
         self.received[given.tick] = given.frames
         return TickOutput(given.tick, bytes([given.tick]), None)
 
+    def gated(self, command, now):
+        return command if command == now else STOP
+
 
 def outputs(overruns, agent, ticks):
     return [overruns.tick(agent, TickInput(tick, None, (bytes([tick]),))) for tick in ticks]

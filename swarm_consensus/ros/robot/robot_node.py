@@ -398,7 +398,7 @@ class RobotNode(Node):
 
     def _send(self, response: TickOutput, tick: int) -> None:
         if self._wants(self._commands.publisher):
-            self._send_command(self._unless_late(response.command, tick), tick)
+            self._send_command(self._gated(response.command, tick), tick)
         if self._sender is not None:
             self._sender.put(response.frame, tick)
         elif self.link is not None:
@@ -406,16 +406,13 @@ class RobotNode(Node):
         elif self._tx is not None and self._wants(self._tx):  # even an empty frame: the simulator waits for it
             self._tx.publish(frame_to_ros(response.frame))
 
-    def _unless_late(self, command: VelocityCommand, tick: int) -> VelocityCommand:
-        """Return the command while its tick's period lasts, and zero afterwards.
-
-        The shield has checked a command for that period plus one command timeout. Sent later, it could run for longer.
-        """
-        if not self._real or tick_at(self.get_clock().now().nanoseconds, self._rate) == tick:
-            return command
-        text = f"sent zero velocity instead of a command that missed its period of {1.0 / self._rate:g} s"
-        self.get_logger().warning(text, throttle_duration_sec=5.0)
-        return STOP
+    def _gated(self, command: VelocityCommand, tick: int) -> VelocityCommand:
+        """Return what the shield lets through of a tick's command at this moment. Simulated time waits for the node."""
+        now = tick_at(self.get_clock().now().nanoseconds, self._rate) if self._real else tick
+        if now != tick:
+            text = f"sent zero velocity instead of a command that missed its period of {1.0 / self._rate:g} s"
+            self.get_logger().warning(text, throttle_duration_sec=5.0)
+        return self._agent.gated(command, now)
 
     def _send_command(self, command: VelocityCommand, tick: int) -> None:
         self._commands.send(command, tick, self._heading)

@@ -1,0 +1,46 @@
+"""The last gate: every command to the vehicle passes `CommandGate.share`, whichever controller has made it.
+
+The proofs assume of a command only that it ends in time, that it is no faster than the vehicle may be, and that it is
+zero while the shield keeps the vehicle standing. That the vehicle then stays near its segment is A1.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+from swarm_consensus.arrays import Vector, norm
+from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.vehicle import RESERVE
+
+_ROUNDING: Final = 1e-9  # relative
+
+
+class CommandGate:
+    """The shield calls `open` or `close` in each step. The gate is closed before the first."""
+
+    def __init__(self, config: SafetyConfig) -> None:
+        self._flies: bool = config.vehicle.dims == 3
+        self._speed: float = RESERVE * config.roster[config.index].speed
+        self._yaw_rate: float = config.vehicle.yaw_rate
+        self._tick: int | None = None  # in whose period a command may be sent
+
+    def open(self, tick: int) -> None:
+        self._tick = tick
+
+    def close(self) -> None:
+        self._tick = None
+
+    def share(self, linear: Vector, yaw_rate: float, now: int) -> float:
+        """Return the share of a command that may be sent during the tick `now`: 1 if it is valid, and 0 to stop.
+
+        The shield has checked the motion for the period of its last step and one command timeout. Sent later, a command
+        could run for longer. `linear` is forward, left and up, m/s, and `yaw_rate` is in rad/s.
+        """
+        forward, left, up = linear
+        speed = norm(forward, left, up)
+        is_possible = math.isfinite(speed + yaw_rate) and (self._flies or (left == 0.0 and up == 0.0))
+        if now != self._tick or not is_possible:
+            return 0.0
+        excess = max(speed / self._speed, abs(yaw_rate) / self._yaw_rate)
+        return 1.0 if excess <= 1.0 + _ROUNDING else 1.0 / excess
