@@ -20,7 +20,9 @@ a dock holder resumes after a crash: test/agreement/test_docks.py::test_a_permit
 a dock is given away before its title ends: test/systems/squads/test_parts.py::test_absent_squad_keeps_ownership_for_one_term
 a drone arms at its boot: test/robot/test_arm_orders.py::test_a_drone_without_a_position_stays_disarmed
 a drone in failsafe hovers for ever: test/worlds/test_landings.py::test_a_drone_that_its_link_keeps_stopped_lands[False]
+a drone keeps no column: test/safety/test_columns.py::test_drone_passes_above_a_rover_only_with_stacked_flight[False]
 a drone leaves its column unheard: test/safety/test_shield_rules.py::test_a_drone_leaves_its_column_only_after_a_quorum_has_heard_a_later_state
+a drone limits its travel by the distance in space: test/safety/test_columns.py::test_drone_that_is_not_heard_travels_less_than_its_horizontal_distance_from_a_rover
 a drone that is cut off does not descend: test/safety/test_shield_rules.py::test_a_drone_that_must_land_without_a_radio_descends_and_stays_in_the_region_that_the_others_assume
 a drone without a radio travels any distance: test/safety/test_shield_rules.py::test_a_drone_that_must_land_without_a_radio_descends_and_stays_in_the_region_that_the_others_assume
 a fleet restarts without a joiner: test/robot/test_membership_ledger.py::test_a_fleet_without_members_restarts_only_with_a_majority_and_all_joiners
@@ -47,19 +49,27 @@ a loaded task is given to another robot: test/systems/tasks/test_task_board.py::
 a member commits without a prepare quorum: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[certificate_first]
 a member votes for every proposal: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[one_vote]
 a minority is a quorum: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
+a newcomer shrinks the region of a lost robot: test/safety/test_base_case.py::test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_travel
 a parcel that many have relayed does not yield: test/network/test_mesh.py::test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped[8-new]
 a patrol does not plan around one lost robot: test/worlds/test_dead_in_the_way.py::test_a_patrol_in_the_open_plans_around_a_single_failed_robot
+a placement ignores position errors: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_another_stands_and_says_how_far_to_move_it[vague-1.0]
+a placement is not checked: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_a_wall_stands[rover-0.0]
 a position error is ignored: test/safety/test_shield_rules.py::test_a_position_error_widens_the_separation
 a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
 a proposed value is not validated: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[forges+forges]
 a removal counts at once: test/robot/test_membership_ledger.py::test_a_removed_member_counts_until_a_quorum_has_acknowledged_the_removal
 a repeated command runs again: test/agreement/test_sessions.py::test_a_command_that_comes_again_is_answered_but_not_done_again
+a report counts from the start of its author: test/safety/test_restarted_witness.py::test_restarted_robot_doubts_an_old_sign_of_life_unless_its_disk_confirms_it[True]
+a report counts from the start of its reader: test/safety/test_restarted_witness.py::test_report_from_before_the_own_earlier_grants_had_expired_does_not_count
+a report with doubt locates a robot: test/safety/test_restarted_witness.py::test_robot_passes_a_lost_one_only_on_a_quorum_without_doubt[in doubt]
+a restarted robot has no doubt: test/safety/test_restarted_witness.py::test_sign_of_life_from_before_the_stored_one_is_doubted
 a return place constrains nothing: test/safety/test_territory_rules.py::test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns
 a returned fix is trusted at once: test/vehicles/test_error_bound.py::test_report_between_a_returned_fix_and_the_next_tick_keeps_the_drone_stopped
 a returning voter campaigns: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
 a robot admits itself: test/robot/test_membership_ledger.py::test_a_robot_that_returns_is_a_member_only_once_it_is_admitted
 a robot does not wait after its lease has lapsed: test/safety/test_shield_rules.py::test_a_robot_whose_lease_has_lapsed_waits_until_the_reports_of_its_silence_have_expired
 a robot forgets that it left: test/robot/test_membership.py::test_a_robot_that_has_left_restarts_as_a_joiner
+a robot grants one that its disk calls silent: test/safety/test_restarted_witness.py::test_robot_that_returns_gets_no_grant_while_the_disk_may_say_that_it_is_silent[slow]
 a robot moves before it is admitted: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason1]
 a robot moves on a link without an echo: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[1-6]
 a robot moves without a lease: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
@@ -67,6 +77,7 @@ a robot starts without a confirmed view: test/robot/test_roll_call.py::test_robo
 a robot stays below a descending drone: test/worlds/test_landings.py::test_the_column_below_a_failsafe_landing_is_cleared[-failures0]
 a robot that is behind keeps asking for reads: test/systems/shared_log/test_reads_while_behind.py::test_reads_that_cannot_be_served_are_asked_for_rarely[500-6]
 a rover that starts alone reverses: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
+a running robot ignores a placement beside it: test/safety/test_base_case.py::test_running_robot_stands_if_another_appears_closer_than_its_tracking_error_explains[1.5-True]
 a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
 a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
 a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
@@ -83,6 +94,7 @@ an echo has four reports at most: test/safety/test_motion_lease.py::test_the_ech
 an idle robot keeps pushing towards its start: test/systems/tasks/test_task_runs.py::test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying
 an invalid beam counts as free: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
 an old scan stays current: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[5.0-60-False]
+an old state outlasts a shutdown: test/safety/test_restarted_witness.py::test_place_of_a_clean_shutdown_replaces_an_older_state
 an order from before the landing arms a drone: test/robot/test_arm_orders.py::test_an_order_counts_only_if_it_is_newer_than_the_last_landing
 an order to arm lasts for two minutes: test/robot/test_arm_orders.py::test_an_order_is_valid_for_ten_seconds
 an unstored release hides its territory: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
@@ -105,9 +117,11 @@ line of sight trusts old data: test/safety/test_shield_rules.py::test_a_robot_do
 links constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_at_the_end_of_its_link
 missing joiners are ignored: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it
 one clock sets the time of the log: test/agreement/test_clocks.py::test_time_reports_are_not_journalled_and_change_nothing_else
+one grant counts as that of a quorum: test/safety/test_restarted_witness.py::test_robot_counts_its_travel_from_a_grant_of_the_neighbour_or_of_a_quorum
 one liar too few is trimmed: test/consensus/test_resilient.py::test_extremes_are_discarded_on_each_side_of_the_own_value
 only departures are merged: test/robot/test_membership_ledger.py::test_a_ledger_that_learns_of_a_departure_also_learns_of_the_return_before_it
 own links near walls rank higher: test/safety/test_topology_control.py::test_link_graph_stays_connected_with_walls_and_relaying[0]
+parking areas stay open for a robot with a state: test/worlds/test_known_contacts.py::test_running_rover_keeps_out_of_the_parking_area_to_which_another_is_carried[0]
 people do not walk: test/safety/test_shield_rules.py::test_the_speed_among_people_lets_the_robot_slow_down_before_one_arrives[0.2]
 raft acknowledges before it stores: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[forgotten_entry]
 raft acknowledges before the entries are durable: test/agreement/test_write_behind.py::test_a_vote_and_an_acknowledgement_leave_only_once_they_are_durable
@@ -200,6 +214,8 @@ the driver retries after a refusal: test/vehicles/test_cancelled_orders.py::test
 the ends of a link have more room: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
 the fallback of separation ignores the other tail: test/safety/test_shield_rules.py::test_a_robot_that_is_too_near_a_segment_approaches_neither_of_its_ends
 the filter has no speed limit: test/safety/test_constraints.py::test_the_result_is_within_the_speed_limit_however_fast_the_request
+the gate passes a late command: test/safety/test_gate.py::test_command_passes_only_in_the_period_of_its_step[1-0.0]
+the gate passes any speed: test/safety/test_gate.py::test_excessive_command_is_scaled_down_along_its_arc
 the lease of a task never expires: test/systems/tasks/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task0-stranded]
 the ledger is not stored: test/robot/test_membership.py::test_a_robot_that_cannot_store_the_ledger_acknowledges_nothing
 the oldest certificate counts: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[newest_binds]

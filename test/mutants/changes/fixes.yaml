@@ -42,7 +42,7 @@ a drone in failsafe hovers for ever:
   origin: reverts dfb32c5e
 an echo has four reports at most:
   file: safety/lease.py
-  old: len(reports) < most and
+  old: size <= left and
   new: len(reports) < 4 and
   origin: reverts e9126b7a
 a rover that starts alone reverses:

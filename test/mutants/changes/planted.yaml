@@ -450,7 +450,7 @@ the ledger is not stored:
   guarantee: S13
 unheard robots are ignored:
   file: robot/admission/membership.py
-  old: waits = self._unheard.hold(neighbours, tick >= self._due)
+  old: waits = self._unheard.hold(neighbours, tick, tick >= self._due)
   new: waits = None
   origin: test/support/experiments/fleet_changes.py
   guarantee: S13
@@ -540,7 +540,7 @@ a drone arms at its boot:
   guarantee: S10
 a robot stays below a descending drone:
   file: robot/guidance/guidance.py
-  old: gives_way = bool(self._neighbours.uncertain) and
+  old: gives_way = neighbours.has_cylinders and
   new: gives_way = False and
   origin: test/support/experiments/sorties.py
 a drone that is cut off does not descend:

@@ -31,10 +31,8 @@ random 1.04:
   origin: drawn with seed 1
 random 1.05:
   file: safety/lease.py
-  old: |2
-            oldest = since if last == NEVER else max(since, last + self._length + 2)
-  new: |2
-            oldest = since if last == NEVER else max(since, (last + self._length - 2))
+  old: max(last, self._boot) + self._length + 2)
+  new: max(last, self._boot) + self._length - 2)
   origin: drawn with seed 1
 random 1.06:
   file: safety/sight/pairs.py

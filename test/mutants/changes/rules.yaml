@@ -1,8 +1,8 @@
 # Faults that each remove one rule on which a stated guarantee rests.
 the shield ignores a stop:
   file: safety/shield.py
-  old: ' and (stop is None or stop.regains)'
-  new: ''
+  old: may_move = stop is None or stop.regains
+  new: may_move = True
   origin: docs/specification/guarantees.md
   guarantee: shield
 the shield ignores an announced stop:
@@ -287,3 +287,101 @@ the work of a round can be taken:
   new: 'part is None:'
   origin: docs/specification/tasks.md
   guarantee: rounds keep their work
+a restarted robot has no doubt:
+  file: safety/lease.py
+  old: self._doubts[own] |= 1 << robot
+  new: pass
+  origin: docs/specification/guarantees.md
+  guarantee: motion lease
+a report with doubt locates a robot:
+  file: safety/lease.py
+  old: ' and not (is_sure and doubts >> robot & 1)'
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: motion lease
+a report counts from the start of its author:
+  file: safety/lease.py
+  old: 'silent > 0 and tick >= self._boot + self._length + 2:'
+  new: 'silent > 0:'
+  origin: docs/specification/guarantees.md
+  guarantee: motion lease
+a report counts from the start of its reader:
+  file: safety/lease.py
+  old: max(last, self._boot) + self._length
+  new: last + self._length
+  origin: docs/specification/guarantees.md
+  guarantee: motion lease
+a robot grants one that its disk calls silent:
+  file: robot/admission/silence_store.py
+  old: ' and is_durable(self._receipt):'
+  new: ':'
+  origin: docs/specification/guarantees.md
+  guarantee: motion lease
+an old state outlasts a shutdown:
+  file: safety/peer_table.py
+  old: 'if 0 <= self.newest(robot) < stopped - self._config.rate:'
+  new: 'if False:'
+  origin: docs/specification/guarantees.md
+  guarantee: S13
+one grant counts as that of a quorum:
+  file: safety/travel.py
+  old: 'lease.is_granted(self._by_quorum + 1):'
+  new: 'sorted(lease.granted)[-2] > self._by_quorum:'
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+a placement is not checked:
+  file: safety/shield.py
+  old: '        self.base_case.note_placement()
+
+    '
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+a placement ignores position errors:
+  file: safety/peer_table.py
+  old: 'if not (wide or high or is_planar):'
+  new: 'if not is_planar:'
+  origin: docs/specification/guarantees.md
+  guarantee: position errors
+a running robot ignores a placement beside it:
+  file: safety/base_case.py
+  old: self._is_due or self._is_crowded()
+  new: self._is_due
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+a newcomer shrinks the region of a lost robot:
+  file: safety/peer_table.py
+  old: ' and self.knows_place(robot):'
+  new: ':'
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+a drone keeps no column:
+  file: safety/peer_table.py
+  old: 'if not self.places.lands[robot] or self._config.stacked:'
+  new: 'if True:'
+  origin: docs/specification/guarantees.md
+  guarantee: S10
+a drone limits its travel by the distance in space:
+  file: safety/known_places.py
+  old: 'if self.lands[robot]:'
+  new: 'if False:'
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+parking areas stay open for a robot with a state:
+  file: robot/admission/membership.py
+  old: neighbours.parking_closed = bool(carried) and not may_leave
+  new: neighbours.parking_closed = bool(parked)
+  origin: docs/specification/guarantees.md
+  guarantee: S13
+the gate passes a late command:
+  file: safety/gate.py
+  old: if now != self._tick or
+  new: if self._tick is None or
+  origin: docs/specification/guarantees.md
+  guarantee: shield
+the gate passes any speed:
+  file: safety/gate.py
+  old: return 1.0 if excess <= 1.0 + _ROUNDING else 1.0 / excess
+  new: return 1.0
+  origin: docs/specification/guarantees.md
+  guarantee: shield
