@@ -94,8 +94,9 @@ class BaseCase:
     def _check_robots(self) -> None:
         peers = self._peers
         for robot in peers.placed:
-            # one that knows of the placement has not come closer since its state
-            is_bound = peers.knows_place(robot) and robot not in peers.lost
+            # one that knows of the placement has not come closer since its last state, and an absent one has not moved
+            is_latest = peers.newest(robot) >= peers.lease.last[robot]
+            is_bound = (peers.knows_place(robot) and is_latest) or robot in peers.absent
             lack = (0.0 if is_bound else peers.places.rho[robot]) - peers.slack(robot)
             if lack > _EXACT and self._counts(robot):
                 span, name = peers.places.span(robot), self._config.roster[robot].name
