@@ -121,7 +121,7 @@ class Shield:
     def reset(self, setpoint: Vector, tail: Vector | None, drift: Vector | None) -> None:
         """Put the segment at a vehicle that is starting, or that ignores commands and moves by `drift` per tick; m."""
         if setpoint[0] != self._setpoint[0] or setpoint[1] != self._setpoint[1]:
-            self.peers.placed_at = max(self._tick + 1, self.peers.liveness.boot)
+            self.peers.placed_at = self._tick + 1 if self.is_placed else self.peers.liveness.boot
         self.base_case.note_placement()
         self._setpoint, self._tail, self._drift, self.is_placed = setpoint, tail, drift, True
 

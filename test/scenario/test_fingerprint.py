@@ -23,7 +23,7 @@ COUNTED: dict[type, str] = {
     Scenario: "bounds_m radio robots altitude_m origin obstacles parking_m people vehicles armed quantities choices "
     "agreement squads decisions operators docks claims control map",
     schema.Control: "starts rate_hz max_age_s lost_after_s absent_after_s margin_m redundancy gain_1_s battery_reserve "
-    "land_after_s drift_m_s apart_s",
+    "land_after_s drift_m_s apart_s stacked_flight",
     schema.Radio: "range_m walls wall_loss_db",
     schema.Origin: "latitude_deg longitude_deg altitude_m",
     schema.People: "walking_speed_m_s contact_speed_m_s",

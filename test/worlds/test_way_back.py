@@ -236,7 +236,7 @@ def test_the_first_of_two_drones_does_not_take_off_while_the_other_may_count_on_
 def test_drones_without_any_radio_land_within_the_region_that_the_others_assume(beside):
     vehicle = {"localisation_m": [2.5, 0.5] if beside else [0, 0]}
     pads, goals = [[0, 0], [12, 0], [-14, -14]], [[0, 0, 3], [12, 0, 8], [-14, -14, 3]]
-    flight = Flight(pads, goals, vehicle=vehicle, control={"land_after_s": 6})
+    flight = Flight(pads, goals, vehicle=vehicle, control={"land_after_s": 6, "stacked_flight": True})
     flight.reach(1, [12, 0, 8])
     orders = flight.loop.agents[1].parts.orders
     orders.change(replace(orders.task, goal=np.array([beside, 0.0, 8.0])), None)

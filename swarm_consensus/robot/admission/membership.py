@@ -31,6 +31,7 @@ from swarm_consensus.safety.reasons import Hold, Reason
 LEAVE_S: Final = 4.0  # for which a node goes on after a request to shut down; `ros2 launch` waits for 5 s
 _LINGER_S: Final = 0.5  # in which its last position spreads
 _REPLIES: Final = 4  # notices answered at a time
+_REPAIR: Final = "switch it on, or run 'swarm fleet away'"
 
 
 def is_scanned(config: AgentConfig, robot: int) -> bool:
@@ -72,11 +73,11 @@ class UnheardRobots:
             return waiting_for(config, late)
         if len(parked) < len(unseen):
             anywhere = [robot for robot in unseen if robot not in parked]
-            return waiting_for(config, anywhere, "position unknown; switch it on, or run 'swarm fleet away'")
+            return waiting_for(config, anywhere, f"position unknown; {_REPAIR}")
         if wrong:
             return waiting_for(config, wrong, "its position is implausible")
         if is_inside and not may_leave:
-            return waiting_for(config, carried, "it may be in this parking area")
+            return waiting_for(config, carried, f"it may be in this parking area; {_REPAIR}")
         return None
 
     def _has_just_left(self, robot: int, tick: int) -> bool:

@@ -283,6 +283,7 @@ def test_command_is_sent_only_within_the_period_of_its_tick(
 ) -> None:
     _, robot = pair
     forward, sent = VelocityCommand(np.array([1.0, 0.0, 0.0]), 0.0), []
+    robot._agent.parts.shield.gate.open(7)
     with monkeypatch.context() as patched:
         patched.setattr(robot, "get_clock", lambda: clock_at(ready))
         patched.setattr(robot._commands, "send", lambda command, *_: sent.append(command.linear[0]))

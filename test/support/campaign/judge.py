@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 import numpy as np
+import shapely
 
 from campaign.draft import CALM_S, SURVEY
 from swarm_consensus.arrays import Array
@@ -191,6 +192,7 @@ class GroundTruthJudge:
         orders = {each.order for each in scenario.commands}
         is_ordered_down = bool(orders & {"home", "land", "disarm"})
         has_autopilot = robot.model.dims == 3 and scenario.sortie is not None
+        retired = {each.robot for each in scenario.notices}
         reasons = {
             Reason.ARRIVED: "goto" in orders or self._can_have_arrived(index),
             Reason.UNREACHABLE: scenario.mission.behaviour == "explore",
@@ -198,9 +200,18 @@ class GroundTruthJudge:
             Reason.LOW_BATTERY: has_autopilot or (robot.model.dims == 3 and scenario.battery is not None),
             Reason.ORDERED_DOWN: is_ordered_down,
             Reason.DISARMED: is_ordered_down or (has_autopilot and self._was_grounded(index)),
-            Reason.LEFT: any(each.robot == robot.name for each in scenario.notices),
+            Reason.LEFT: robot.name in retired,
+            Reason.WAITING_FOR_ROBOT: status.detail in retired and self._is_parked(index),
         }
         return reasons.get(status.reason, is_ordered_down and status.state is LifeState.LANDED)
+
+    def _is_parked(self, index: int) -> bool:
+        """Beside a parking area, a robot waits until a person declares a retired one away."""
+        place = shapely.Point(self._records[-1].truth.position[index][:2])
+        sizes = [robot.model.radius + robot.model.reach + robot.model.uncertainty for robot in self._engine.robots]
+        return any(
+            shapely.Polygon(area).distance(place) < sizes[index] + max(sizes) for area in self._scenario.parking_m
+        )
 
     def _was_grounded(self, index: int) -> bool:
         """A halt, a restart or a lost radio contact can end a flight, and by S10 only a new order starts another."""
