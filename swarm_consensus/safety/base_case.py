@@ -83,8 +83,9 @@ class BaseCase:
         return False
 
     def _counts(self, robot: int) -> bool:
-        """A robot must be free to leave a vehicle that is out of control. In a territory, the border protects it."""
-        return robot not in self._peers.adrift and not self._peers.is_confined
+        """A robot may leave a vehicle that is out of control or misplaced. In a territory, the border protects it."""
+        peers = self._peers
+        return robot not in peers.adrift and robot not in peers.misplaced and not peers.is_confined
 
     def _check_walls(self) -> None:
         wall = self._filter.nearest_obstacle(self._peers.here, self._clearance)

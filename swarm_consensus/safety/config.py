@@ -86,6 +86,7 @@ class SafetyConfig:
     begins: bool
     parking: tuple[Prism, ...]
     stacked: bool
+    land_after: int
 
     @property
     def restarted(self) -> bool:

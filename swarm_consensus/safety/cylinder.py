@@ -61,9 +61,9 @@ class Gap:
 def keep_outside(into: Constraints, gap: Gap, apart: float, rho: float, gain: float, escapes: bool, limit: Any) -> None:
     """Add the separation constraints for one other robot.
 
-    `escapes` is true if the other robot is flown without its filter, so that it can enclose this one. An enclosed robot
-    may move in every direction that does not approach the other's estimated position. The remaining parameters are as
-    in `swarm_consensus.safety.separation.keep_apart`.
+    `escapes` is true if the other robot runs no safety filter, so that it can enclose this one. An enclosed robot may
+    move in every direction that does not approach the other's estimated position. The remaining parameters are as in
+    `swarm_consensus.safety.separation.keep_apart`.
     """
     if gap.distance - rho - apart >= 0.0:
         _certify(into, gap, apart + rho, gain, limit)

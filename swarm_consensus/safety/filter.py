@@ -60,7 +60,7 @@ def keep_others(into: Constraints, peers: PeerTable, horizon: float, step: float
     for robot in range(places.count):
         is_near = gap[robot] - rho[robot] - apart[robot] < horizon
         if peers.is_uncertain[robot] or (is_near and places.lands[robot]):
-            escapes = robot in peers.adrift and robot not in peers.lost
+            escapes = peers.may_escape(robot)
             keep_outside(into, peers.gap(robot), peers.contact[robot], rho[robot], gain, escapes, _NEAR[robot])
         elif is_near:
             keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, _NEAR[robot])

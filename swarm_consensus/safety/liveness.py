@@ -32,13 +32,13 @@ class Liveness:
         self.present, self.casting = 0, 1
         self.has_quorum = self.has_lease = False
         self.boot: i64 = 0  # tick at which this robot was switched on
-        self._tick: i64 = 0  # of the last update
+        self.tick: i64 = 0  # of the last update
         self._still_until: i64 = 0
         self.switch_on(boot)
 
     def switch_on(self, tick: i64) -> None:
         """Set the first tick. After a restart, the robot waits until the others know of it."""
-        self.boot = self._tick = tick
+        self.boot = self.tick = tick
         self._still_until = 0 if self._starts_linked else tick + self._lost_after
         self.lease.switch_on(tick)
 
@@ -52,7 +52,7 @@ class Liveness:
 
     def begin(self, tick: i64) -> None:
         """Call this before a tick's frames are read, so that a lapse during skipped ticks is not missed."""
-        if tick > self._tick + 1 and not self.lease.is_granted(tick - 1 - self._lost_after):
+        if tick > self.tick + 1 and not self.lease.is_granted(tick - 1 - self._lost_after):
             self.wait_to_be_heard(tick)
 
     def update(self, tick: i64) -> None:
@@ -62,7 +62,7 @@ class Liveness:
             self.present = bits_from(self.lease.last, max(newest, self.boot + 1))
         else:  # at its start, every robot counts as alive
             self.present = self._everybody if newest <= self.boot else bits_from(self.lease.last, newest)
-        self._tick, self.has_quorum = tick, self.is_quorum(self.present)
+        self.tick, self.has_quorum = tick, self.is_quorum(self.present)
         self.has_lease = self.lease.is_granted(tick - self._lost_after)
         if not (self.has_quorum and self.has_lease):
             self.wait_to_be_heard(tick)

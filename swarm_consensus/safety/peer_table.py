@@ -274,6 +274,18 @@ class PeerTable:
         own, peer = self._config.roster[self._own], self._config.roster[robot]
         return self.places.gap[robot] >= _contact(own, peer) + own.localisation[0] + peer.localisation[0] - _NOISE
 
+    def may_escape(self, robot: int) -> bool:
+        """Return whether this robot may leave the space below a drone although that drone could be in any direction.
+
+        A rover does not once a lost drone may have landed, because it could drive into it.
+        """
+        if robot not in self.lost:
+            return robot in self.adrift
+        config = self._config
+        is_up = self.liveness.tick < self.lease.last[robot] + config.land_after
+        is_below = self.is_stationary(robot) and self.descends(robot) and not self.keeps_column(robot)
+        return is_below and (is_up or config.roster[self._own].flies)
+
     def slack(self, robot: int, is_planar: bool = False) -> float:
         """Return by how much the last state of a robot exceeds the separation with the world file's bounds, m."""
         own, peer = self._config.roster[self._own], self._config.roster[robot]

@@ -135,7 +135,7 @@ def test_lost_robot_remains_an_obstacle_at_its_last_known_position(orders: Order
 def test_positions_of_lost_robots_are_relayed_to_a_newly_started_robot(orders: Orders, at: At) -> None:
     """The new robot waits indefinitely for these positions: nothing else prevents a collision with a lost robot."""
     knows, comes = Agent(orders(count=3)), Agent(orders(index=2, count=3, start_links=frozenset()))
-    knows.tick(at(0, frames=(news(1, 1, (3.0, 0.0, 1.0)), news(2, 0, (0.0, 2.0, 1.0)))))  # r1 outlives r2's start
+    knows.tick(at(0, frames=(news(1, 1, (7.0, 0.0, 1.0)), news(2, 0, (0.0, 2.0, 1.0)))))  # r1 outlives r2's start
     said = b""
     for tick in range(1, 401):
         response = comes.tick(at(tick, (0.0, 2.0, 1.0), (said,) if tick > 300 else (news(0, tick, (0, 0, 1)),)))
@@ -143,7 +143,7 @@ def test_positions_of_lost_robots_are_relayed_to_a_newly_started_robot(orders: O
             assert response.status.mode == "waiting for r1"
         said = knows.tick(at(tick, frames=(response.frame,))).frame
     assert comes.neighbours is not None
-    np.testing.assert_allclose(comes.neighbours.positions([1]), [[3.0, 0.0, 1.0]])
+    np.testing.assert_allclose(comes.neighbours.positions([1]), [[7.0, 0.0, 1.0]])
     assert comes.neighbours.lost == (1,)
     assert response.status.mode == "moving"
 

@@ -7,7 +7,7 @@ from peer_frames import echo
 from small_world import small_world
 
 from swarm_consensus.network.decoded_frame import DecodedFrame
-from swarm_consensus.network.frame import Heard, pack_ids
+from swarm_consensus.network.frame import Heard, Trail, Trails, pack_ids
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.shield import STILL, MotionRequest, SetpointFollower, Shield
@@ -20,11 +20,16 @@ CONTROL = {"rate_hz": 10, "max_age_s": 0.3, "lost_after_s": 1.2}
 
 
 class LoneShield:
-    """Robot 0 starts at `start`, and rovers stand at `others`. `disk_works` says whether writes become durable."""
+    """Robot 0 starts at `start`, and rovers stand at `others`. `disk_works` says whether writes become durable.
 
-    def __init__(self, others=([0, 4], [0, 6]), vehicle="rover", start=(0, 0), control=None, **changes):
+    With `above`, the first of the others is a drone at that altitude, m.
+    """
+
+    def __init__(self, others=([0, 4], [0, 6]), vehicle="rover", start=(0, 0), control=None, above=None, **changes):
         robots = [{"name": "own", "vehicle": vehicle, "position_m": list(start)}]
         robots += [{"name": f"r{i}", "vehicle": "rover", "position_m": at} for i, at in enumerate(others, 1)]
+        if above:
+            robots[1] |= {"vehicle": "copter_450", "position_m": [*others[0], above]}
         scenario = parse_values(small_world(robots=robots, control=CONTROL | (control or {}), **changes))
         self.config = agent_configs(scenario, place(scenario, np.random.default_rng(0)))[0]
         self.peers = PeerTable(self.config, 0)
@@ -41,6 +46,8 @@ class LoneShield:
         """Deliver a frame of this tick. By default it has only an echo."""
         messages = messages or (echo(len(self.config.roster), {0: 0} if self.is_mute else self.silent, self.tick),)
         home = self.config.roster[robot].home
+        if self.config.roster[robot].trails:
+            messages = (*messages, Trails((Trail(robot, self.tick, *home, home),)))
         self.peers.update(
             DecodedFrame(Heard(robot, self.tick, self.tick, home, STILL, pack_ids(links), False, messages))
         )

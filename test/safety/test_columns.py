@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 import pytest
-from safety.lone_shield import NORTH, LoneShield
+from safety.lone_shield import NORTH, SOUTH, LoneShield
 from small_world import small_world
 
 from swarm_consensus.errors import InputError
@@ -77,3 +77,15 @@ def test_other_worlds_get_no_stacked_flight_and_no_warning(described):
     scenario = parse_values(described)
     assert not is_stacked(scenario)
     assert not any("stacked_flight" in note for note in weaker(scenario))
+
+
+@pytest.mark.parametrize(("waited", "escapes"), [(70, True), (110, False)])
+def test_rover_leaves_the_space_below_a_lost_drone_only_before_that_may_have_landed(waited, escapes):
+    robot = LoneShield(
+        [[0, 0.5], [8, 8]], control=CONTROL | {"stacked_flight": True, "land_after_s": 10}, above=6, **SKY
+    )
+    robot.run(5)
+    robot.silent = {1: robot.tick}
+    robot.run(waited, heard=[2])
+    assert robot.peers.is_stationary(1)
+    assert (robot.run(5, SOUTH, heard=[2]) > 0.0) == escapes
