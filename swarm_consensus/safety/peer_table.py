@@ -60,7 +60,7 @@ class PeerTable:
         self._departed: dict[int, int] = {}  # robots that have left or are away, with a tick by which they had stopped
         self._accounted: set[int] = set()  # robots that need no state: they are in their territories, or off the site
         self.is_confined = False  # the others may take this robot to be in its territory, and then ignore its states
-        self.placed_at: i64 = boot  # tick at which this robot's segment last jumped sideways
+        self.placed_at: i64 = boot  # tick at which this robot's segment last jumped sideways; NEVER: only by a restart
         self.is_apart = False  # it is there, and ignores theirs
         self.parking_closed = False  # a robot whose position is unknown may be in a parking area
         self.extra_errors = [0.0] * ROWS  # m, extra tracking error that each robot reports
@@ -291,7 +291,7 @@ class PeerTable:
         own, peer = self._config.roster[self._own], self._config.roster[robot]
         wide, high = own.localisation[0] + peer.localisation[0], own.localisation[1] + peer.localisation[1]
         span = self.places.span(robot)
-        if not (wide or high or is_planar):
+        if not (wide or high or self.places.lands[robot]):
             return span.gap - _contact(own, peer)
         gap = Gap(self.here, span.other, wide, high, False, is_planar)
         inside = 0.0 if gap.distance > 0.0 else wide - gap.across  # of the cylinder, which it must leave first
@@ -498,7 +498,9 @@ class PeerTable:
         if not self.is_confined and self.knows_place(robot):  # else it has not limited its travel for this robot
             way_out = max(places.gap[robot], self.contact[robot]) if places.lands[robot] else places.gap[robot]
             extra = 3.0 * places.rounding[robot]  # covers two errors: of the distance, and of the region's centre
-            bound = farthest_travel(way_out + extra, self.slack(robot, self.keeps_column(robot)))
+            is_old = self.lease.granted[robot] <= self.liveness.boot  # it knows this robot from before a restart
+            moved = self._config.vehicle.reach if is_old else 0.0
+            bound = farthest_travel(way_out + extra + moved, self.slack(robot, self.keeps_column(robot)) + moved)
             places.max_travel[robot] = min(places.max_travel[robot], bound)
         places.rho[robot] = min(places.rho[robot], places.max_travel[robot])
 

@@ -24,6 +24,7 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints, FilterResult
 from swarm_consensus.safety.filter import Closed, SafetyFilter
 from swarm_consensus.safety.gate import CommandGate
+from swarm_consensus.safety.known_places import NEVER
 from swarm_consensus.safety.peer_table import PeerTable, is_grounded
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
 from swarm_consensus.safety.territories import Territories
@@ -122,6 +123,8 @@ class Shield:
         """Put the segment at a vehicle that is starting, or that ignores commands and moves by `drift` per tick; m."""
         if setpoint[0] != self._setpoint[0] or setpoint[1] != self._setpoint[1]:
             self.peers.placed_at = self._tick + 1 if self.is_placed else self.peers.liveness.boot
+            if self.config.restarted and not self.admitted:  # the vehicle is where it stopped (A5)
+                self.peers.placed_at = NEVER
         self.base_case.note_placement()
         self._setpoint, self._tail, self._drift, self.is_placed = setpoint, tail, drift, True
 

@@ -69,6 +69,10 @@ class StartCheck:
             return "waiting for a scan to compare with the map"
         return fault
 
+    def has_compared(self, neighbours: Neighbours) -> bool:
+        """Return whether `fault` has had a state of each running robot that is newer than this robot's pose."""
+        return all(neighbours.newest(robot) > self._since + 1 or robot in neighbours.lost for robot in neighbours.heard)
+
     def place_fault(self, pose: VehiclePose) -> str:
         """Return the status text for a position outside the fence, inside an obstacle or too high; or ''."""
         config, vehicle, (x, y, z) = self._config, self._config.vehicle, pose.position

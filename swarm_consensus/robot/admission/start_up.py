@@ -141,7 +141,8 @@ class OpenStart(Admission):
         membership = self._membership
         if membership.is_retired and (sortie.vehicle.state is None or not sortie.life.active):
             membership.leave()
-        membership.observe(neighbours, tick, self.started)
+        is_checked = membership.out or membership.is_leaving or self._check.has_compared(neighbours)
+        membership.observe(neighbours, tick, self.started and is_checked)
         self.out, self.hold = membership.out, membership.hold
         if membership.is_leaving:
             self._handed_over, self.leaves = systems.leave(), _RETIRED if membership.is_retired else LEAVING

@@ -339,8 +339,8 @@ a placement is not checked:
   guarantee: S2
 a placement ignores position errors:
   file: safety/peer_table.py
-  old: 'if not (wide or high or is_planar):'
-  new: 'if not is_planar:'
+  old: 'if not (wide or high or self.places.lands[robot]):'
+  new: 'if not self.places.lands[robot]:'
   origin: docs/specification/guarantees.md
   guarantee: position errors
 a running robot ignores a placement beside it:
