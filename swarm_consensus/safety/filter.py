@@ -60,8 +60,12 @@ def keep_others(into: Constraints, peers: PeerTable, horizon: float, step: float
     for robot in range(places.count):
         is_near = gap[robot] - rho[robot] - apart[robot] < horizon
         if peers.is_uncertain[robot] or (is_near and places.lands[robot]):
-            escapes = peers.may_escape(robot)
-            keep_outside(into, peers.gap(robot), peers.contact[robot], rho[robot], gain, escapes, _NEAR[robot])
+            cylinder, contact = peers.gap(robot), peers.contact[robot]
+            if rho[robot] == places.max_travel[robot] and cylinder.distance < contact + rho[robot]:
+                # the region of a lost robot was shrunk to leave a way out, which reported errors must not close
+                cylinder = peers.stated_gap(robot, peers.descends(robot), peers.keeps_column(robot))
+                contact = peers.stated_contact(robot)
+            keep_outside(into, cylinder, contact, rho[robot], gain, peers.may_escape(robot), _NEAR[robot])
         elif is_near:
             keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, _NEAR[robot])
         if holds[robot] and max_lengths[robot] - far[robot] - rho[robot] < horizon + step:

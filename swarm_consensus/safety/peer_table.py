@@ -271,8 +271,8 @@ class PeerTable:
         """
         if not self.places.lands[robot] or self._config.stacked:
             return False
-        own, peer = self._config.roster[self._own], self._config.roster[robot]
-        return self.places.gap[robot] >= _contact(own, peer) + own.localisation[0] + peer.localisation[0] - _NOISE
+        own, peer = self._config.roster[self._own].localisation, self._config.roster[robot].localisation
+        return bool(self.places.gap[robot] >= self.stated_contact(robot) + own[0] + peer[0] - _NOISE)
 
     def may_escape(self, robot: int) -> bool:
         """Return whether this robot may leave the space below a drone although that drone could be in any direction.
@@ -288,14 +288,21 @@ class PeerTable:
 
     def slack(self, robot: int, is_planar: bool = False) -> float:
         """Return by how much the last state of a robot exceeds the separation with the world file's bounds, m."""
+        if not (self.is_uncertain[robot] or self.places.lands[robot]):
+            return self.places.gap[robot] - self.stated_contact(robot)
+        gap = self.stated_gap(robot, False, is_planar)
+        inside = 0.0 if gap.distance > 0.0 else gap.radius - gap.across  # of the cylinder, which it must leave first
+        return gap.distance - inside - self.stated_contact(robot)
+
+    def stated_contact(self, robot: int) -> float:
+        """Return `contact` without the extra tracking errors that are reported at run time, m."""
         own, peer = self._config.roster[self._own], self._config.roster[robot]
-        wide, high = own.localisation[0] + peer.localisation[0], own.localisation[1] + peer.localisation[1]
-        span = self.places.span(robot)
-        if not (wide or high or self.places.lands[robot]):
-            return span.gap - _contact(own, peer)
-        gap = Gap(self.here, span.other, wide, high, False, is_planar)
-        inside = 0.0 if gap.distance > 0.0 else wide - gap.across  # of the cylinder, which it must leave first
-        return gap.distance - inside - _contact(own, peer)
+        return float(own.radius + own.reach + peer.radius + peer.reach)
+
+    def stated_gap(self, robot: int, column: bool, is_planar: bool) -> Gap:
+        """Return `gap` without the position errors that are reported at run time."""
+        own, peer = self._config.roster[self._own].localisation, self._config.roster[robot].localisation
+        return Gap(self.here, self.places.span(robot).other, own[0] + peer[0], own[1] + peer[1], column, is_planar)
 
     def gap(self, robot: int) -> Gap:
         """Return the distances to a robot. They are valid until the next call."""
@@ -529,11 +536,6 @@ class PeerTable:
 def is_grounded(peer: Peer, setpoint: float, tail: float) -> bool:
     """Return whether a segment with these altitudes, m, is the column of a drone that is on the ground or lands."""
     return bool(peer.flies and setpoint <= peer.height + _NOISE and tail >= peer.height + LIFT - _NOISE)
-
-
-def _contact(first: Peer, second: Peer) -> float:
-    """Return the minimum separation without position errors or extra tracking errors, m."""
-    return first.radius + first.reach + second.radius + second.reach
 
 
 def bits_of(robots: Iterable[int]) -> int:

@@ -339,7 +339,7 @@ a placement is not checked:
   guarantee: S2
 a placement ignores position errors:
   file: safety/peer_table.py
-  old: 'if not (wide or high or self.places.lands[robot]):'
+  old: 'if not (self.is_uncertain[robot] or self.places.lands[robot]):'
   new: 'if not self.places.lands[robot]:'
   origin: docs/specification/guarantees.md
   guarantee: position errors
