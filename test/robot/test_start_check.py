@@ -90,7 +90,7 @@ def test_an_overlap_with_a_running_robot_outlasts_its_departure():
     running, _ = site.start(world, "r0", "r1")
     site.run(4)
     (late,) = site.start(world, "r2")
-    late.offset = complex(*running.status.reference[:2]) - late.at
+    late.offset = running.at + 0.1 - late.at
     travel = site.travel(4)
     assert travel["r0"] > 1.0
     assert travel["r2"] == 0.0

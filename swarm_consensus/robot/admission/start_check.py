@@ -49,6 +49,7 @@ class StartCheck:
         self._fence = shapely.Polygon(config.fence) if len(config.fence) else None
         self._last: VehiclePose | None = None
         self._since = 0  # tick of the first pose, or of its last jump
+        self._compared: dict[int, int] = {}  # by robot index: that tick, when its state was last compared
         self._overlaps: dict[int, _Overlap] = {}  # by robot index
         self._scans: dict[int, str] = {}  # by scanner: the fault of its last scan since then
         self.reason = Reason.MISPLACED
@@ -71,7 +72,7 @@ class StartCheck:
 
     def has_compared(self, neighbours: Neighbours) -> bool:
         """Return whether `fault` has had a state of each running robot that is newer than this robot's pose."""
-        return all(neighbours.newest(robot) > self._since + 1 or robot in neighbours.lost for robot in neighbours.heard)
+        return all(self._compared.get(robot) == self._since or robot in neighbours.lost for robot in neighbours.heard)
 
     def place_fault(self, pose: VehiclePose) -> str:
         """Return the status text for a position outside the fence, inside an obstacle or too high; or ''."""
@@ -108,6 +109,7 @@ class StartCheck:
         for robot in neighbours.heard:
             if neighbours.newest(robot) <= self._since + 1 or robot in neighbours.lost:
                 continue
+            self._compared[robot] = self._since
             known = self._overlaps.get(robot)
             if self._overlaps_now(place, neighbours, robot):
                 self._overlaps[robot] = _Overlap(place, robot in neighbours.misplaced)
