@@ -64,6 +64,7 @@ COMPILED = (
     "robot/admission/roll_call.py",
     "robot/admission/start_up.py",
     "robot/agent.py",
+    "robot/guidance/airspace.py",
     "robot/guidance/arbiter.py",
     "robot/guidance/deadlock.py",
     "robot/guidance/guidance.py",
