@@ -97,6 +97,7 @@ COMPILED = (
     "robot/tracking/stall_monitor.py",
     "robot/tracking/tracking.py",
     "safety/base_case.py",
+    "safety/blind_landing.py",
     "safety/cylinder.py",
     "safety/filter.py",
     "safety/gate.py",

@@ -22,7 +22,8 @@ from swarm_consensus.scenario.checks.robots import SPARE
 from swarm_consensus.scenario.checks.scanners import hidden_obstacles
 from swarm_consensus.scenario.checks.site import top_speed
 from swarm_consensus.scenario.checks.sortie import has_autopilot
-from swarm_consensus.scenario.placement import PlacedRobot, start_gap
+from swarm_consensus.scenario.placement import PlacedRobot, separation, start_gap
+from swarm_consensus.scenario.world import stop_of
 from swarm_consensus.simulation.record import TickRecord
 
 ROUND_OFF = 1e-6  # m, or m/s
@@ -192,7 +193,8 @@ class AssumptionJudge(Judge):
         """A5, and A11 once a robot was carried."""
         alive, places = record.alive.tolist(), record.truth.position[:, :2].tolist()
         for robot in record.carried & self._off.keys():
-            is_allowed = not any(alive) or self._parking.intersects(shapely.Point(places[robot]))
+            is_parked = self._parking.intersects(shapely.Point(places[robot]))
+            is_allowed = not any(alive) or (is_parked and self._may_be_parked(record, robot))
             self._off[robot] = (places[robot] if is_allowed else self._off[robot][0]), "A11"
         for robot, (stopped, assumption) in self._off.items():
             moved, bound = math.dist(places[robot], stopped), self._coasting[robot]
@@ -204,6 +206,18 @@ class AssumptionJudge(Judge):
             if not (joins or (falls and assumption == "A5")):
                 self._note(record.time, assumption, robot, "travel since it was switched off in m", moved, bound)
         self._off = {robot: self._off.get(robot, (places[robot], "A5")) for robot, on in enumerate(alive) if not on}
+
+    def _may_be_parked(self, record: TickRecord, robot: int) -> bool:
+        """Return whether the running robots have had time to close the parking areas, and none is too near."""
+        own, places, wait = self._robots[robot], record.truth.position[:, :2], self._scenario.control.lost_after_s
+        stops = [stop_of(fault) for fault in self._scenario.faults if fault.robot == own.name and not fault.of_radio]
+        if any(0.0 < stop <= record.time < stop + wait - ROUND_OFF for stop in stops):
+            return False
+        return all(
+            math.dist(places[robot], places[other]) >= separation(own.model, self._robots[other].model)
+            for other in np.flatnonzero(record.alive).tolist()
+            if other != robot
+        )
 
     def _check_clearance(self, record: TickRecord, obstacle: shapely.Polygon, height: float) -> None:
         """A9, when an unmapped obstacle appears."""

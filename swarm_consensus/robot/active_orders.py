@@ -32,6 +32,7 @@ class ActiveOrders:
         self.halt_yields = False  # a `disarm` is newer than that halt, and takes precedence
         self.uncertain = False  # the robot does not know the orders: it has restarted, or its log has stopped
         self.released = -1  # tick of the last order that lifted a halt
+        self.resume_at = -1  # tick of the last `resume`, by an operator or a local service
         self.disarmed: Hold | None = None
         self.arming_at: int | None = None  # tick of the `arm` or `disarm` in force; None: as the world file says
         self.descent: Descent = Descent.NONE  # by `land` or `home`

@@ -95,6 +95,8 @@ class Agent:
         now = self._now = TickContext(given, shield, robot.neighbours, self.sensed, notes, self.decision.active)
 
         # Advance the state machines.
+        if shield.filter.perception.has_scanners:
+            robot.near_zones.update(tick, self.decision.cause is None, robot.orders.resume_at)
         if robot.neighbours.lost or robot.neighbours.lease.withheld:
             robot.silence.update(tick)
         admission.observe(robot.neighbours, sortie, robot.systems, tick)

@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any
 
 from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.admission.near_zone_store import NearZoneStore
 from swarm_consensus.robot.admission.silence_store import SilenceStore
 from swarm_consensus.robot.admission.start_up import admission_for
 from swarm_consensus.robot.admission.territory_store import load_territories, save_territories
@@ -46,6 +47,7 @@ class Parts:
         territories = Territories(config, self.neighbours, stored, save)
         self.silence = SilenceStore(config, self.neighbours.lease, disk)
         self.shield = shield(config, self.neighbours, territories)
+        self.near_zones = NearZoneStore(config, self.shield.filter.perception, disk)
         self.tracking = VehicleTracking(config, self.shield)
         self.sortie = SortieControl(config, self.shield, orders, geofence, planner, disk)
         self.excursions = ExcursionControl(

@@ -69,7 +69,8 @@ def _disk_failed(robot: Parts) -> Hold | None:
 
 
 def _cut_off(robot: Parts) -> Hold | None:
-    return None if robot.sortie.is_forced else robot.radio.stop(robot.shield.cut_off) or robot.shield.in_column
+    shield = robot.shield
+    return None if shield.blind_landing.is_granted else robot.radio.stop(shield.cut_off) or shield.in_column
 
 
 def _not_admitted(robot: Parts) -> Hold | None:

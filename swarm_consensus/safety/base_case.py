@@ -1,4 +1,4 @@
-"""The base case of S2: a vehicle is driven only from a segment that keeps its separation and its wall clearance.
+"""The base case of S2: a vehicle is driven only from a segment that keeps its separation and its clearances.
 
 The constraints preserve these invariants, but cannot establish them. They may be false after a *placement*, which puts
 the segment where the vehicle is: at a start, at a restart, and after the vehicle was out of control. The vehicle is
@@ -18,6 +18,8 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.filter import CLEARANCE, SafetyFilter, wall_clearance
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.territories import Territories
+from swarm_consensus.safety.territory import footprint
 from swarm_consensus.safety.vehicle import LEASH
 
 _BEYOND: Final = 0.002  # m, by which a retreat aims past the bound, because states are rounded
@@ -35,11 +37,14 @@ class BaseCase:
         The velocity with which the setpoint can establish them, m/s; None if it must stay.
     """
 
-    def __init__(self, config: SafetyConfig, peers: PeerTable, safety_filter: SafetyFilter) -> None:
+    def __init__(
+        self, config: SafetyConfig, peers: PeerTable, safety_filter: SafetyFilter, territories: Territories
+    ) -> None:
         vehicle = config.vehicle
         self._config = config
         self._peers = peers
         self._filter = safety_filter
+        self._territories = territories
         self._clearance: float = wall_clearance(config) - CLEARANCE
         # m; the others allow for `reach` about the old setpoint, and the new one may lead the vehicle by its leash
         self._spare: float = vehicle.reach - vehicle.offset - LEASH * vehicle.tracking
@@ -66,6 +71,7 @@ class BaseCase:
         self._worst = 0.0
         self._way = (0.0, 0.0, 0.0)
         self._check_walls()
+        self._check_borders()
         self._check_robots()
         if self.hold is None:
             self._is_due = not is_admitted
@@ -92,6 +98,11 @@ class BaseCase:
         if wall is not None:
             self._note(self._clearance - wall.distance, wall.offset, wall.limit.name, "")
 
+    def _check_borders(self) -> None:
+        clearance = footprint(self._config.roster[self._config.index])
+        for robot, distance, offset in self._territories.held_borders():
+            self._note(clearance - distance, offset, f"the border of {self._config.roster[robot].name}'s territory", "")
+
     def _check_robots(self) -> None:
         peers = self._peers
         for robot in peers.placed:
@@ -102,9 +113,10 @@ class BaseCase:
             if lack > _EXACT and self._counts(robot):
                 span, name = peers.places.span(robot), self._config.roster[robot].name
                 span.find_nearest_points()
-                self._note(lack, (span.wx, span.wy, span.wz), name, name)
+                repair = f", or switch {name} on" if robot in peers.lost else ""
+                self._note(lack, (span.wx, span.wy, span.wz), name, name, repair)
 
-    def _note(self, lack: float, away: Vector, what: str, robot: str) -> None:
+    def _note(self, lack: float, away: Vector, what: str, robot: str, other_repair: str = "") -> None:
         """Note a lack of clearance, m, from something in the direction opposite to `away`."""
         if lack <= _EXACT:
             return
@@ -112,4 +124,5 @@ class BaseCase:
         self._way = (self._way[0] + share * away[0], self._way[1] + share * away[1], self._way[2] + share * away[2])
         if lack > self._worst:
             self._worst = lack
-            self.hold = Hold(Reason.NO_CLEARANCE, f"too close to {what}: move it {lack + 0.005:.2f} m away", robot)
+            text = f"too close to {what}: move it {lack + 0.005:.2f} m away{other_repair}"
+            self.hold = Hold(Reason.NO_CLEARANCE, text, robot)

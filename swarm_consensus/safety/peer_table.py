@@ -60,7 +60,7 @@ class PeerTable:
         self._departed: dict[int, int] = {}  # robots that have left or are away, with a tick by which they had stopped
         self._accounted: set[int] = set()  # robots that need no state: they are in their territories, or off the site
         self.is_confined = False  # the others may take this robot to be in its territory, and then ignore its states
-        self.placed_at: i64 = boot  # tick at which this robot's segment last jumped sideways; NEVER: only by a restart
+        self.placed_at: i64 = boot  # tick at which this robot's segment last jumped sideways
         self.is_apart = False  # it is there, and ignores theirs
         self.parking_closed = False  # a robot whose position is unknown may be in a parking area
         self.extra_errors = [0.0] * ROWS  # m, extra tracking error that each robot reports
@@ -505,9 +505,7 @@ class PeerTable:
         if not self.is_confined and self.knows_place(robot):  # else it has not limited its travel for this robot
             way_out = max(places.gap[robot], self.contact[robot]) if places.lands[robot] else places.gap[robot]
             extra = 3.0 * places.rounding[robot]  # covers two errors: of the distance, and of the region's centre
-            is_old = self.lease.granted[robot] <= self.liveness.boot  # it knows this robot from before a restart
-            moved = self._config.vehicle.reach if is_old else 0.0
-            bound = farthest_travel(way_out + extra + moved, self.slack(robot, self.keeps_column(robot)) + moved)
+            bound = farthest_travel(way_out + extra, self.slack(robot, self.keeps_column(robot)))
             places.max_travel[robot] = min(places.max_travel[robot], bound)
         places.rho[robot] = min(places.rho[robot], places.max_travel[robot])
 

@@ -20,11 +20,11 @@ from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.safety.base_case import BaseCase
+from swarm_consensus.safety.blind_landing import BlindLanding
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints, FilterResult
 from swarm_consensus.safety.filter import Closed, SafetyFilter
 from swarm_consensus.safety.gate import CommandGate
-from swarm_consensus.safety.known_places import NEVER
 from swarm_consensus.safety.peer_table import PeerTable, is_grounded
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
 from swarm_consensus.safety.territories import Territories
@@ -79,13 +79,12 @@ class Shield:
     def __init__(self, config: SafetyConfig, peers: PeerTable, territories: Territories | None = None) -> None:
         self.config, self.peers, self.filter = config, peers, SafetyFilter(config)
         self.territories = territories or Territories(config, peers, (), lambda _: None)  # then none can be stored
-        self.base_case = BaseCase(config, peers, self.filter)
+        self.base_case = BaseCase(config, peers, self.filter, self.territories)
         self.gate = CommandGate(config)
+        self.blind_landing = BlindLanding(config)
         self._odometer = Odometer(config)
-        self._period: float = config.period
         self._peer = config.roster[config.index]
         self._speed: float = self._peer.speed
-        self._flies: bool = config.vehicle.dims == 3
         self._keeps_commands: bool = any(peer.silence for peer in config.roster)
         self._setpoint: Vector = (math.nan, math.nan, math.nan)
         self._tail: Vector | None = None
@@ -95,10 +94,8 @@ class Shield:
         self._stays_until = 0  # tick at which the announced stop ends
         self._tick = 0
         self._constraints: Constraints | None = None  # of this tick
-        self._must_land = False
         self._grounded = -1  # tick of its last state on the ground, until a quorum has heard a later one
         self._other_landed = False  # the only other robot is a drone on the ground
-        self._spare = 0.0  # m, that it may still move sideways while it is cut off
         self.is_placed = self.admitted = self.reserves = False
         self.cut_off: Hold | None = None
 
@@ -123,8 +120,6 @@ class Shield:
         """Put the segment at a vehicle that is starting, or that ignores commands and moves by `drift` per tick; m."""
         if setpoint[0] != self._setpoint[0] or setpoint[1] != self._setpoint[1]:
             self.peers.placed_at = self._tick + 1 if self.is_placed else self.peers.liveness.boot
-            if self.config.restarted and not self.admitted:  # the vehicle is where it stopped (A5)
-                self.peers.placed_at = NEVER
         self.base_case.note_placement()
         self._setpoint, self._tail, self._drift, self.is_placed = setpoint, tail, drift, True
 
@@ -138,15 +133,13 @@ class Shield:
         self._setpoint, self._tail = (x, y, max(z, altitude)), (x, y, altitude)
 
     def land(self, reserves: bool, ground: float, is_forced: bool) -> None:
-        """Reserve the column down to the altitude `ground`, m, or give it up.
-
-        A drone whose landing `is_forced` moves although it is cut off: down, and sideways within the region in which
-        the others assume it.
-        """
+        """Reserve the column down to the altitude `ground`, m, or give it up. `is_forced` requests a `BlindLanding`."""
         if self.reserves and not reserves and self._tail is not None and self._drift is None:
             self._setpoint = self._tail
             self.peers.view_from(self._setpoint, self._tick, self._tail)
-        self.reserves, self._ground, self._must_land = reserves, ground, is_forced
+        self.reserves = reserves
+        self._ground = ground
+        self.blind_landing.request(is_forced)
 
     def announce_stop(self, until: int) -> None:
         """Promise that the setpoint does not move before this tick. A promise cannot be shortened."""
@@ -200,7 +193,7 @@ class Shield:
         else:
             self.base_case.waive()
         if before is None and self.cut_off is not None:
-            self._spare = self._odometer.spare(self._tick, self.peers.lease, self.peers.contact)
+            self.blind_landing.spare = self._odometer.spare(self._tick, self.peers.lease, self.peers.contact)
 
     def _out_of_contact(self) -> Hold | None:
         config, peers, liveness, tick = self.config, self.peers, self.peers.liveness, self._tick
@@ -257,36 +250,19 @@ class Shield:
 
     @property
     def _is_blind(self) -> bool:
-        return self._must_land and (self.cut_off is not None or self.in_column is not None)
-
-    def _blind_share(self, result: FilterResult, share: float) -> float:
-        """Reduce the share of a velocity to what a forced landing may use, and charge it to the spare travel."""
-        across, silence = norm(result.x, result.y, 0.0), self._peer.silence
-        if result.z > TOLERANCE or (across > TOLERANCE and self._grounded >= 0):
-            return 0.0
-        if across > TOLERANCE:
-            share = min(share, self._spare / (across * (self._period + silence)))
-            self._spare = max(self._spare - share * across * self._period, 0.0)
-        return share
+        return self.blind_landing.is_granted and (self.cut_off is not None or self.in_column is not None)
 
     def step(self, request: MotionRequest | None, stop: ActiveStop | None, follower: SetpointFollower) -> ShieldStep:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
         start, drift, tail = self._setpoint, self._drift, self._tail
-        is_heard = self._must_land or (self.cut_off is None and self.in_column is None)
-        is_free = self.admitted and is_heard and not self.stays and drift is None
         if self.admitted and self.base_case.hold is None and (stop is None or not stop.idle):
             self.gate.open(self._tick)
         else:
             self.gate.close()
-        may_move = stop is None or stop.regains
-        if self.base_case.hold is not None:  # the vehicle stands
-            retreat = self.base_case.retreat
-            request, may_move = None if retreat is None else MotionRequest(retreat), self.cut_off is None
-        if request is not None and is_free and may_move:
-            result = self._filtered(request)
-        else:
-            result = FilterResult(0.0, 0.0, 0.0, [], True)
-        (x, y, z), period, share = start, self._period, 1.0
+        request = self._permitted(request, stop)
+        result = FilterResult(0.0, 0.0, 0.0, [], True) if request is None else self._filtered(request)
+        (x, y, z), share = start, 1.0
+        period: float = self.config.period
         self._velocity, self._drift = STILL, None
         if drift is not None:
             self._setpoint = (x + drift[0], y + drift[1], z + drift[2])
@@ -297,7 +273,8 @@ class Shield:
             if result.x != 0.0 or result.y != 0.0 or result.z != 0.0:
                 share = follower.admitted(start, (result.x, result.y, result.z))
                 share = min(share, 1.0) if share > 0.0 else 0.0
-                share = self._blind_share(result, share) if self._is_blind else share
+                if self._is_blind:
+                    share = self.blind_landing.share(result, share, self._grounded >= 0)
                 u, v, w = self._velocity = (share * result.x, share * result.y, share * result.z)
                 self._setpoint = (x + period * u, y + period * v, z + period * w)
             if tail is not None:
@@ -310,10 +287,20 @@ class Shield:
             self._grounded = self._tick + 1
         return ShieldStep(start, result, share)
 
+    def _permitted(self, request: MotionRequest | None, stop: ActiveStop | None) -> MotionRequest | None:
+        """Return the request that goes to the filter, or None if the setpoint must stand."""
+        is_heard = self.blind_landing.is_granted or (self.cut_off is None and self.in_column is None)
+        is_free = self.admitted and is_heard and not self.stays and self._drift is None
+        may_move = stop is None or stop.regains
+        if self.base_case.hold is not None:  # the vehicle stands
+            retreat = self.base_case.retreat
+            request, may_move = None if retreat is None else MotionRequest(retreat), self.cut_off is None
+        return request if is_free and may_move else None
+
     def _filtered(self, request: MotionRequest) -> FilterResult:
         """Return the velocity nearest to the request that keeps the speed limit and every constraint."""
         constraints, (x, y, z) = self.constraints(), request.velocity
-        x, y, z = 0.0 if self.reserves else x, 0.0 if self.reserves else y, z if self._flies else 0.0
+        x, y, z = 0.0 if self.reserves else x, 0.0 if self.reserves else y, z if constraints.flies else 0.0
         z = min(z, 0.0) if self._is_blind else z
         size, limit = norm(x, y, z), min(self.filter.perception.setpoint_limit(self._speed), self.travel_limit())
         is_valid = size < math.inf

@@ -7,6 +7,7 @@ every robot that can move knows that too. No timeout frees a territory. Proof: S
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable
 from typing import Final
 
@@ -14,6 +15,7 @@ import shapely
 from msgspec import Raw
 from msgspec.structs import replace
 
+from swarm_consensus.arrays import Vector
 from swarm_consensus.network.frame import Anchor, pack_ids, unpack_ids
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import Constraints
@@ -227,6 +229,16 @@ class Territories:
         since = self._sent if self.is_pending else recent
         silent = [robot for robot in peers.placed if peers.lease.granted[robot] < since]
         return all(places.gap[robot] >= peers.contact[robot] + places.rho[robot] for robot in silent)
+
+    def held_borders(self) -> list[tuple[int, float, Vector]]:
+        """Return the holder, the distance and the shortest vector to this robot, m, of each border that binds it."""
+        found = []
+        for robot, border in self.borders.items():
+            is_binding = self._applied[robot].stage is ClaimStage.HELD and (robot == self._own or not self.holds)
+            if is_binding and not border.is_crossed(self._segment):  # across one, the robot stops anyway
+                (x, y), (u, v) = shapely.get_coordinates(shapely.shortest_line(border.closed, self._segment)).tolist()
+                found.append((robot, math.hypot(u - x, v - y), (u - x, v - y, 0.0)))
+        return found
 
     def keep(self, into: Constraints, clearance: float, horizon: float, step: float, gain: float) -> None:
         """Add the constraints of the territories. The arguments are those of `keep_others`; `clearance` is in m."""

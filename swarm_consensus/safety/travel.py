@@ -73,23 +73,33 @@ class Odometer:
 
     def speed_limit(self, tick: i64, places: KnownPlaces, lease: Lease, contact: vec[float]) -> float:
         """Return the speed that keeps the invariant with every robot, m/s. `contact` is S by robot index, m."""
-        allowed = math.inf
+        allowed, is_followed = math.inf, False
         robot: i64 = 0
         while robot < len(lease.granted):
             granted = max(lease.granted[robot], self._by_quorum, tick - self._window)
             near, least = places.gap[robot] - places.rho[robot], contact[robot]
             most = self._stride * float(tick - granted)
             if robot != self._own and most + self._longest > _BETA * max(near - most, least):
-                if allowed == math.inf:  # few ticks need it
+                left = self._left(granted, near, least)
+                if left < self._longest and not is_followed:  # few ticks need the grant of a quorum
                     self._follow_quorum(tick, lease)
-                travel = self._since(max(granted, self._by_quorum))
-                # D was at least S at that state, and is at least near - travel
-                allowed = min(allowed, _BETA * max(near - travel, least) - travel)
+                    left, is_followed = self._left(max(granted, self._by_quorum), near, least), True
+                allowed = min(allowed, left)
             robot += 1
         return max(allowed, 0.0) / self._ahead
 
+    def _left(self, granted: i64, near: float, least: float) -> float:
+        """Return the travel that is left, m. At the granted tick, D was at least S and at least `near` less u."""
+        travel = self._since(granted)
+        return _BETA * max(near - travel, least) - travel
+
     def _follow_quorum(self, tick: i64, lease: Lease) -> None:
-        """Find the newest tick that a quorum has granted. It usually advances by one."""
+        """Find the newest tick that a quorum has granted, by bisection."""
         self._by_quorum = max(self._by_quorum, tick - self._window)
-        while self._by_quorum < tick and lease.is_granted(self._by_quorum + 1):
-            self._by_quorum += 1
+        refused: i64 = tick + 1
+        while self._by_quorum + 1 < refused:
+            middle = (self._by_quorum + refused) // 2
+            if lease.is_granted(middle):
+                self._by_quorum = middle
+            else:
+                refused = middle

@@ -1,4 +1,4 @@
-"""Whether a drone with an autopilot may be above another robot, on which it would land after a radio failure."""
+"""Whether a drone with an autopilot may be above a robot or an obstacle, on which it would land after a radio failure."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import separation
 from swarm_consensus.scenario.roster import goal_named, names_of
+from swarm_consensus.scenario.world import top_of
 
 _LEVEL = 0.05  # m, difference in altitude up to which two places are side by side
 _Place = tuple[str, Sequence[float], VehicleModel]  # with the field that gives it
@@ -29,7 +30,15 @@ def stacking_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def stacking_notes(scenario: Scenario) -> Iterator[str]:
-    if is_stacked(scenario) and any(_lands(model) for model in models_of(scenario)):
+    if not any(map(_lands, models_of(scenario))):
+        return
+    low = [index for index, each in enumerate(scenario.obstacles) if top_of(each) < scenario.altitude_m[1]]
+    if low:
+        yield (
+            f"drones may fly over obstacles[{low[0]}]{f' and {len(low) - 1} more' * (len(low) > 1)}, and land there if "
+            "their radio or node fails; set fly_over to false where that is not safe"
+        )
+    if is_stacked(scenario):
         why = "" if scenario.control.stacked_flight else f", because {_stacked_places(scenario)}"
         yield f"control.stacked_flight is true{why}: a drone whose radio or node fails may land on a robot below it"
 

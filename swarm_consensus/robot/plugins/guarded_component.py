@@ -5,8 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
-from copy import deepcopy
-from dataclasses import fields
 from functools import partial
 from typing import Any
 
@@ -23,6 +21,7 @@ from swarm_consensus.network.frame import LinkClaims, Message, Note, Sightings, 
 from swarm_consensus.plugins import PluginError, where
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.plugins.component import Override, SystemComponent, VelocityConstraint
+from swarm_consensus.robot.plugins.read_only import ReadOnly, context_for_user
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
@@ -91,14 +90,6 @@ def _messages(messages: Iterable[Raw]) -> tuple[Raw, ...]:
     return found
 
 
-def _freeze(*holders: Any) -> None:
-    """Make the arrays of dataclasses read-only, so that a write raises an error."""
-    for holder in holders:
-        for field in () if holder is None else fields(holder):
-            if isinstance(array := getattr(holder, field.name), np.ndarray):
-                array.flags.writeable = False
-
-
 def _ignore(_: Any) -> None:
     return None
 
@@ -147,9 +138,7 @@ class GuardedComponent(SystemComponent):
 
     def observe(self, context: TickContext) -> None:
         """Update, and fetch the constraints at once: if that fails, the robot stops in this same tick."""
-        context.odometry, context.scans = deepcopy((context.odometry, context.scans))  # the caller keeps its own
-        _freeze(context.odometry, *context.scans)
-        self._call("observe", _ignore, context)
+        self._call("observe", _ignore, ReadOnly(context))
         self._closed = self._call("closed", lambda discs: [self._disc(each) for each in discs])
         self._constraints = self._call("constraints", lambda found: [self._constraint(each) for each in found])
 
@@ -224,10 +213,8 @@ def _plain(status: Mapping[str, float | str]) -> Mapping[str, float | str]:
 
 def guarded_component(system: Any, robot: RobotContext) -> GuardedComponent | None:
     """Create the component of a user's `System` on one robot, or raise `PluginError`."""
-    config = robot.config
-    _freeze(config, config.task, *config.obstacles, *config.blocking, *config.parking)
     try:
-        component = system.component(robot)
+        component = system.component(context_for_user(robot))
         return None if component is None else GuardedComponent(system.name, component)
     except Exception as error:
         raise PluginError(f"system {system.name} cannot create its component: {where(error)}") from error

@@ -25,7 +25,7 @@ _UNSET: Any = None
 
 @dataclass(frozen=True, slots=True)
 class RobotContext:
-    """Passed to each component's constructor."""
+    """Passed to each component's constructor. A user's system gets read-only views of the robot's parts."""
 
     config: AgentConfig
     active_orders: ActiveOrders

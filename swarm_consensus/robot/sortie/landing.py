@@ -30,6 +30,7 @@ RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as lon
 SIDESTEP_S: Final = 5  # move away from a robot or an obstacle below; while cut off, as far as the shield allows
 LANDING_PATIENCE_S: Final = 15  # land without a reserved column, if nothing is known below or it is cut off
 LAST_RESORT_S: Final = 60  # land regardless of what is below
+_SLOWEST: Final = 0.5  # m/s, at which an autopilot descends
 NEAR: Final = 0.3  # m, arrival tolerance at a spot or an altitude
 _UPRIGHT: Final = 0.1  # m, largest horizontal distance from tail to setpoint in a column
 
@@ -96,10 +97,14 @@ class Landing:
                 site.aim(here.x, here.y)
         elif inputs.vehicle is not None:
             is_open = site.is_open((here.x, here.y))
-            is_clear = is_open and site.below(context.neighbours) is None
+            below = site.below(context.neighbours)
+            is_clear = is_open and not below
             self.is_forced = self.is_forced or (not is_clear and site.stalled >= SIDESTEP_S)
-            is_pointless = is_clear or (is_open and cut_off)  # it would not learn that the robot below has left
-            self.gives_up = site.stalled >= (LANDING_PATIENCE_S if is_pointless else LAST_RESORT_S)
+            wait: float = LANDING_PATIENCE_S if is_clear else LAST_RESORT_S
+            if is_open and cut_off:  # it would not learn that the robot below has left; a lower drone lands first
+                is_second = any(self._config.roster[robot].lands for robot in below)
+                wait = min(wait, LANDING_PATIENCE_S + (here.z / _SLOWEST if is_second else 0.0))
+            self.gives_up = site.stalled >= wait
 
     def _next(self, context: TickContext, has_driver: bool) -> LandingPhase:
         """Return the phase of a robot that is above its spot."""

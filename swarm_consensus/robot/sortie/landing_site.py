@@ -80,18 +80,19 @@ class LandingSite:
             position, length = corner, length + step
         return length + math.dist(position, goal)
 
-    def below(self, neighbours: Neighbours) -> int | None:
-        """Return a robot that is estimated to be in the column below this one, or None.
+    def below(self, neighbours: Neighbours) -> list[int]:
+        """Return the robots that are estimated to be in the column below this one.
 
         A lost drone above does not count. If both are cut off, only the upper one then moves aside, blind as it is.
         """
+        found = []
         for robot in neighbours.placed:
             gap = neighbours.gap(robot)
             is_above = min(gap.other.z, gap.other.w) > max(gap.own.z, gap.own.w) + neighbours.high[robot]
             is_near = gap.across < neighbours.least(robot) - NOISE
             if is_near and not is_above and self._is_in_the_way(neighbours, robot, True):
-                return robot
-        return None
+                found.append(robot)
+        return found
 
     def is_open(self, place: tuple[float, float], ordered: bool = False) -> bool:
         """Return whether a point, m, is clear of obstacles and closed areas, and inside the fence or `ordered` one."""

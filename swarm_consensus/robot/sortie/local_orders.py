@@ -58,12 +58,11 @@ class LocalOrders:
             active_orders.disarmed, active_orders.arming_at = None if armed else _DISARMED, -1
         active_orders.descent, active_orders.landed_at = self._record.descent, self._record.landed_at
         self._unchecked = bool(disk.load(UNCHECKED))
-        self._resumed = -1
 
     @property
     def resumed(self) -> int:
         """The tick at which the last local `resume`, or an operator's order to move, took effect; -1 if none has."""
-        return max(self._resumed, self._active_orders.released)
+        return max(self._active_orders.resume_at, self._active_orders.released)
 
     @property
     def flown(self) -> bool:
@@ -90,7 +89,9 @@ class LocalOrders:
                     tick - 1 if active_orders.disarmed else tick
                 )  # within one tick the later order counts
         else:
-            record.halted_at, self._resumed = None, tick + 1 if order == "resume" else self._resumed
+            record.halted_at = None
+            if order == "resume":
+                active_orders.resume_at = tick + 1
             record.descent = active_orders.descent = {"land": Descent.HERE, "home": Descent.HOME}.get(
                 order, Descent.NONE
             )

@@ -34,8 +34,8 @@ class ScanMemory:
     def clear(self) -> None:
         self._views, self._thin = [], {}
 
-    def add(self, view: ScanView, horizon: float) -> None:
-        """Remember a view if it adds a new place or direction, and forget those beyond the `horizon`, m."""
+    def make_room(self, view: ScanView, horizon: float) -> bool:
+        """Forget the views beyond the `horizon`, m, and return whether this one adds a new place or direction."""
         span, (x, y, z) = self._spans[view.scanner], view.position
         kept, is_new = [], span > 0.0
         for old in self._views:
@@ -45,9 +45,15 @@ class ScanMemory:
                 kept.append(old)
                 if old.scanner == view.scanner and distance < _SPACING and age < 0.5 * span:
                     is_new = is_new and math.cos(view.heading - old.heading) < math.cos(self._turns[view.scanner])
-        if is_new:
-            kept.append(view)
-        self._views = kept[-_MOST_VIEWS:]
+        self._views = kept
+        return is_new
+
+    def add(self, view: ScanView) -> None:
+        self._views = [*self._views, view][-_MOST_VIEWS:]
+
+    def note_thin(self, view: ScanView) -> None:
+        """Remember the thin returns of a view, and forget those that have expired."""
+        span = self._spans[view.scanner]
         for u, v in view.thin:
             key = (math.floor(u / _GRAIN), math.floor(v / _GRAIN))
             self._thin.pop(key, None)  # the dictionary stays in the order of the last return

@@ -52,7 +52,10 @@ class Perception:
         self._stopping: float = vehicle.stopping(speed)
         self._lookout = lookout + self._stopping + speed * self._age
         self._memory = ScanMemory(self._models, vehicle.radius + vehicle.reach if vehicle.dims == 3 else math.inf)
-        self._zones = [NearZone(model, speed * model.timeout, vehicle.radius) for model in self._models]
+        self._zones = [
+            NearZone(model, speed * (model.timeout + vehicle.silence) + self._stopping, vehicle.radius)
+            for model in self._models
+        ]
         # A full-turn scanner with a near zone misses only what is too near, so turning the robot would not show it.
         self._is_surrounding = any(
             each.min_range > vehicle.radius and each.field_of_view >= math.tau and not each.mask
@@ -124,7 +127,26 @@ class Perception:
         if self.people is not None:
             self.people.shared.own = None
         for zone in self._zones:
-            zone.is_reset = True
+            zone.reset()
+
+    def presume_zones(self, is_free: bool) -> None:
+        """Say whether the near zones are free where the robot stands (A9)."""
+        for zone in self._zones:
+            zone.presume(is_free)
+
+    @property
+    def are_zones_clear(self) -> bool:
+        """Whether the near zones could be presumed free after a failure of the node."""
+        return all(zone.is_clear for zone in self._zones)
+
+    @property
+    def unknown_zone(self) -> float:
+        """The largest radius of a near zone that could not be presumed free, m; 0 if there is none."""
+        return max([0.0, *[float(zone.unknown) for zone in self._zones]])
+
+    def stop(self, hold: Hold) -> None:
+        """Set `fault` for this tick."""
+        self.fault = self.fault or hold
 
     def update(self, scans: Sequence[Scan], own: RobotPlace, clearance: float, margin: float) -> None:
         """Add the result of `receive`.
@@ -159,7 +181,12 @@ class Perception:
         view = self._views[scan.scanner] = ScanView(wide, model, radius, explained, doubtful)
         if wide is not scan:
             view.thin = ScanView(scan, model, radius, explained, doubtful).thin
-        self._memory.add(view, horizon)
+        if self._memory.make_room(view, horizon):  # later it is seen from elsewhere, where errors across beams count
+            if wide is scan:
+                self._memory.add(ScanView(scan.widened(model.error, radius), model, radius, [], doubtful))
+            else:
+                self._memory.add(view)
+        self._memory.note_thin(view)
         if people is not None:
             people.shared.add(wide, view, clearance)
 

@@ -10,6 +10,7 @@ import shapely
 from swarm_consensus.plugins import PluginError, guarded
 from swarm_consensus.robot.admission.membership import LEAVE_S
 from swarm_consensus.robot.presets import CAUTIOUS
+from swarm_consensus.safety.filter import CLEARANCE
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Fault, Scenario, Vehicle
@@ -22,8 +23,9 @@ from swarm_consensus.scenario.checks.fields import (
 )
 from swarm_consensus.scenario.checks.missions import gathers, mission_summary
 from swarm_consensus.scenario.checks.vehicles import speed_warnings
-from swarm_consensus.scenario.models import model_of
+from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.partly import each_sure
+from swarm_consensus.scenario.placement import start_gap
 from swarm_consensus.scenario.roster import is_listed, names_of, robot_names
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.scenario.world import FAULT_STARTS, starts_of, stop_of
@@ -157,9 +159,17 @@ def _parking_problems(scenario: Scenario) -> Iterator[str]:
     if scenario.control.starts != "anywhere":
         yield f"parking_m is given, but {_ANYWHERE}, or remove the key"
     fence = shapely.Polygon(fence_corners(scenario.bounds_m))
+    least = min([start_gap(model) - CLEARANCE for model in models_of(scenario)], default=0.0)
+    walls = [shapely.Polygon(each.polygon_m) for each in scenario.obstacles if each.known]
+    too_near = shapely.union_all(walls).buffer(least)
     for index, corners in enumerate(scenario.parking_m):
         if not fence.intersection(shapely.Polygon(corners)).area:
             yield f"parking_m[{index}] is outside the geofence, where no robot can start; move it inside bounds_m"
+        elif shapely.Polygon(corners).within(too_near):
+            yield (
+                f"parking_m[{index}] has no place that is {least:.2f} m from all obstacles, as a robot needs to start "
+                "with its tracking and position errors; enlarge or move it"
+            )
 
 
 def _notice_problems(scenario: Scenario) -> Iterator[str]:

@@ -593,6 +593,8 @@ class OrderDesk:
         """Copy the motion and arming orders into the robot's active orders."""
         motion, arming = [self._obeyed[about][1] if about in self._obeyed else None for about in ("motion", "arming")]
         active_orders.uncertain, active_orders.released = self._is_uncertain or bool(self.log_fault), self.released
+        if motion is not None and motion.action == "resume":
+            active_orders.resume_at = max(active_orders.resume_at, self.released)
         active_orders.arming_at = None if arming is None else self._arming_at
         active_orders.descent = Descent.NONE if motion is None else _DESCENTS.get(motion.action, Descent.NONE)
         is_newer = arming is not None and (motion is None or arming.index > motion.index)

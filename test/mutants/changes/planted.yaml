@@ -545,7 +545,7 @@ a robot stays below a descending drone:
   origin: test/support/experiments/sorties.py
 a drone that is cut off does not descend:
   file: safety/shield.py
-  old: is_heard = self._must_land or (
+  old: is_heard = self.blind_landing.is_granted or (
   new: is_heard = (
   origin: test/support/experiments/sorties.py
 a task holder acts without a lease:

@@ -28,13 +28,13 @@ def one_way_links(engine: Engine, seed: int) -> list[Outage]:
     return outages
 
 
-def late_ticks(engine: Engine, seed: int) -> Overruns:
-    """Return computers on which one tick in thirty takes up to six periods."""
+def late_ticks(engine: Engine, seed: int, until: float = CALM_S - 1.0) -> Overruns:
+    """Return computers on which one tick in thirty takes up to six periods, until a time, s."""
     rng, now = Random(f"{seed} late_ticks"), 0.0
 
     def clock() -> float:
         nonlocal now
-        if engine.time < CALM_S - 1.0 and rng.random() < 1 / 30:
+        if engine.time < until and rng.random() < 1 / 30:
             now += rng.uniform(1.0, 6.0)
         return now
 

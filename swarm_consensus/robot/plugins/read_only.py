@@ -1,0 +1,145 @@
+"""Read-only views of the robot's parts, for users' systems.
+
+A view has the public attributes of its object, as copies or as views in turn, and only the methods that change nothing
+on which a guarantee rests. It guards against mistakes. Code that shares the process can always get around it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from copy import deepcopy
+from dataclasses import fields, is_dataclass, replace
+from enum import Enum
+from pathlib import PurePath
+from typing import Any, Final
+
+import msgspec
+import numpy as np
+import shapely
+
+from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.motion.excursion import Excursion
+from swarm_consensus.network.gossip import ChunkStore
+from swarm_consensus.receipts import Receipt
+from swarm_consensus.robot.admission import ledger_store, near_zone_store, silence_store, territory_store
+from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.planning.lazy_situation import whole
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.sortie import local_orders
+
+_METHODS: Final = {  # that a view offers, by the name of the class
+    "ActiveOrders": "change",  # a task or a geofence is only a proposal, within the world's fence
+    "Geofence": "level",
+    "KnownPlaces": "points tails",
+    "Ledger": "is_forced is_gone is_quorum is_retired is_revoked may_admit missing stage",
+    "Neighbours": "descends distances footprint is_stationary least linked newest offsets positions pushes pushing "
+    "repulsion separations velocities velocity",
+    "PathPlanner": "ahead closed_at cut_off distance floor_at leads past_known past_walls way",
+    "ProgressMonitor": "report",
+    "Territories": "obstacles",
+}
+_PATH_QUERIES: Final = ("distance", "way", "waypoint")  # of the planner's guidance, which has several classes
+_OWN_FILES: Final = frozenset(
+    {module.FILE for module in (ledger_store, local_orders, near_zone_store, silence_store, territory_store)}
+    | {local_orders.UNCHECKED}
+)
+_PLAIN: Final = (type(None), int, float, complex, str, bytes, Enum, np.generic, msgspec.Raw, shapely.Geometry)
+
+
+class ReadOnly:
+    """The view of one object."""
+
+    __slots__ = ("_target",)
+    _target: Any
+
+    def __init__(self, target: Any) -> None:
+        object.__setattr__(self, "_target", target)
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        kind, value = type(self._target).__name__, getattr(self._target, name)
+        if not callable(value):
+            return read_only(value)
+        if name not in (*_METHODS.get(kind, "").split(), *_PATH_QUERIES):
+            raise AttributeError(f"{kind}.{name} is not available to a system, which may only read the robot's state")
+        return lambda *values, **named: read_only(value(*values, **named))
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        raise AttributeError(f"{type(self._target).__name__}.{name} is read-only for a system")
+
+    def __dir__(self) -> list[str]:
+        return [name for name in dir(self._target) if not name.startswith("_")]
+
+
+def read_only(value: Any) -> Any:
+    """Return a value, a copy of it or a view of it, through which the robot's state cannot be changed."""
+    if isinstance(value, (*_PLAIN, Excursion)):  # an excursion holds requests, which the shield checks
+        return value
+    if isinstance(value, np.ndarray):
+        return frozen(value.copy())
+    if is_dataclass(value) or isinstance(value, msgspec.Struct):
+        return freeze(deepcopy(value))
+    if isinstance(value, Mapping):
+        return {key: read_only(each) for key, each in value.items()}
+    if isinstance(value, (set, frozenset)):
+        return frozenset(value)
+    return tuple(map(read_only, value)) if isinstance(value, Iterable) else ReadOnly(value)
+
+
+def frozen(array: np.ndarray) -> np.ndarray:
+    array.flags.writeable = False
+    return array
+
+
+def freeze(holder: Any) -> Any:
+    """Make the arrays of a dataclass read-only, so that a write raises an error. Return the dataclass."""
+    for field in fields(holder) if is_dataclass(holder) else ():
+        if isinstance(array := getattr(holder, field.name), np.ndarray):
+            frozen(array)
+    return holder
+
+
+class SystemDisk:
+    """The robot's disk without write access to the files on which the guarantees rest."""
+
+    def __init__(self, disk: Disk) -> None:
+        self._disk = disk
+
+    def load(self, name: str) -> bytes | None:
+        return self._disk.load(name)
+
+    def save(self, name: str, data: bytes) -> Receipt:
+        return self._disk.save(_permitted(name), data)
+
+    def remove(self, name: str) -> None:
+        self._disk.remove(_permitted(name))
+
+    def shelf(self, name: str) -> ChunkStore:
+        return self._disk.shelf(_permitted(name))
+
+    def check(self) -> None:
+        self._disk.check()
+
+    def close(self) -> None:
+        """Do nothing: the robot closes its disk."""
+
+
+def _permitted(name: str) -> str:
+    if PurePath(name).name in _OWN_FILES:
+        raise ValueError(f"the guarantees rest on the file {name!r}, so only the robot may write it; use another name")
+    return name
+
+
+def context_for_user(robot: RobotContext) -> RobotContext:
+    """Return the context of a user's system."""
+    config = robot.config
+    for holder in (config, config.task, *config.obstacles, *config.blocking, *config.parking):
+        freeze(holder)
+    parts = ("active_orders", "geofence", "planner", "progress", "fleet", "territories")
+    views: dict[str, Any] = {name: ReadOnly(getattr(robot, name)) for name in parts}
+
+    def situation(context: Any) -> Situation:
+        return whole(robot.situation(context._target if isinstance(context, ReadOnly) else context))
+
+    return replace(robot, disk=SystemDisk(robot.disk), situation=situation, **views)

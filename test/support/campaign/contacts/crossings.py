@@ -1,0 +1,101 @@
+"""Small worlds without faults, in which robots keep passing each other at close range."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from random import Random
+from typing import Any
+
+from campaign.draft import rectangle
+from swarm_consensus.robot.presets import presets
+
+FLEETS = (  # the vehicles to draw from, the first of which is always there, and their position error bound, m
+    (("jackal", "turtlebot", "rover"), 0.0),
+    (("jackal",), 0.0),
+    (("rover", "multirotor"), 0.0),
+    (("jackal",), 2.5),
+    (("copter_450", "jackal"), 0.0),
+    (("copter_450", "copter_450", "jackal"), 2.5),
+)
+_ALTITUDES_M = (3.0, 6.5, 10.0)  # far enough apart for one drone to pass above another
+_RATE = 10
+
+
+@dataclass
+class Crossing:
+    world: dict[str, Any]
+    unit: float  # m, the largest minimum separation
+    fragile: list[str]  # drones without an autopilot, which would fall without their node
+    begins: float  # s, by which all robots are under way
+
+    @property
+    def names(self) -> list[str]:
+        return [each["name"] for each in self.world["robots"]]
+
+    @property
+    def starts_anywhere(self) -> bool:
+        return self.world["control"].get("starts") == "anywhere"
+
+
+def draw_crossing(rng: Random) -> Crossing:
+    """Robots start on a circle. Most shuttle through its middle, and the others stop near the middle."""
+    kinds, error = rng.choice(FLEETS)
+    vehicles = [kinds[0], *[rng.choice(kinds) for _ in range(rng.choice([2, 2, 2, 3, 4]))]]
+    unit = 2.0 * (max(presets()[each].radius + presets()[each].reach for each in vehicles) + error)
+    radius = unit * rng.uniform(1.7, 2.2) + 2.0
+    robots, routes = [], {}
+    for index, vehicle in enumerate(vehicles):
+        name, angle = f"r{index}", math.tau * (index + rng.uniform(-0.1, 0.1)) / len(vehicles)
+        altitude = [rng.choice(_ALTITUDES_M)] if presets()[vehicle].dims == 3 else []
+        start, stops = _polar(radius, angle), index == 1 and rng.random() < 0.5
+        end = _polar(rng.uniform(0.0, 0.3) * unit if stops else -radius, angle + rng.uniform(-0.2, 0.2))
+        sensors = {"sensors": {"drift_std_m": round(0.25 * error, 2)}} if error and not altitude else {}
+        robots.append({"name": name, "vehicle": f"my_{vehicle}", "position_m": start + altitude} | sensors)
+        routes[name] = [end + altitude] if stops else [end + altitude, start + altitude]
+    world = {
+        "file_version": 1,
+        "name": "contacts",
+        "bounds_m": rectangle(0.0, 0.0, radius + 1.5 * unit, radius + 1.5 * unit)[::2],
+        "altitude_m": [1.0, 13.0],
+        "vehicles": {f"my_{each}": _vehicle(each, error) for each in vehicles},
+        "robots": robots,
+        "radio": {"range_m": round(6.0 * radius + 20.0), "loss": rng.choice([0.0, 0.05, 0.3])},
+        "control": {"rate_hz": _RATE, "margin_m": 0.3, "land_after_s": 8},
+        "mission": {"behaviour": "go_to", "routes_m": routes, "repeat": True},
+        "expect": {"contacts": 0},
+    }
+    has_autopilot = "copter_450" in vehicles
+    if has_autopilot:
+        world["sortie"] = {"boot_s": 1} | ({"gnss_error_m": [0.4 * error, 0.9 * error]} if error else {})
+    _add_site(rng, world, unit, radius)
+    fragile = [each["name"] for each in robots if each["vehicle"] == "my_multirotor"]
+    return Crossing(world, unit, fragile, 14.0 if has_autopilot else 4.0)
+
+
+def _add_site(rng: Random, world: dict[str, Any], unit: float, radius: float) -> None:
+    """Draw the start-up protocol, a parking area on the robots' ways, a wall, and a radio that holds them back."""
+    if rng.random() < 0.5:
+        world["control"]["starts"] = "anywhere"
+        if rng.random() < 0.6:
+            x, y = _polar(-0.6 * radius, rng.uniform(-0.1, 0.1))
+            world["parking_m"] = [rectangle(x, y, 0.3 * unit, 0.3 * unit)]
+    if rng.random() < 0.3:
+        wall = rectangle(0.0, radius + 1.2 * unit, radius, 0.2 * unit)
+        world["obstacles"] = [{"polygon_m": wall, "height_m": 2.0, "fly_over": False}]
+    if "sortie" not in world and rng.random() < 0.3:
+        world["radio"]["range_m"] = round(2.0 * radius + unit, 1)
+        first = world["mission"]["routes_m"]["r0"]
+        world["mission"]["routes_m"]["r0"] = [_polar(4.0 * radius, 0.0), first[0]]
+        world["bounds_m"][1][0] += round(4.0 * radius, 2)
+
+
+def _polar(radius: float, angle: float) -> list[float]:
+    return [round(radius * math.cos(angle), 2), round(radius * math.sin(angle), 2)]
+
+
+def _vehicle(preset: str, error: float) -> dict[str, Any]:
+    model = presets()[preset]
+    fastest = round(0.59 * model.tracking * _RATE, 2)  # a setpoint moves at most 0.6 tracking_m per tick
+    bounds = {"localisation_m": [error, 0.7 if model.dims == 3 else 0.0]} if error else {}
+    return {"kind": model.kind, "like": preset, "speed_m_s": min(model.speed, fastest)} | bounds

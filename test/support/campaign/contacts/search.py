@@ -1,0 +1,125 @@
+"""One seed of the contact search: a run without faults finds the closest moments, and a second run is hit there."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from copy import deepcopy
+from random import Random
+
+import numpy as np
+
+from campaign.cases import Case
+from campaign.contacts.crossings import Crossing, draw_crossing
+from campaign.contacts.faults import FAULTS, Encounter, halt, last_change
+from campaign.draft import UnsuitableDrawError
+from campaign.interventions import late_ticks
+from campaign.judge import JAM, Finding
+from swarm_consensus.errors import InputError
+from swarm_consensus.evaluation.monitor import Monitor
+from swarm_consensus.evaluation.verdict import judge
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.run.experiment import make_engine
+from swarm_consensus.run.memory import TickLoop, infrequent_collection
+from swarm_consensus.run.options import Options
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.simulation.engine import Engine
+
+OUTSIDE = "contact outside the assumptions"  # counted, and fails no run
+_DUTIES = ("A6", "A11")  # the assumptions that a drawn world can break by itself
+_PROBE_S = 16.0
+_SETTLE_S = 15.0  # from the last fault until robots must move again
+_WATCH_S = 15.0
+_LANDING_S = 45.0  # in addition, for a blind landing
+_MOVED_M = 0.3
+_ATTEMPTS = 200
+_NEEDS_A_PERSON = {Reason.NO_CLEARANCE, Reason.MISPLACED, Reason.DISARMED}
+_TRAFFIC = {Reason.NONE, Reason.BLOCKED, Reason.WAITING, Reason.GIVING_WAY}
+
+
+def aimed_case(seed: int) -> Case:
+    """Draw a crossing, and add one or two faults at its closest moments."""
+    rng = Random(f"{seed} contacts")
+    crossing, probe = _valid_crossing(rng, seed)
+    encounters = _encounters(crossing, probe, rng)
+    for _ in range(_ATTEMPTS):
+        hit = deepcopy(crossing)
+        try:
+            for fault in [*rng.sample(FAULTS, rng.choice([1, 1, 2])), *[halt] * (rng.random() < 0.1)]:
+                fault(hit, rng.choice(encounters), rng)
+            duration = last_change(hit.world)[0] + _SETTLE_S + _WATCH_S + _LANDING_S * ("sortie" in hit.world)
+            is_late = rng.random() < 0.25
+            case = Case(hit.world | {"duration_s": round(duration, 1)}, seed, frozenset(["late_ticks"] * is_late))
+            if case.scenario:
+                return case
+        except (UnsuitableDrawError, InputError):
+            continue
+    raise AssertionError(f"seed {seed} finds no valid faults")
+
+
+def _valid_crossing(rng: Random, seed: int) -> tuple[Crossing, Engine]:
+    for _ in range(_ATTEMPTS):
+        crossing = draw_crossing(rng)
+        try:
+            return crossing, _engine(Case(crossing.world | {"duration_s": crossing.begins + _PROBE_S}, seed))
+        except InputError:
+            continue
+    raise AssertionError(f"seed {seed} finds no valid crossing")
+
+
+def _engine(case: Case) -> Engine:
+    return make_engine(Options(case.scenario, seed=case.seed), case.scenario)
+
+
+def _encounters(crossing: Crossing, probe: Engine, rng: Random) -> list[Encounter]:
+    """Run the crossing, and return the moments of the three pairs that come closest in the plane."""
+    loop, closest = TickLoop(probe), {}
+    while not probe.done:
+        loop.step()
+        places = probe.truth.position[:, :2]
+        distances = np.linalg.norm(places[:, None] - places, axis=-1)
+        for pair in zip(*np.triu_indices(len(places), 1), strict=True) if probe.time >= crossing.begins else ():
+            closest[pair] = min(closest.get(pair, (np.inf, 0.0)), (float(distances[pair]), probe.time))
+    found = []
+    for pair in sorted(closest, key=closest.__getitem__)[:3]:
+        first, second = rng.sample([crossing.names[each] for each in pair], 2)
+        found.append(Encounter(round(closest[pair][1] - rng.choice([0.0, 0.5, 1.0, 2.0]) * rng.random(), 2), first, second))
+    return [found[0], *found]  # the closest pair is drawn most often
+
+
+def run(case: Case) -> list[Finding]:
+    """Return the first contact, or else the robots that stand although all faults have ended."""
+    engine = _engine(case)
+    monitor = Monitor(engine.scenario, engine.robots, engine.world.substeps)
+    engine.observers.append(monitor)
+    calm, all_end = last_change(case.world)
+    overruns = late_ticks(engine, case.seed, calm + 3.0) if case.interventions else None
+    loop, track, outputs = TickLoop(engine, overruns=overruns), [], []
+    with infrequent_collection():
+        while not (engine.done or engine.world.contacts):
+            outputs = loop.step()
+            if engine.time >= calm + _SETTLE_S:
+                track.append(engine.truth.position.copy())
+    if engine.world.contacts:
+        breaches = judge(monitor, engine.world.contacts, 0, {}).breaches
+        kind = OUTSIDE if any(each.assumption in _DUTIES for each in breaches) else "contact"
+        return [Finding(kind, "; ".join(map(str, [engine.world.contacts[0], *breaches])))]
+    if not all_end or monitor.series.parts.last > 1:  # work resumes only if the network allows it
+        return []
+    return list(_standing(engine, np.ptp(track, axis=0).max(axis=1), [each and each.status for each in outputs]))
+
+
+def _standing(engine: Engine, travel: np.ndarray, statuses: list[Status | None]) -> Iterator[Finding]:
+    """Each shuttling robot must move, unless some robot's status asks for a person and the world gives it cause."""
+    scenario = engine.scenario
+    has_cause = scenario.sortie is not None or any(fault.position_m for fault in scenario.faults)
+    if has_cause and any(status and status.reason in _NEEDS_A_PERSON for status in statuses):
+        return
+    for robot, moved, status in zip(engine.robots, travel, statuses, strict=True):
+        if status is not None and moved < _MOVED_M and len(scenario.mission.routes_m[robot.name]) > 1:
+            is_in_traffic = status.reason in _TRAFFIC and (status.active or status.reason is not Reason.NONE)
+            text = f"{robot.name} stands ({status.reason.value}): {status.text}, {status.active}"
+            yield Finding(JAM if is_in_traffic else "standstill", text)
+
+
+def failures(findings: list[Finding]) -> list[Finding]:
+    return [each for each in findings if each.kind not in (JAM, OUTSIDE)]
