@@ -1,8 +1,8 @@
 """The files that an auditor must read to trust the guarantees, and their lines.
 
-``python bench/figures/audited_core.py`` counts all lines, including docstrings and blank ones. Every file of
-``safety/`` is in one of the first two groups. The third group is not counted: the proofs assume that it works, and a
-monitor or a fuzzer checks it.
+``python bench/figures/audited_core.py`` counts all lines, including docstrings and blank ones. The list follows the
+imports from the robot's node, except into the code that only proposes motion. The first two groups are the shield. The
+third gives it its inputs and obeys it: admission, the life cycle, the radio, and the controller that keeps A1.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import _support  # noqa: F401
-from experiments.audited_core import PACKAGE, _files, groups
+from experiments.audited_core import PACKAGE, groups
 from rich.console import Console
 from rich.table import Table
 
@@ -25,9 +25,7 @@ def main() -> None:
     for name, paths in found.items():
         for path in paths:
             table.add_row(name, str(path.relative_to(PACKAGE)), str(lines([path])), end_section=path == paths[-1])
-    core, beyond, assumed = found.values()
-    totals = {"S1 and S2": core, "all guarantees": core + beyond, "of these, in safety/": _files("safety/**/*")}
-    for name, paths in (totals | {"assumed": assumed}).items():
+    for name, paths in (found | {"all": [path for paths in found.values() for path in paths]}).items():
         table.add_row(name, f"{len(paths)} files", str(lines(paths)))
     Console().print(table)
 

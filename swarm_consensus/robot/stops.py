@@ -65,7 +65,8 @@ def _off_setpoint(robot: Parts) -> Hold | None:
 
 
 def _disk_failed(robot: Parts) -> Hold | None:
-    return None if robot.sortie.is_forced or robot.sortie.has_goal or robot.sortie.sinks else robot.sortie.disk_fault
+    sortie = robot.sortie
+    return None if sortie.is_forced or sortie.has_goal or sortie.sinks else sortie.faults.disk_fault
 
 
 def _cut_off(robot: Parts) -> Hold | None:

@@ -83,7 +83,7 @@ class BaseCase:
         """Return whether another robot was placed closer than its standing vehicle can explain."""
         peers = self._peers
         for robot in peers.heard:
-            is_near = peers.places.gap[robot] < peers.apart[robot] + peers.high[robot]
+            is_near = peers.places.gap[robot] < peers.margins.apart[robot] + peers.margins.high[robot]
             if is_near and self._counts(robot) and peers.slack(robot) < -self._config.roster[robot].reach:
                 return True
         return False
@@ -108,7 +108,7 @@ class BaseCase:
         for robot in peers.placed:
             # one that knows of the placement has not come closer since its last state, and an absent one has not moved
             is_latest = peers.newest(robot) >= peers.lease.last[robot]
-            is_bound = (peers.knows_place(robot) and is_latest) or robot in peers.absent
+            is_bound = (peers.knows_place(robot) and is_latest) or robot in peers.silent.absent
             lack = (0.0 if is_bound else peers.places.rho[robot]) - peers.slack(robot)
             if lack > _EXACT and self._counts(robot):
                 span, name = peers.places.span(robot), self._config.roster[robot].name

@@ -55,16 +55,16 @@ def keep_others(into: Constraints, peers: PeerTable, horizon: float, step: float
     gain
         Share of the slack that may be used per second, 1/s.
     """
-    places, apart, max_lengths, holds = peers.places, peers.apart, peers.max_length, peers.links.holds
+    places, apart, max_lengths, holds = peers.places, peers.margins.apart, peers.margins.max_length, peers.links.holds
     gap, far, rho = places.gap, places.far, places.rho
     for robot in range(places.count):
         is_near = gap[robot] - rho[robot] - apart[robot] < horizon
         if peers.is_uncertain[robot] or (is_near and places.lands[robot]):
-            cylinder, contact = peers.gap(robot), peers.contact[robot]
+            cylinder, contact = peers.gap(robot), peers.margins.contact[robot]
             if rho[robot] == places.max_travel[robot] and cylinder.distance < contact + rho[robot]:
                 # the region of a lost robot was shrunk to leave a way out, which reported errors must not close
                 cylinder = peers.stated_gap(robot, peers.descends(robot), peers.keeps_column(robot))
-                contact = peers.stated_contact(robot)
+                contact = peers.margins.stated_contact(robot)
             keep_outside(into, cylinder, contact, rho[robot], gain, peers.may_escape(robot), _NEAR[robot])
         elif is_near:
             keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, _NEAR[robot])
@@ -178,14 +178,16 @@ class SafetyFilter:
         self.keep_on_site(into, own)
         step = self._speed * self._ahead
         if territories is not None:
-            territories.keep(into, peers.footprint(self._config.index) + CLEARANCE, self.horizon, step, self._gain)
+            territories.keep(
+                into, peers.margins.footprint(self._config.index) + CLEARANCE, self.horizon, step, self._gain
+            )
         if territories is None or not territories.holds:
             keep_others(into, peers, self.horizon, step, self._gain)
         if peers.walls is not None and peers.links.maintained:
             peers.walls.keep(into, self._gain, _SIGHT)
         if peers.sensed is not None:
             for robot in peers.links.maintained:
-                peers.sensed.keep(into, robot, float(peers.sight[robot]), _SIGHT[robot])
+                peers.sensed.keep(into, robot, float(peers.margins.sight[robot]), _SIGHT[robot])
             if peers.sensed.glance is not None:
                 into.add_stop(UNSEEN)
         self.keep_in_band(into, own.z)
@@ -220,7 +222,7 @@ class SafetyFilter:
         for robot in peers.misplaced:  # it is at its start if its odometry is what is wrong
             home = self._config.roster[robot].home
             if home is not None:
-                self._keep_out(into, own, Closed(_NEAR[robot], np.array(home[:2]), peers.least(robot)))
+                self._keep_out(into, own, Closed(_NEAR[robot], np.array(home[:2]), peers.margins.least(robot)))
 
     def _keep_margin(self, into: Constraints, own: RobotPlace, margin: WallMargin) -> None:
         """Keep clear of walls, fences and unseen space by the margin that the distance to the nearest one affords."""

@@ -28,6 +28,7 @@ class LinkMaintenance:
         walls = LinkObstruction(config.blocking, wall_margin)
         idle = 0.0 if config.senses_walls else IDLE  # among unmapped walls, even a short link holds its robots back
         self.topology = TopologyControl(config.index, max_length, config.max_age, config.redundancy, start, walls, idle)
+        self.wall_margin = wall_margin  # m
         self.suspended = False
         self._parting: dict[int, int] = {}  # by dropped link: tick of the first frame whose epoch does not list it
         self._next_epoch = 0  # tick at which it begins

@@ -7,7 +7,7 @@ relayed by a third robot; the newest state counts (`KnownPlaces`).
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
@@ -18,23 +18,24 @@ from mypy_extensions import i64
 from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import ROBOTS, ROUNDING, Anchor, LinkClaim, Trail, unpack_ids
-from swarm_consensus.safety.config import Peer, SafetyConfig, start_tolerance
+from swarm_consensus.safety.advertisements import Advertisements
+from swarm_consensus.safety.census import Census
+from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.cylinder import Gap
-from swarm_consensus.safety.error_bounds import ErrorBound, ErrorBounds
-from swarm_consensus.safety.known_places import FOR_EVER, NEVER, ROWS, KnownPlaces
+from swarm_consensus.safety.error_bounds import ErrorBound
+from swarm_consensus.safety.known_places import FOR_EVER, ROWS, KnownPlaces
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.link_maintenance import LinkMaintenance
-from swarm_consensus.safety.link_obstruction import sight_margin
 from swarm_consensus.safety.liveness import Liveness
+from swarm_consensus.safety.lost_robots import LostRobots
+from swarm_consensus.safety.margins import Margins
 from swarm_consensus.safety.tracking_monitor import max_extra_error
 from swarm_consensus.safety.travel import farthest_travel
-from swarm_consensus.safety.vehicle import LIFT
 
 if TYPE_CHECKING:
     from swarm_consensus.safety.sight.links import MappedSight
 
 
-FIRST_STEPS: Final = 0.5  # s of travel, by which a robot of version 0.3 may leave its start before it is admitted
 _NOISE: Final = 0.05  # m
 _PEEK: Final = 0.1  # m of extra wall clearance; a link with less is not formed, and is dropped even if it is short
 
@@ -43,51 +44,34 @@ class PeerTable:
     """`boot` is the tick at which the robot was switched on, and `ledger` its membership, if any."""
 
     def __init__(self, config: SafetyConfig, boot: int, ledger: Ledger | None = None) -> None:
-        count = len(config.roster)
         self._config = config
         self._own: int = config.index
         self._max_age: i64 = config.max_age
-        self._lost_after: i64 = config.lost_after
         self.liveness = Liveness(config, boot, ledger)
         self.lease = self.liveness.lease
         self.places = KnownPlaces(config)
         self.here = self.places.here
-        # One column per attribute, by robot index, because each tick reads all robots. It has rows for any roster.
-        self._advertised = [b""] * ROWS  # the newest bitmap of its links
-        self._anchors: list[Anchor | None] = [None] * ROWS  # mm, sent with that bitmap
-        self._epochs: vec[i64] = vec[i64]([NEVER] * ROWS)  # epoch of that list
-        self._floors: vec[i64] = vec[i64]([0] * ROWS)  # older states are obsolete: the robot was taken elsewhere
-        self._departed: dict[int, int] = {}  # robots that have left or are away, with a tick by which they had stopped
-        self._accounted: set[int] = set()  # robots that need no state: they are in their territories, or off the site
-        self.is_confined = False  # the others may take this robot to be in its territory, and then ignore its states
-        self.placed_at: i64 = boot  # tick at which this robot's segment last jumped sideways
-        self.is_apart = False  # it is there, and ignores theirs
-        self.parking_closed = False  # a robot whose position is unknown may be in a parking area
-        self.extra_errors = [0.0] * ROWS  # m, extra tracking error that each robot reports
-        self.apart: vec[float] = vec[float]([0.0] * ROWS)  # m, minimum separation at equal altitude: contact + wide
-        self.contact: vec[float] = vec[float]([0.0] * ROWS)  # m, minimum separation without position errors
-        self.wide: vec[float] = vec[float]([0.0] * ROWS)  # m, sum of both robots' horizontal error bounds
-        self.high: vec[float] = vec[float]([0.0] * ROWS)  # m, sum of their vertical error bounds
-        self.bounds = ErrorBounds(config.index, count)
-        self._claim = 0.0  # m, the part of its own reported bound that only asks the others to make room
+        self.margins = Margins(config)
+        self._advertisements = Advertisements()
+        self.silent = LostRobots(config, self.places, self.liveness, self._advertisements)
+        self.census = Census(config.index)
+        self.lost: tuple[int, ...] = ()  # presumed failed, or absent
+        self._dropped: tuple[int, ...] = ()  # lost robots whose links were dropped
+        self.adrift: tuple[int, ...] = ()  # robots whose vehicles are not under control
         self.misplaced: tuple[int, ...] = ()  # robots whose odometry contradicts their start pose
         self.uncertain: tuple[int, ...] = ()  # robots that have position errors, or may descend at any time
         self.is_uncertain: vec[bool] = vec[bool]([False] * ROWS)
-        self.max_length: vec[float] = vec[float]([0.0] * ROWS)  # m, maximum length of a maintained link
-        self.adrift: tuple[int, ...] = ()  # robots whose vehicles are not under control
+        self.placed_at: i64 = boot  # tick at which this robot's segment last jumped sideways
+        self.is_confined = False  # the others may take this robot to be in its territory, and then ignore its states
+        self.is_apart = False  # it is there, and ignores theirs
+        self.parking_closed = False  # a robot whose position is unknown may be in a parking area
         self._measure()
         self.walls = _sight(config, self) if config.blocking else None
         self.sensed: Any = None  # a `SensedSight`, if the robot `senses_walls`
-        self._marks = config.senses_walls and 2 * count <= ROBOTS  # a bitmap has room for obstructed links
-        # the largest margin of all pairs, so that all robots use the same one
-        self._widest = float(self.sight.max()) + _PEEK
-        self.links = LinkMaintenance(config, self.places.used(self.max_length), self._widest)
-        # robots that never sent a frame, with their start positions, m
-        self.absent: dict[int, tuple[float, float, float]] = {}
-        self.lost: tuple[int, ...] = ()  # presumed failed, or absent
-        self.doubted: int | None = None  # a lost robot that may have moved on the grants of one that has restarted
-        self._dropped: tuple[int, ...] = ()  # lost robots whose links were dropped
-        self.heard_bits = 0  # bitmap of the other robots with a known state
+        widest = (
+            float(self.margins.sight.max()) + _PEEK
+        )  # the largest margin of all pairs, so that all robots use the same one
+        self.links = LinkMaintenance(config, self.places.used(self.margins.max_length), widest)
         self._note_known()
 
     def boot(self, tick: int) -> None:
@@ -99,50 +83,56 @@ class PeerTable:
         peer = self._config.roster[-1]
         self.places.add(peer, self._config.period)
         self.lease.grow()
-        self.bounds.count += 1
+        self.margins.bounds.count += 1
         self._measure()
-        self.links.grow(peer.name, self.max_length[self.places.count - 1] + self.extra_errors[self._own])
+        self.links.grow(
+            peer.name, self.margins.max_length[self.places.count - 1] + self.margins.extra_errors[self._own]
+        )
 
     def note_departure(self, robot: int, stopped: int, place: Vector | None) -> None:
         """Treat a robot that has stood since a tick as lost. `place`, m, is avoided unless it has a recent state."""
-        self._departed[robot] = stopped
+        self.silent.departed[robot] = stopped
         if 0 <= self.newest(robot) < stopped - self._config.rate:  # it may have gone anywhere since
             self.forget(robot, stopped - self._config.rate - 2)
-        if place is not None and self.newest(robot) < 0 and robot not in self._accounted:
-            self.absent[robot] = place
+        if place is not None and self.newest(robot) < 0 and robot not in self.silent.accounted:
+            self.silent.absent[robot] = place
             self._put(robot, place)
         self.links.drop((robot,))
-        self._is_noted = False
+        self.census.is_current = False
 
     def forget(self, robot: int, tick: int) -> None:
         """Drop what is known of a robot until this tick, also if others still relay it."""
-        self._floors[robot] = max(self._floors[robot], tick + 2)  # a frame carries the state of the next tick
+        self.silent.floors[robot] = max(
+            self.silent.floors[robot], tick + 2
+        )  # a frame carries the state of the next tick
         self.places.forget(robot)
-        self.absent.pop(robot, None)
-        self.heard_bits &= ~(1 << robot)
-        self.adrift, self.extra_errors[robot] = tuple([each for each in self.adrift if each != robot]), 0.0
+        self.silent.absent.pop(robot, None)
+        self.census.heard_bits &= ~(1 << robot)
+        self.adrift, self.margins.extra_errors[robot] = tuple([each for each in self.adrift if each != robot]), 0.0
         self._measure()
 
     def note_return(self, robot: int, started: int) -> None:
         """Note that a robot has been running again since a tick."""
-        self._departed.pop(robot, None)
-        if self._floors[robot] < FOR_EVER:
-            self._floors[robot] = min(self._floors[robot], started)
-        self._is_noted = False
+        self.silent.departed.pop(robot, None)
+        if self.silent.floors[robot] < FOR_EVER:
+            self.silent.floors[robot] = min(self.silent.floors[robot], started)
+        self.census.is_current = False
 
     def account_for(self, robot: int, until: int) -> None:
         """Treat a robot as lost, and as known to all, although it has no state. Ignore its states until a tick."""
-        self._accounted.add(robot)
-        self._floors[robot] = 0
+        self.silent.accounted.add(robot)
+        self.silent.floors[robot] = 0
         self.forget(robot, until)
         self.links.drop((robot,))
 
     def readmit(self, robot: int, tick: int, ends: tuple[Anchor, Anchor] | None) -> None:
         """Require a state of a robot from this tick or later; `ends` are its segment then, mm, if it is recent."""
-        self._accounted.discard(robot)
-        self._floors[robot] = tick if self._floors[robot] >= FOR_EVER else max(self._floors[robot], tick)
-        self._is_noted = False
-        if ends is not None and self.newest(robot) < tick == self._floors[robot]:
+        self.silent.accounted.discard(robot)
+        self.silent.floors[robot] = (
+            tick if self.silent.floors[robot] >= FOR_EVER else max(self.silent.floors[robot], tick)
+        )
+        self.census.is_current = False
+        if ends is not None and self.newest(robot) < tick == self.silent.floors[robot]:
             (x, y, z), (u, v, w) = ends
             self.places.trail(robot, 0.001 * u, 0.001 * v, 0.001 * w)
             self._place(robot, tick, 0.001 * x, 0.001 * y, 0.001 * z, ROUNDING)
@@ -155,22 +145,20 @@ class PeerTable:
         sender, tick = frame.sender, frame.tick
         self.lease.hear(frame)
         epoch, held, anchor = (tick - 1) // self._max_age, frame.held, frame.anchor
-        if epoch != self._epochs[sender] or held != self._advertised[sender] or anchor != self._anchors[sender]:
-            # links change with the epoch, and when a robot is lost
-            self._epochs[sender], self._advertised[sender], self._anchors[sender] = epoch, held, anchor
+        if self._advertisements.put(sender, epoch, held, anchor):
             self.links.topology.note_links(sender, tick - 1, unpack_ids(held), anchor)
         places = self.places
         ticks, stays = places.ticks, tick + frame.stays
         if places.trails[sender]:  # its position comes in a message, together with its tail
             places.stays[sender] = max(places.stays[sender], stays)
-        elif tick > ticks[sender] and tick >= self._floors[sender]:
+        elif tick > ticks[sender] and tick >= self.silent.floors[sender]:
             x, y, z = frame.position
             self._learn(sender, tick, x, y, z, 0.0)
             places.stays[sender] = stays
         for seen in frame.sighted:
             robot = seen.robot
             if robot < places.count and ticks[robot] < seen.tick <= tick and (places.trails[robot] or not seen.trails):
-                if seen.tick < self._floors[robot]:
+                if seen.tick < self.silent.floors[robot]:
                     continue
                 entry = seen.entry
                 if seen.trails:
@@ -182,8 +170,8 @@ class PeerTable:
 
     def _is_placed(self, robot: int) -> bool:
         """Return whether a robot has reported no doubt about its position."""
-        report = self.bounds.reports.get(robot)
-        is_off = robot in self.adrift or self.extra_errors[robot] > 0.0
+        report = self.margins.bounds.reports.get(robot)
+        is_off = robot in self.adrift or self.margins.extra_errors[robot] > 0.0
         return not is_off and (report is None or not (report.horizontal > 0.0 or report.misplaced))
 
     def _follow(self, seen: Trail) -> None:
@@ -192,17 +180,17 @@ class PeerTable:
         self.places.trail(robot, u, v, w)
         # capped, so that a false report cannot stop every robot in range
         extra_error = min(seen.room, max_extra_error(self._config.roster[robot].reach))
-        if extra_error != self.extra_errors[robot]:
-            self.extra_errors[robot] = extra_error
+        if extra_error != self.margins.extra_errors[robot]:
+            self.margins.extra_errors[robot] = extra_error
             self._measure()
         if seen.adrift != (robot in self.adrift):
             self.adrift = tuple(sorted({*self.adrift} ^ {robot}))
             self.links.drop(self.adrift)
-            self._is_noted = False
+            self.census.is_current = False
 
     def hear_bounds(self, sender: int, tick: int, notes: Sequence[Raw]) -> None:
         """Read the error bounds in a frame; a frame without any clears them."""
-        if self.bounds.hear(sender, tick, notes):
+        if self.margins.bounds.hear(sender, tick, notes):
             self._measure()
 
     def report_bounds(self, tick: int, horizontal: float, vertical: float, misplaced: bool, claim: float = 0.0) -> None:
@@ -210,55 +198,23 @@ class PeerTable:
 
         The others add `claim`, m, to the horizontal error and give way. This robot may move into the space they leave.
         """
-        if self.bounds.put(ErrorBound(self._own, tick, horizontal + claim, vertical, misplaced)):
-            self._claim = claim
+        if self.margins.bounds.put(ErrorBound(self._own, tick, horizontal + claim, vertical, misplaced)):
+            self.margins.claim = claim
             self._measure()
 
     def widen(self, extra_error: float) -> None:
         """Set this robot's extra tracking error, m."""
-        if extra_error != self.extra_errors[self._own]:
-            self.extra_errors[self._own] = extra_error
+        if extra_error != self.margins.extra_errors[self._own]:
+            self.margins.extra_errors[self._own] = extra_error
             self._measure()
 
     def _measure(self) -> None:
-        """Compute the minimum separation and the maximum link length for each other robot."""
-        config = self._config
-        me = config.roster[self._own]
-        mine, longest = me.reach + self.extra_errors[self._own], float(config.radio_range) - float(config.margin)
-        sight, error, (wide, high) = [], math.hypot(*me.localisation), self._errors(self._own)
-        for robot, peer in enumerate(config.roster):
-            theirs, (horizontal, vertical) = peer.reach + self.extra_errors[robot], self._errors(robot)
-            self.contact[robot] = me.radius + mine + peer.radius + theirs
-            self.wide[robot], self.high[robot] = wide + horizontal, high + vertical
-            self.apart[robot] = self.contact[robot] + self.wide[robot]
-            theirs += math.hypot(*peer.localisation)
-            self.max_length[robot] = longest - (mine + error) - theirs
-            sight.append(sight_margin(mine + error, theirs))
-        self.sight = np.array(sight)  # m, clearance between each link and the walls
-        self.sight.flags.writeable = False  # systems can read it
-        reports = self.bounds.reports
-        wrong = [robot for robot in reports if reports[robot].misplaced and reports[robot].tick >= self._floors[robot]]
+        """Update the margins, and the robots that report a wrong start pose."""
+        self.margins.measure()
+        reports, floors = self.margins.bounds.reports, self.silent.floors
+        wrong = [robot for robot in reports if reports[robot].misplaced and reports[robot].tick >= floors[robot]]
         self.misplaced = tuple([robot for robot in wrong if robot != self._own])
-        self._is_noted = False
-
-    def _errors(self, robot: int) -> tuple[float, float]:
-        """Return a robot's horizontal and vertical error bounds, m; a false report cannot close the whole world."""
-        config, report = self._config, self.bounds.reports.get(robot)
-        horizontal, vertical = config.roster[robot].localisation
-        if report is not None:
-            horizontal += min(report.horizontal - (self._claim if robot == self._own else 0.0), config.radio_range)
-            vertical += min(report.vertical, config.altitude[1])
-        return horizontal, vertical
-
-    def least(self, robot: int) -> float:
-        """Return the horizontal distance to keep from a robot by the error bounds of the world file, m."""
-        roster = self._config.roster
-        return float(self.contact[robot] + roster[robot].localisation[0] + roster[self._own].localisation[0])
-
-    def footprint(self, robot: int) -> float:
-        """Return how far a robot's body may be from its segment in the plane, with its reported errors, m."""
-        peer = self._config.roster[robot]
-        return float(peer.radius + peer.reach + self.extra_errors[robot] + self._errors(robot)[0])
+        self.census.is_current = False
 
     def descends(self, robot: int) -> bool:
         """Return whether a drone may descend without notice: its autopilot is in control, or it is lost."""
@@ -272,7 +228,7 @@ class PeerTable:
         if not self.places.lands[robot] or self._config.stacked:
             return False
         own, peer = self._config.roster[self._own].localisation, self._config.roster[robot].localisation
-        return bool(self.places.gap[robot] >= self.stated_contact(robot) + own[0] + peer[0] - _NOISE)
+        return bool(self.places.gap[robot] >= self.margins.stated_contact(robot) + own[0] + peer[0] - _NOISE)
 
     def may_escape(self, robot: int) -> bool:
         """Return whether this robot may leave the space below a drone although that drone could be in any direction.
@@ -289,15 +245,10 @@ class PeerTable:
     def slack(self, robot: int, is_planar: bool = False) -> float:
         """Return by how much the last state of a robot exceeds the separation with the world file's bounds, m."""
         if not (self.is_uncertain[robot] or self.places.lands[robot]):
-            return self.places.gap[robot] - self.stated_contact(robot)
+            return self.places.gap[robot] - self.margins.stated_contact(robot)
         gap = self.stated_gap(robot, False, is_planar)
         inside = 0.0 if gap.distance > 0.0 else gap.radius - gap.across  # of the cylinder, which it must leave first
-        return gap.distance - inside - self.stated_contact(robot)
-
-    def stated_contact(self, robot: int) -> float:
-        """Return `contact` without the extra tracking errors that are reported at run time, m."""
-        own, peer = self._config.roster[self._own], self._config.roster[robot]
-        return float(own.radius + own.reach + peer.radius + peer.reach)
+        return gap.distance - inside - self.margins.stated_contact(robot)
 
     def stated_gap(self, robot: int, column: bool, is_planar: bool) -> Gap:
         """Return `gap` without the position errors that are reported at run time."""
@@ -307,7 +258,14 @@ class PeerTable:
     def gap(self, robot: int) -> Gap:
         """Return the distances to a robot. They are valid until the next call."""
         other = self.places.span(robot).other
-        return Gap(self.here, other, self.wide[robot], self.high[robot], self.descends(robot), self.keeps_column(robot))
+        return Gap(
+            self.here,
+            other,
+            self.margins.wide[robot],
+            self.margins.high[robot],
+            self.descends(robot),
+            self.keeps_column(robot),
+        )
 
     def note_advertisement(self, advertisement: LinkClaim) -> None:
         """Read a new relayed link advertisement.
@@ -315,7 +273,7 @@ class PeerTable:
         It also proves that its author was alive, and crosses a large swarm faster than relayed states do.
         """
         robot, epoch, held, anchor = advertisement.robot, advertisement.epoch, advertisement.held, advertisement.anchor
-        self._epochs[robot], self._advertised[robot], self._anchors[robot] = epoch, held, anchor
+        self._advertisements.put(robot, epoch, held, anchor)
         self.lease.note_alive(robot, epoch * self._max_age)
         if anchor is not None:
             self.links.topology.note_links(robot, epoch * self._max_age, unpack_ids(held), anchor)
@@ -323,10 +281,10 @@ class PeerTable:
     def leave_out(self) -> None:
         """Assume that robots which never sent a frame are at their start positions, and drop the links to them."""
         peers = self._config.roster
-        self.absent = {robot: home for robot in self.unknown if (home := peers[robot].home) is not None}
-        for robot, home in self.absent.items():
+        self.silent.absent = {robot: home for robot in self.census.unknown if (home := peers[robot].home) is not None}
+        for robot, home in self.silent.absent.items():
             self._put(robot, home)
-        self.links.drop(self.absent)
+        self.links.drop(self.silent.absent)
         self._note_known()
 
     def _put(self, robot: int, home: tuple[float, float, float]) -> None:
@@ -344,9 +302,9 @@ class PeerTable:
         places.ticks[robot], places.max_travel[robot], places.rounding[robot] = tick, math.inf, rounding
         places.put(robot, x, y, z)
         if first:
-            self.absent.pop(int(robot), None)
-            self.heard_bits |= 1 << int(robot)  # `int`: 64 bits are too few for 100 robots
-            self._is_noted = False
+            self.silent.absent.pop(int(robot), None)
+            self.census.heard_bits |= 1 << int(robot)  # `int`: 64 bits are too few for 100 robots
+            self.census.is_current = False
 
     def view_from(self, setpoint: Vector, tick: int, tail: Vector | None = None) -> None:
         """Update the links, and where the others may be during this tick.
@@ -365,14 +323,14 @@ class PeerTable:
         if self.is_apart and self.links.maintained:
             self.links.drop_all()
         self._mark_lost(tick)
-        if not self._is_noted:
+        if not self.census.is_current:
             self._note_known()
         self.liveness.update(tick)
-        self.doubted = None
+        self.silent.doubted = None
         for robot in self.lost:
-            is_covered = self._is_covered(robot) or (self.is_apart and not self.liveness.quorate(tick))
-            self.places.travel_ticks[robot] = 0 if is_covered else self._walk_of(robot, tick)
-        if self.absent:
+            is_covered = self.silent.is_covered(robot) or (self.is_apart and not self.liveness.quorate(tick))
+            self.places.travel_ticks[robot] = 0 if is_covered else self.silent.travel_ticks(robot, tick)
+        if self.silent.absent:
             self._place_absent_drones(self.here.z)
         self.places.measure(tick)
         for robot in self.lost:
@@ -390,11 +348,11 @@ class PeerTable:
             excluded = {*self.lost, *hidden, *self.adrift, *tight}
             if self.is_apart:
                 excluded.update(range(len(distances)))
-            self.links.end_epoch(tick, here, distances, excluded, tight if self._marks else set())
+            self.links.end_epoch(tick, here, distances, excluded, tight if self.marks_links else set())
 
     def _place_absent_drones(self, altitude: float) -> None:
         """Assume the nearest possible altitude for absent drones: they may be in the air or on the ground."""
-        for robot, (x, y, highest) in self.absent.items():
+        for robot, (x, y, highest) in self.silent.absent.items():
             if self._config.roster[robot].flies:
                 self._put(robot, (x, y, min(highest, altitude)))
 
@@ -403,107 +361,49 @@ class PeerTable:
         sensed = self.sensed
         if sensed is None:
             return set()
-        near = [robot for robot in self.placed if self.links.holds[robot] or distances[robot] <= self.max_length[robot]]
-        return {robot for robot in near if not sensed.is_clear(robot, float(self.sight[robot]))}
-
-    def _is_covered(self, robot: int) -> bool:
-        """Return whether a territory or an operator's word stands in for a robot's state."""
-        return self.places.ticks[robot] < 0 and robot in self._accounted
+        near = [
+            robot
+            for robot in self.placed
+            if self.links.holds[robot] or distances[robot] <= self.margins.max_length[robot]
+        ]
+        return {robot for robot in near if not sensed.is_clear(robot, float(self.margins.sight[robot]))}
 
     def _mark_lost(self, tick: i64) -> None:
         """Mark robots that were silent for too long as lost; a new state brings one back.
 
         The link to a robot that never sent a frame is kept until this robot starts without it.
         """
-        oldest, boot = tick - self._lost_after, self.liveness.boot
-        silent, absent, departed = [], self.absent, self._departed
-        for robot, last in enumerate(self.lease.last):
-            is_gone = (absent and robot in absent) or (departed and robot in departed) or self._is_covered(robot)
-            if is_gone or max(last, boot) < oldest:
-                silent.append(robot)
+        silent = self.silent.find(tick)
         if not silent and not self.lost:
             return
         dropped = tuple([robot for robot in silent if self.newest(robot) >= 0])
         if tuple(silent) != self.lost or dropped != self._dropped:
             for robot in self.lost:
                 self.places.travel_ticks[robot] = FOR_EVER
-            self.lost, self._dropped, self._is_noted = tuple(silent), dropped, False
+            self.lost = tuple(silent)
+            self._dropped = dropped
+            self.census.is_current = False
             self.links.drop(dropped)
 
     def _note_known(self) -> None:
         """Update what changes only when a robot first appears, is lost or returns."""
-        self._is_noted = True
-        places = self.places
-        self.lost_bits = bits_of(self.lost)
-        self._placed: list[int] = []
-        self._known: list[int] = []  # those of them that are not lost
-        unheard: list[int] = []
-        for robot in range(int(places.count)):
-            if robot == self._own:
-                continue
-            if places.ticks[robot] >= 0:
-                self._placed.append(robot)
-                if robot not in self.lost:
-                    self._known.append(robot)
-            elif robot in self._accounted:
-                self.heard_bits |= 1 << robot
-                self.is_uncertain[robot] = False
-            elif robot not in self.absent:
-                self.heard_bits &= ~(1 << robot)
-                unheard.append(robot)
-        self.unknown = tuple(unheard)  # they may be anywhere, failed or not
-        self.placed: tuple[int, ...] = (*self._placed, *self.absent)  # all others whose position is known or assumed
-        for robot in unheard:
+        margins = self.margins
+        self.census.take(self.places, self.silent, self.lost)
+        for robot in self.uncertain:
             self.is_uncertain[robot] = False
         for robot in self.placed:
-            self.is_uncertain[robot] = self.wide[robot] + self.high[robot] > 0.0 or self.descends(robot)
+            self.is_uncertain[robot] = margins.wide[robot] + margins.high[robot] > 0.0 or self.descends(robot)
         self.uncertain = tuple([robot for robot in self.placed if self.is_uncertain[robot]])
-
-    def _walk_of(self, robot: int, tick: i64) -> int:
-        """Return for how many ticks a lost robot may have moved after its last state; FOR_EVER if it may move now.
-
-        Its lease ends `lost_after` after its last sign of life. It stops sooner if a robot to which it maintains a link
-        has not heard it. A robot that must not move itself does without the confirmation of a quorum.
-        """
-        config, places, peer = self._config, self.places, self._config.roster[robot]
-        state, last, departed = places.ticks[robot], self.lease.last[robot], self._departed.get(robot)
-        if departed is None and self.liveness.quorate(int(tick)) and not self._has_stopped(robot, tick):
-            return FOR_EVER
-        if robot in self.absent:  # it may have started off its position by its tracking error bound, and turned
-            if departed is None and last >= 0:  # other robots have received it, and will relay its state
-                return FOR_EVER
-            off = peer.reach + start_tolerance(peer.reach, peer.localisation[0])
-            return math.ceil(FIRST_STEPS * config.rate + off / (peer.speed * config.period))
-        if state < 0 or (last == state and is_grounded(peer, places.z[robot], places.w[robot])):
-            return 0  # there is no state that it could have moved from, or it stays in its column
-        if departed is not None:
-            return max(departed - int(state), 0)
-        knows_links = self._epochs[robot] >= (last - 1) // self._max_age
-        links = int.from_bytes(self._advertised[robot], "little") if knows_links else 0
-        lease = 2 * self._max_age if links & self.lease.witnesses(robot, 0) else self._lost_after
-        timeout: int = math.ceil(peer.silence * config.rate)  # its vehicle may keep the last command this long
-        return int(last - state + lease) + 2 + timeout
-
-    def _has_stopped(self, robot: int, tick: i64) -> bool:
-        """Return whether a quorum confirms that a lost robot is stationary, and near its state if there is one."""
-        if self.lease.is_located(robot, tick):
-            return True
-        if not self.lease.is_stationary(robot, tick):
-            return False
-        if self.places.ticks[robot] < 0:
-            return True
-        self.doubted = robot
-        return False
 
     def _confine(self, robot: int) -> None:
         """Shrink the uncertainty radius of a stationary robot to the limit on its unacknowledged `travel`."""
         places = self.places
-        if not self.is_stationary(robot) or robot in self._departed:
+        if not self.is_stationary(robot) or robot in self.silent.departed:
             return
         if 0 <= places.ticks[robot] < self.lease.last[robot]:
             return  # the limit applies to its last state, which other robots have and will relay
         if not self.is_confined and self.knows_place(robot):  # else it has not limited its travel for this robot
-            way_out = max(places.gap[robot], self.contact[robot]) if places.lands[robot] else places.gap[robot]
+            way_out = max(places.gap[robot], self.margins.contact[robot]) if places.lands[robot] else places.gap[robot]
             extra = 3.0 * places.rounding[robot]  # covers two errors: of the distance, and of the region's centre
             bound = farthest_travel(way_out + extra, self.slack(robot, self.keeps_column(robot)))
             places.max_travel[robot] = min(places.max_travel[robot], bound)
@@ -520,7 +420,17 @@ class PeerTable:
     @property
     def heard(self) -> Sequence[int]:
         """The other robots with a known state, lost or not."""
-        return self._placed
+        return self.census.heard
+
+    @property
+    def placed(self) -> tuple[int, ...]:
+        """The other robots whose position is known or assumed."""
+        return self.census.placed
+
+    @property
+    def marks_links(self) -> bool:
+        """Whether a bitmap of links also marks the obstructed ones, for which it needs room."""
+        return self._config.senses_walls and 2 * len(self._config.roster) <= ROBOTS
 
     def positions(self, robots: Sequence[int]) -> Array:
         """Return the last known setpoints of these robots, (k, 3) m."""
@@ -529,19 +439,6 @@ class PeerTable:
     def newest(self, robot: int) -> int:
         """Return the tick of a robot's newest state; negative if there is none."""
         return self.places.ticks[robot]
-
-
-def is_grounded(peer: Peer, setpoint: float, tail: float) -> bool:
-    """Return whether a segment with these altitudes, m, is the column of a drone that is on the ground or lands."""
-    return bool(peer.flies and setpoint <= peer.height + _NOISE and tail >= peer.height + LIFT - _NOISE)
-
-
-def bits_of(robots: Iterable[int]) -> int:
-    """Return a bitmap of robot indices."""
-    bits = 0
-    for robot in robots:
-        bits |= 1 << robot
-    return bits
 
 
 def _sight(config: SafetyConfig, peers: PeerTable) -> MappedSight:

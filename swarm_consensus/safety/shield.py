@@ -25,7 +25,8 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints, FilterResult
 from swarm_consensus.safety.filter import Closed, SafetyFilter
 from swarm_consensus.safety.gate import CommandGate
-from swarm_consensus.safety.peer_table import PeerTable, is_grounded
+from swarm_consensus.safety.lost_robots import is_grounded
+from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.trail import pursue
@@ -193,7 +194,7 @@ class Shield:
         else:
             self.base_case.waive()
         if before is None and self.cut_off is not None:
-            self.blind_landing.spare = self._odometer.spare(self._tick, self.peers.lease, self.peers.contact)
+            self.blind_landing.spare = self._odometer.spare(self._tick, self.peers.lease, self.peers.margins.contact)
 
     def _out_of_contact(self) -> Hold | None:
         config, peers, liveness, tick = self.config, self.peers, self.peers.liveness, self._tick
@@ -215,8 +216,11 @@ class Shield:
         if robot is not None:
             name = config.roster[robot].name
             return Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}", name)
-        if peers.doubted is not None:
-            name, away = config.roster[peers.doubted].name, ", or run 'swarm fleet away'" if config.anywhere else ""
+        if peers.silent.doubted is not None:
+            name, away = (
+                config.roster[peers.silent.doubted].name,
+                ", or run 'swarm fleet away'" if config.anywhere else "",
+            )
             text = f"waiting for {name}: a restart has left its position in doubt; switch it on{away}"
             return Hold(Reason.WAITING_FOR_ROBOT, text, name, (name,))
         return None if liveness.quorate(tick) else _REJOINING
@@ -246,7 +250,7 @@ class Shield:
         """Return the speed at which the robot's unacknowledged `travel` stays within what the others assume, m/s."""
         if self._is_blind or self._other_landed or self.territories.holds:
             return math.inf
-        return self._odometer.speed_limit(self._tick, self.peers.places, self.peers.lease, self.peers.contact)
+        return self._odometer.speed_limit(self._tick, self.peers.places, self.peers.lease, self.peers.margins.contact)
 
     @property
     def _is_blind(self) -> bool:

@@ -210,8 +210,8 @@ class Territories:
             if places.ticks[robot] > self._knows.get(robot, FOR_EVER):  # it has not come nearer since
                 rho = 0.0
             elif robot not in self._knows and self._config.roster[robot].flies and not peers.is_stationary(robot):
-                rho += peers.contact[robot]  # it may have to land without a lease
-            if shape.distance(segment_of(places.span(robot).other)) < peers.footprint(robot) + rho + _ROUNDING:
+                rho += peers.margins.contact[robot]  # it may have to land without a lease
+            if shape.distance(segment_of(places.span(robot).other)) < peers.margins.footprint(robot) + rho + _ROUNDING:
                 found.append(robot)
         return [robot for robot in found if robot != self._own]
 
@@ -228,7 +228,7 @@ class Territories:
         peers, places, recent = self._peers, self._peers.places, self._tick - self._config.lost_after
         since = self._sent if self.is_pending else recent
         silent = [robot for robot in peers.placed if peers.lease.granted[robot] < since]
-        return all(places.gap[robot] >= peers.contact[robot] + places.rho[robot] for robot in silent)
+        return all(places.gap[robot] >= peers.margins.contact[robot] + places.rho[robot] for robot in silent)
 
     def held_borders(self) -> list[tuple[int, float, Vector]]:
         """Return the holder, the distance and the shortest vector to this robot, m, of each border that binds it."""
@@ -257,4 +257,4 @@ class Territories:
             if self._config.walls_block:
                 into.add_stop(limit)
             else:
-                keep_linked(into, span, peers.max_length[entry.robot], _ROUNDING, step, gain, limit)
+                keep_linked(into, span, peers.margins.max_length[entry.robot], _ROUNDING, step, gain, limit)

@@ -22,7 +22,7 @@ from swarm_consensus.robot.tracking.body import Body, VehicleControl
 from swarm_consensus.robot.tracking.following import VehiclePose, follow, rest_point
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.safety.config import Peer
-from swarm_consensus.safety.peer_table import is_grounded
+from swarm_consensus.safety.lost_robots import is_grounded
 from swarm_consensus.safety.tracking_monitor import max_extra_error
 from swarm_consensus.safety.trail import distance_to_segment
 from swarm_consensus.safety.vehicle import FOLLOW_GAIN

@@ -12,8 +12,8 @@ from msgspec import Raw
 
 from swarm_consensus.robot.admission.ledger_gossip import read_note
 from swarm_consensus.robot.admission.notices import read_notice
+from swarm_consensus.safety.census import bits_of
 from swarm_consensus.safety.ledger import NEWCOMER, Ledger, Seat, Stage
-from swarm_consensus.safety.peer_table import bits_of
 
 seats = st.builds(
     Seat,

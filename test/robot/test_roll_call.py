@@ -15,7 +15,7 @@ from swarm_consensus.robot.admission.roll_call import RollCall
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry, TickInput
-from swarm_consensus.safety.peer_table import bits_of
+from swarm_consensus.safety.census import bits_of
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse

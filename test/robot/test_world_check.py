@@ -92,7 +92,7 @@ def test_robots_with_different_authentication_stay_although_it_is_not_in_the_fin
     site = Yard()
     rovers = site.start(world(2, one), "r0") + site.start(world(2, other), "r1")
     assert max(site.travel(1).values()) < SETTLES
-    assert [each.agent.neighbours.heard_bits for each in rovers] == [0, 0]
+    assert [each.agent.neighbours.census.heard_bits for each in rovers] == [0, 0]
 
 
 @pytest.mark.slow

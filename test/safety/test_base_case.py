@@ -20,7 +20,7 @@ def put(robot: LoneShield, x: float, y: float) -> None:
 @pytest.mark.parametrize(("vehicle", "error"), [("rover", 0.0), ("vague", 1.0)])
 def test_robot_that_is_put_too_close_to_another_stands_and_says_how_far_to_move_it(vehicle, error):
     robot = LoneShield([[0, 4]], vehicle, vehicles=VAGUE)
-    put(robot, 0.0, 4.0 - robot.peers.contact[1] - error + 0.1)
+    put(robot, 0.0, 4.0 - robot.peers.margins.contact[1] - error + 0.1)
     assert robot.run(20, EAST) == 0.0
     hold = robot.shield.base_case.hold
     assert (hold.reason, hold.detail) == (Reason.NO_CLEARANCE, "r1")
@@ -40,7 +40,7 @@ def test_robot_that_is_put_too_close_to_a_wall_stands(vehicle, error):
 
 def test_setpoint_removes_a_small_lack_before_it_follows_a_request():
     robot = LoneShield([[0, 4]])
-    edge = 4.0 - robot.peers.contact[1]
+    edge = 4.0 - robot.peers.margins.contact[1]
     put(robot, 0.0, edge + 0.02)
     robot.run(1, EAST)
     assert robot.shield.base_case.hold is not None
@@ -53,7 +53,7 @@ def test_setpoint_removes_a_small_lack_before_it_follows_a_request():
 def test_running_robot_stands_if_another_appears_closer_than_its_tracking_error_explains(share, stands):
     robot = LoneShield([[0, 4]])
     robot.run(20)
-    peers, y = robot.peers, robot.peers.contact[1] - share * robot.config.roster[1].reach
+    peers, y = robot.peers, robot.peers.margins.contact[1] - share * robot.config.roster[1].reach
     peers.places.put(1, 0.0, y, peers.places.z[1])
     assert (robot.run(1, (0.0, -9.0, 0.0), heard=()) == 0.0) == stands
 
@@ -64,7 +64,7 @@ def test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_trave
     robot.run(5)
     robot.silent = {2: robot.tick}
     robot.run(60, heard=[1])
-    put_at, reach = 4.0 - robot.peers.contact[2] - 0.5, robot.peers.places.rho[2]
+    put_at, reach = 4.0 - robot.peers.margins.contact[2] - 0.5, robot.peers.places.rho[2]
     assert robot.peers.is_stationary(2)
     robot.shield.reset((0.0, put_at, robot.shield.setpoint[2]), None, None)
     assert robot.run(5, EAST, heard=[1]) == 0.0

@@ -25,7 +25,7 @@ def drone(**control) -> LoneShield:
 def test_drone_passes_above_a_rover_only_with_stacked_flight(stacked):
     robot = drone(stacked_flight=stacked)
     robot.run(50, NORTH)
-    assert (robot.shield.setpoint[1] > 6.0 - robot.peers.apart[1]) == stacked
+    assert (robot.shield.setpoint[1] > 6.0 - robot.peers.margins.apart[1]) == stacked
 
 
 def test_drone_that_is_not_heard_travels_less_than_its_horizontal_distance_from_a_rover():
@@ -41,7 +41,7 @@ def test_drone_that_a_pilot_has_left_above_a_rover_can_leave_its_column():
     robot.shield.reset((0.0, 6.0, 8.0), (0.0, 6.0, 8.0), None)
     robot.run(20, (9.0, 0.0, 0.0))
     robot.run(40, (-9.0, 0.0, 0.0))
-    assert math.dist(robot.shield.setpoint[:2], (0, 6)) >= robot.peers.apart[1] - 0.05
+    assert math.dist(robot.shield.setpoint[:2], (0, 6)) >= robot.peers.margins.apart[1] - 0.05
     assert robot.shield.setpoint[0] > 0.0
 
 

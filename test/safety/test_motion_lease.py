@@ -130,7 +130,8 @@ def beside_a_mute_robot(seed, kind=Shield):
             if sender != mute or tick < since:
                 shields[to].peers.update(frames[sender])
             slack = min(
-                slack, math.dist(shields[sender].setpoint, shields[to].setpoint) - shields[to].peers.apart[sender]
+                slack,
+                math.dist(shields[sender].setpoint, shields[to].setpoint) - shields[to].peers.margins.apart[sender],
             )
     return slack, moved
 

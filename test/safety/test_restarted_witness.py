@@ -125,7 +125,7 @@ def test_place_of_a_clean_shutdown_replaces_an_older_state():
     robot.run(100, heard=[1])
     robot.peers.note_departure(2, robot.tick, (3.0, 0.0, robot.shield.setpoint[2]))
     robot.run(100, EAST, heard=[1])
-    assert 0.5 < robot.shield.setpoint[0] < 3.0 - robot.peers.contact[2]
+    assert 0.5 < robot.shield.setpoint[0] < 3.0 - robot.peers.margins.contact[2]
 
 
 def test_robot_counts_its_travel_from_a_grant_of_the_neighbour_or_of_a_quorum():

@@ -29,7 +29,7 @@ UNLINKED = {"redundancy": 0}
 def test_a_robot_stops_at_the_end_of_its_link():
     robot = LoneShield([[0, 2]], radio={"range_m": 4})
     robot.run(60, SOUTH)
-    assert robot.peers.max_length[1] - 0.3 < 2.0 - robot.shield.setpoint[1] <= robot.peers.max_length[1]
+    assert robot.peers.margins.max_length[1] - 0.3 < 2.0 - robot.shield.setpoint[1] <= robot.peers.margins.max_length[1]
 
 
 @pytest.mark.parametrize(("count", "radio_range"), [(1, 5.843), (2, 3.414)])  # m: 10 * 10^(-7 count / 30)
@@ -65,7 +65,7 @@ def test_a_position_error_widens_the_separation():
     vague = {"vague": {"kind": "rover", "like": "rover", "speed_m_s": 0.4, "localisation_m": [1.0, 0.0]}}
     robot = LoneShield([[0, 4]], "vague", vehicles=vague)
     robot.run(80, NORTH)
-    assert 0.0 <= 4.0 - robot.shield.setpoint[1] - (robot.peers.contact[1] + 1.0) < 0.2
+    assert 0.0 <= 4.0 - robot.shield.setpoint[1] - (robot.peers.margins.contact[1] + 1.0) < 0.2
 
 
 @pytest.mark.parametrize("vehicle", ["rover", "jackal"])
@@ -138,7 +138,7 @@ def test_a_drone_that_must_land_without_a_radio_descends_and_stays_in_the_region
     robot.run(2 * robot.config.lost_after, heard=())
     robot.shield.land(False, 0.0, True)
     longest = 2 * robot.config.max_age * robot.config.period * robot.config.roster[0].speed
-    assert 0.0 < robot.run(40, EAST, heard=()) <= min(longest, 0.866 * robot.peers.contact[1])
+    assert 0.0 < robot.run(40, EAST, heard=()) <= min(longest, 0.866 * robot.peers.margins.contact[1])
     assert robot.run(10, (0.0, 0.0, 1.0), heard=()) == 0.0
     assert robot.run(10, (0.0, 0.0, -1.0), heard=()) > 0.5
 

@@ -95,4 +95,4 @@ def test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns():
     robot.territories.table.put(entry(ClaimStage.HELD, shapely.box(-2, 3, 2, 8), due=1000, links=pack_ids([0])))
     robot.territories.apply(0)
     robot.run(80, SOUTH, heard=(2,))
-    assert robot.peers.max_length[1] - 0.3 < 4.0 - robot.shield.setpoint[1] <= robot.peers.max_length[1]
+    assert robot.peers.margins.max_length[1] - 0.3 < 4.0 - robot.shield.setpoint[1] <= robot.peers.margins.max_length[1]

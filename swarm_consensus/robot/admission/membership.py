@@ -23,9 +23,9 @@ from swarm_consensus.robot.admission.notices import REPLIES, VALID_S, NoticeOutc
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.safety.census import bits_of
 from swarm_consensus.safety.filter import CLEARANCE, parking_clearance
 from swarm_consensus.safety.ledger import NEWCOMER, Ledger, Place, Seat, Stage
-from swarm_consensus.safety.peer_table import bits_of
 from swarm_consensus.safety.reasons import Hold, Reason
 
 LEAVE_S: Final = 4.0  # for which a node goes on after a request to shut down; `ros2 launch` waits for 5 s
@@ -58,7 +58,11 @@ class UnheardRobots:
         `is_due` says that the wait for robots that boot late is over.
         """
         config, ledger, seats = self._config, self._ledger, self._ledger.seats
-        unheard = [robot for robot in (*neighbours.unknown, *neighbours.absent) if seats[robot].stage is not Stage.AWAY]
+        unheard = [
+            robot
+            for robot in (*neighbours.census.unknown, *neighbours.silent.absent)
+            if seats[robot].stage is not Stage.AWAY
+        ]
         unseen = [robot for robot in sorted(unheard) if not is_scanned(config, robot)]
         # a member that has run and has not left lost its power or its radio wherever it was
         parked = [robot for robot in unseen if config.parking and (ledger.is_gone(robot) or not seats[robot].boot)]
@@ -266,7 +270,7 @@ class Membership:
         }
         if (not self._disk_fault or tick % self._config.rate == 0) and self._store() and not self._awaited:
             gossip.shared |= 1 << own
-        silent = neighbours.lost_bits & ~bits_of(self._awaited)
+        silent = neighbours.census.lost_bits & ~bits_of(self._awaited)
         self._lacking = (ledger.members | ledger.joiners) & ~silent & ~gossip.shared
         if not self._lacking and not self.is_leaving and ledger.may_admit(gossip.shared):
             ledger.admit(gossip.shared)

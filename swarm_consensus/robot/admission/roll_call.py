@@ -93,8 +93,8 @@ class RollCall:
         """Decide whether the robot is out. `neighbours` must be up to date."""
         if self._due is None:
             self._due = tick + self._wait
-        if neighbours.heard_bits != self._heard:
-            self._heard = neighbours.heard_bits
+        if neighbours.census.heard_bits != self._heard:
+            self._heard = neighbours.census.heard_bits
             self._view = _bitmap(self._heard | 1 << self._own, self._count)
             self._knows_all = self._view == self._everybody
             self._shared, self._agrees = 0, False
@@ -105,7 +105,7 @@ class RollCall:
         if self._left_behind:
             neighbours.links.drop_all()  # the initial links
             self._left_behind = False
-        self.out = self._may_go(neighbours.lost_bits, tick)
+        self.out = self._may_go(neighbours.census.lost_bits, tick)
         if self.out and not self._knows_all:
             neighbours.leave_out()
 

@@ -15,8 +15,8 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.receipts import Receipt, is_durable
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
+from swarm_consensus.safety.census import bits_of
 from swarm_consensus.safety.lease import Lease
-from swarm_consensus.safety.peer_table import bits_of
 
 FILE: Final = "silent"
 

@@ -69,8 +69,8 @@ class FixedStart(Admission):
     def observe(self, neighbours: Neighbours, sortie: SortieControl, systems: Components, tick: int) -> None:
         self._roll_call.observe(neighbours, tick)
         self.out, self.hold = self._roll_call.out, None
-        if neighbours.unknown:
-            name = self._config.roster[neighbours.unknown[0]].name
+        if neighbours.census.unknown:
+            name = self._config.roster[neighbours.census.unknown[0]].name
             self.hold = Hold(Reason.WAITING_FOR_ROBOT, f"waiting for {name}", name)
         elif not self.out and neighbours.liveness.has_quorum and not neighbours.liveness.has_lease:
             name = self._config.roster[self._roll_call.unaware].name

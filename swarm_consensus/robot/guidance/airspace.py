@@ -57,7 +57,7 @@ class Airspace:
 
     def _wanted(self, neighbours: Neighbours, robot: int, gap: Gap) -> float:
         """Return the distance from a robot's cylinder below which this robot gives way, m."""
-        apart, rho = neighbours.contact[robot], neighbours.places.rho[robot]
+        apart, rho = neighbours.margins.contact[robot], neighbours.places.rho[robot]
         airborne = neighbours.places.z[robot] > self._config.roster[robot].height + _AIRBORNE
         if not neighbours.descends(robot):
             return 0.0 if robot in neighbours.lost else apart - _NOISE
@@ -70,9 +70,9 @@ class Airspace:
     def _way_out(self, neighbours: Neighbours, robot: int, gap: Gap, ceiling: float) -> Vector:
         """Return the escape velocity, m/s: horizontal, and upwards too if the cylinder's top is the nearer exit."""
         x, y = (gap.nx, gap.ny) if gap.across > _NOISE else (math.cos(self._turn), math.sin(self._turn))
-        apart, z = neighbours.contact[robot], gap.own.z
+        apart, z = neighbours.margins.contact[robot], gap.own.z
         rise = gap.top + gap.height + apart + neighbours.places.rho[robot] - z
-        beside = gap.across > neighbours.least(robot)  # climbing directly below a drone would approach it
+        beside = gap.across > neighbours.margins.least(robot)  # climbing directly below a drone would approach it
         climbs = self._flies and z < ceiling - self._headroom and beside and rise < gap.radius + apart - gap.across
         if climbs or (self._flies and gap.up > 0.0 < gap.side):
             return shortened(0.5 * self._speed * x, 0.5 * self._speed * y, self._speed, self._speed)
@@ -88,12 +88,17 @@ class Airspace:
         own = 1.0 if _easterly(preferred[0], preferred[1]) > 0.0 else -1.0
         side, lack = 0.0, -math.inf  # direction (1 up, -1 down) and size, m, of the largest vertical shortfall
         for robot in neighbours.uncertain:
-            if neighbours.wide[robot] <= neighbours.high[robot] or neighbours.keeps_column(robot):
+            if neighbours.margins.wide[robot] <= neighbours.margins.high[robot] or neighbours.keeps_column(robot):
                 continue
             if not self._meets(neighbours, robot, preferred):
                 continue
             level = neighbours.places.z[robot]
-            needed = neighbours.contact[robot] + neighbours.high[robot] + neighbours.places.rho[robot] + _SPARE
+            needed = (
+                neighbours.margins.contact[robot]
+                + neighbours.margins.high[robot]
+                + neighbours.places.rho[robot]
+                + _SPARE
+            )
             u, v, _ = neighbours.velocity(robot)
             if neighbours.descends(robot) or abs(z - level) > 0.5 * needed:
                 way = 1.0 if neighbours.descends(robot) or z > level else -1.0
@@ -124,7 +129,7 @@ class Airspace:
             is_oncoming = is_under_way and u * preferred[0] + v * preferred[1] < 0.5 * self._speed * math.hypot(u, v)
             if is_oncoming and neighbours.keeps_column(robot) and self._meets(neighbours, robot, preferred):
                 x, y = places.x[robot] - here.x, places.y[robot] - here.y
-                width = neighbours.apart[robot] + places.rho[robot]
+                width = neighbours.margins.apart[robot] + places.rho[robot]
                 tangent = math.asin(width / max(math.hypot(x, y), width))
                 bearing = math.remainder(course - math.atan2(y, x), math.tau)  # clockwise from the course
                 if abs(bearing) < tangent:
@@ -139,4 +144,4 @@ class Airspace:
         u, v, _ = neighbours.velocity(robot)
         u, v = preferred[0] - u, preferred[1] - v
         time = min(max((x * u + y * v) / max(u * u + v * v, 1e-9), 0.0), _AHEAD_S)
-        return math.hypot(x - time * u, y - time * v) < neighbours.apart[robot] + places.rho[robot]
+        return math.hypot(x - time * u, y - time * v) < neighbours.margins.apart[robot] + places.rho[robot]

@@ -25,8 +25,8 @@ from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.census import bits_of
 from swarm_consensus.safety.ledger import Stage
-from swarm_consensus.safety.peer_table import bits_of
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory import ClaimStage, Territory

@@ -29,7 +29,7 @@ class TerritoryShapes:
     @property
     def clearance(self) -> float:
         """The distance that the shield keeps from a border, m. It grows with the reported position error."""
-        return self._neighbours.footprint(self._config.index) + CLEARANCE
+        return self._neighbours.margins.footprint(self._config.index) + CLEARANCE
 
     def inner(self, shape: shapely.Geometry) -> shapely.Geometry:
         """Return where the setpoint may go in a territory."""

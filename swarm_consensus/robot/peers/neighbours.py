@@ -56,7 +56,7 @@ class Neighbours(PeerTable):
             self.sensed = SensedSight(config, self, site.own.ever_free)
         walled = bool(config.obstacles) or any(peer.sees for peer in config.roster)  # links can catch on any wall
         self.link_state = LinkState(
-            config.index, count, config.max_age, config.lost_after, config.rate, walled, self._marks
+            config.index, count, config.max_age, config.lost_after, config.rate, walled, self.marks_links
         )
 
     def boot(self, tick: int) -> None:
@@ -108,7 +108,9 @@ class Neighbours(PeerTable):
 
     def _note_known(self) -> None:
         super()._note_known()
-        failed = [robot for robot in self.lost if robot not in self._departed and robot not in self._accounted]
+        failed = [
+            robot for robot in self.lost if robot not in self.silent.departed and robot not in self.silent.accounted
+        ]
         self.lost_names = tuple([self._config.roster[robot].name for robot in failed])
         self.has_cylinders = bool(self.uncertain) or any(self.places.lands[robot] for robot in self.placed)
         self._separations, self._widest_kept, self._living = None, -1.0, None
@@ -120,7 +122,9 @@ class Neighbours(PeerTable):
         """
         before, period = self._received_before, RECEPTION_S * self._config.rate
         received = [int(count) for count in self._received]
-        in_range = [robot for robot in self._known if self.places.distance[robot] <= self.max_length[robot]]
+        in_range = [
+            robot for robot in self.census.running if self.places.distance[robot] <= self.margins.max_length[robot]
+        ]
         robots = [robot for robot in list(self.links.maintained) or in_range if before[robot] or not received[robot]]
         counts = [received[robot] - before[robot] for robot in robots]
         self.reception = min(min(counts) / (period + tick - int(self._reception_due)), 1.0) if counts else None
@@ -139,9 +143,10 @@ class Neighbours(PeerTable):
         heard = bits_from(self.places.ticks[: self.places.count], oldest)  # including this robot
         if heard.bit_count() < 2 or not self.liveness.is_quorum(heard):
             return None
-        walls = None if self.links.maintained or self._accounted else self.walls
-        away = None if walls is None else escape_velocity(walls.wall_offsets(here, self._widest), self._widest)
-        unlinked = [] if self._accounted else self._unlinked
+        walls = None if self.links.maintained or self.silent.accounted else self.walls
+        margin = self.links.wall_margin
+        away = None if walls is None else escape_velocity(walls.wall_offsets(here, margin), margin)
+        unlinked = [] if self.silent.accounted else self._unlinked
         direct = [robot for robot in unlinked or self._out_of_reach() if self._frames[robot].tick > oldest]
         if away is not None or not direct:
             return away
@@ -151,14 +156,16 @@ class Neighbours(PeerTable):
 
     def _out_of_reach(self) -> list[int]:
         """Return the running robots if this one has no link, and is too far from all of them to form one."""
-        places, running = self.places, [robot for robot in self._known if robot not in self.adrift]
-        near = [robot for robot in running if places.far[robot] + places.rho[robot] <= FORM * self.max_length[robot]]
+        places, running = self.places, [robot for robot in self.census.running if robot not in self.adrift]
+        near = [
+            robot for robot in running if places.far[robot] + places.rho[robot] <= FORM * self.margins.max_length[robot]
+        ]
         return [] if near or self.links.maintained else running
 
     def can_make_room(self, x: float, y: float) -> bool:
         """Return whether every robot that moves away from this robot's setpoint also leaves the point (x, y), m."""
         here, places = self.here, self.places
-        for robot in self._known:
+        for robot in self.census.running:
             u, v = places.x[robot] - x, places.y[robot] - y
             if u * (places.x[robot] - here.x) + v * (places.y[robot] - here.y) <= 0.0:
                 return False
@@ -175,17 +182,17 @@ class Neighbours(PeerTable):
     @property
     def awaits_states(self) -> bool:
         """Whether a robot without a known position may be running, or keeps this one from starting."""
-        return any(not self._config.anywhere or robot not in self.lost for robot in self.unknown)
+        return any(not self._config.anywhere or robot not in self.lost for robot in self.census.unknown)
 
     @property
     def separation(self) -> Array:
         """Minimum separation from each robot, (n,) m."""
-        return self.places.used(self.apart)
+        return self.places.used(self.margins.apart)
 
     @property
     def range(self) -> Array:
         """Maximum length of a maintained link to each robot, (n,) m."""
-        return self.places.used(self.max_length)
+        return self.places.used(self.margins.max_length)
 
     # Arrays over the `living` robots for behaviours, shape (k,) or (k, dims)
 
@@ -193,27 +200,29 @@ class Neighbours(PeerTable):
     def living(self) -> NDArray[np.intp]:
         """Indices of the robots that have a known state and are not lost."""
         if self._living is None:
-            self._living = np.array(self._known, dtype=np.intp)
+            self._living = np.array(self.census.running, dtype=np.intp)
             self._living.flags.writeable = False  # systems can read it
         return self._living
 
     def offsets(self, dims: int) -> Array:
         """Return this robot's setpoint minus theirs, m."""
         here = self.here
-        return np.ascontiguousarray((np.array((here.x, here.y, here.z)) - self.places.points(self._known))[:, :dims])
+        return np.ascontiguousarray(
+            (np.array((here.x, here.y, here.z)) - self.places.points(self.census.running))[:, :dims]
+        )
 
     def velocities(self, dims: int) -> Array:
         """Return the velocities of their setpoints in their own last frames, m/s."""
-        return np.array([self._frames[robot].velocity for robot in self._known]).reshape(-1, 3)[:, :dims].copy()
+        return np.array([self._frames[robot].velocity for robot in self.census.running]).reshape(-1, 3)[:, :dims].copy()
 
     def distances(self) -> Array:
         """Return the distances to them, m."""
-        return np.array([self.places.distance[robot] for robot in self._known])
+        return np.array([self.places.distance[robot] for robot in self.census.running])
 
     def separations(self) -> Array:
         """Return the minimum separations, m."""
         if self._separations is None:
-            self._separations = np.array([self.apart[robot] for robot in self._known])
+            self._separations = np.array([self.margins.apart[robot] for robot in self.census.running])
         return self._separations.copy()
 
     @property
@@ -221,8 +230,8 @@ class Neighbours(PeerTable):
         """The largest minimum separation, m; 0 without other robots."""
         if self._widest_kept < 0.0:
             self._widest_kept = 0.0
-            for robot in self._known:
-                self._widest_kept = max(self._widest_kept, self.apart[robot])
+            for robot in self.census.running:
+                self._widest_kept = max(self._widest_kept, self.margins.apart[robot])
         return self._widest_kept
 
     @property
@@ -230,20 +239,20 @@ class Neighbours(PeerTable):
         """`Situation.standoff`, m: how far the others move during the command timeout, and a margin for settling."""
         if not self._config.roster[self._own].silence:
             return 0.0
-        return max([self.places.rho[robot] for robot in self._known], default=0.0) + 0.3
+        return max([self.places.rho[robot] for robot in self.census.running], default=0.0) + 0.3
 
     def linked(self) -> NDArray[np.bool_]:
         """Return whether this robot maintains a link to each."""
-        return np.array([self.links.holds[robot] for robot in self._known], dtype=bool)
+        return np.array([self.links.holds[robot] for robot in self.census.running], dtype=bool)
 
     def pushing(self) -> NDArray[np.bool_]:
         """Return whether each reports that it is blocked far from its goal."""
-        return np.array([self._frames[robot].pushing for robot in self._known], dtype=bool)
+        return np.array([self._frames[robot].pushing for robot in self.census.running], dtype=bool)
 
     def repulsion(self, width: float, speed: float, flies: bool) -> Vector:
         """Return their repulsion on this robot (`Repulsion`), m/s."""
-        found, here, places, apart = Repulsion(width, speed), self.here, self.places, self.apart
-        for robot in self._known:
+        found, here, places, apart = Repulsion(width, speed), self.here, self.places, self.margins.apart
+        for robot in self.census.running:
             distance, separation = places.distance[robot], apart[robot]
             if distance < separation + width:
                 z = here.z - places.z[robot] if flies else 0.0

@@ -61,7 +61,7 @@ class StateRelay:
         peers, config = self._peers, self._config
         if peers.links.holds[robot]:
             return 0
-        free: float = peers.places.gap[robot] - peers.apart[robot]
+        free: float = peers.places.gap[robot] - peers.margins.apart[robot]
         return min(int(_SHARE * free * config.rate / config.roster[robot].speed), peers.places.count // 2)
 
     def _is_news(self, robot: int) -> bool:
@@ -86,10 +86,10 @@ class StateRelay:
             if places.trails[robot]:
                 tail = in_mm((places.u[robot], places.v[robot], places.w[robot]))
                 state = (robot, places.ticks[robot], x, y, z, tail)
-                trails.append(Trail(*state, peers.extra_errors[robot], robot in peers.adrift))
+                trails.append(Trail(*state, peers.margins.extra_errors[robot], robot in peers.adrift))
             else:
                 sightings.append(Sighting(robot, places.ticks[robot], x, y, z))
         messages = [packed(Sightings(tuple(sightings)))] if sightings else []
         if trails:
             messages.append(packed(Trails(tuple(trails))))
-        return (*messages, *peers.bounds.note(chosen)) if peers.bounds.reports else tuple(messages)
+        return (*messages, *peers.margins.bounds.note(chosen)) if peers.margins.bounds.reports else tuple(messages)

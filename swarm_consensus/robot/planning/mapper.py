@@ -68,9 +68,9 @@ def _teammates(config: AgentConfig, context: TickContext, age: float) -> Array:
     neighbours, places, rows = context.neighbours, context.neighbours.places, []
     for robot in neighbours.placed:
         peer = config.roster[robot]
-        body = peer.radius + peer.reach + neighbours.extra_errors[robot] + neighbours.wide[robot]
+        body = peer.radius + peer.reach + neighbours.margins.extra_errors[robot] + neighbours.margins.wide[robot]
         radius = body + min(places.rho[robot] + peer.speed * max(age, 0.0), _MOST_UNCERTAIN)
         height = min(abs(places.z[robot] - neighbours.here.z), abs(places.w[robot] - neighbours.here.z))
-        if places.distance[robot] < RANGE + radius and height < radius + neighbours.high[robot]:
+        if places.distance[robot] < RANGE + radius and height < radius + neighbours.margins.high[robot]:
             rows.append((places.x[robot], places.y[robot], places.u[robot], places.v[robot], radius))
     return np.array(rows)

@@ -6,7 +6,7 @@ on which a guarantee rests. It guards against mistakes. Code that shares the pro
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from copy import deepcopy
 from dataclasses import fields, is_dataclass, replace
 from enum import Enum
@@ -32,9 +32,10 @@ _METHODS: Final = {  # that a view offers, by the name of the class
     "Geofence": "level",
     "KnownPlaces": "points tails",
     "Ledger": "is_forced is_gone is_quorum is_retired is_revoked may_admit missing stage",
-    "Neighbours": "descends distances footprint is_stationary least linked newest offsets positions pushes pushing "
+    "Margins": "footprint least",
+    "Neighbours": "descends distances is_stationary linked newest offsets positions pushes pushing "
     "repulsion separations velocities velocity",
-    "PathPlanner": "ahead closed_at cut_off distance floor_at leads past_known past_walls way",
+    "PathPlanner": "ahead closed_at cut_off distance floor_at leads past past_known past_walls way",
     "ProgressMonitor": "report",
     "Territories": "obstacles",
 }
@@ -84,7 +85,7 @@ def read_only(value: Any) -> Any:
         return {key: read_only(each) for key, each in value.items()}
     if isinstance(value, (set, frozenset)):
         return frozenset(value)
-    return tuple(map(read_only, value)) if isinstance(value, Iterable) else ReadOnly(value)
+    return tuple(map(read_only, value)) if hasattr(value, "__len__") else ReadOnly(value)
 
 
 def frozen(array: np.ndarray) -> np.ndarray:

@@ -163,7 +163,7 @@ class Transceiver:
                 self._views.hear(sender, payload)
             elif received.topic not in RESERVED:
                 parts.hear(sender, frame.tick, received.message)
-        if bounds or neighbours.bounds.reports:
+        if bounds or neighbours.margins.bounds.reports:
             neighbours.hear_bounds(sender, frame.tick, bounds)
 
     def send(self, shield: Shield, body: Body, decision: TickDecision, topic: str, tick: int) -> bytes:
@@ -183,8 +183,8 @@ class Transceiver:
         own = (*own, *self.world.urgent(admission.out))
         if tail is not None:
             own = (packed(Trails((Trail(self._own, tick + 1, x, y, z, tail, body.extra_error, body.adrift),))), *own)
-        if neighbours.bounds.reports:
-            own = (*own, *neighbours.bounds.note((self._own,)))
+        if neighbours.margins.bounds.reports:
+            own = (*own, *neighbours.margins.bounds.note((self._own,)))
         entries: tuple[Raw, ...] = ()
         if self._territories.is_used:
             digest, entries = self._territories.table.notes()

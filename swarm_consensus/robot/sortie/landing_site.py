@@ -88,8 +88,8 @@ class LandingSite:
         found = []
         for robot in neighbours.placed:
             gap = neighbours.gap(robot)
-            is_above = min(gap.other.z, gap.other.w) > max(gap.own.z, gap.own.w) + neighbours.high[robot]
-            is_near = gap.across < neighbours.least(robot) - NOISE
+            is_above = min(gap.other.z, gap.other.w) > max(gap.own.z, gap.own.w) + neighbours.margins.high[robot]
+            is_near = gap.across < neighbours.margins.least(robot) - NOISE
             if is_near and not is_above and self._is_in_the_way(neighbours, robot, True):
                 found.append(robot)
         return found
@@ -114,7 +114,7 @@ class LandingSite:
         lowest = min(places.z[robot], places.w[robot])
         if (
             not peer.flies
-            or robot in neighbours.absent
+            or robot in neighbours.silent.absent
             or neighbours.descends(robot)
             or lowest < peer.height + _PROGRESS
         ):
@@ -127,7 +127,9 @@ class LandingSite:
         for robot in others:
             # an uncertainty larger than the search area cannot be avoided, so avoid only the estimated position
             least = (
-                neighbours.apart[robot] if neighbours.apart[robot] < _RINGS * self._step else neighbours.least(robot)
+                neighbours.margins.apart[robot]
+                if neighbours.margins.apart[robot] < _RINGS * self._step
+                else neighbours.margins.least(robot)
             )
             if math.hypot(place[0] - places.x[robot], place[1] - places.y[robot]) < least + spare:
                 return False

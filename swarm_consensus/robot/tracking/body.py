@@ -229,7 +229,7 @@ class Body:
             self.recovery.claim,
             self._stray.extra_error,
         )  # odometry jumps do not widen the margin from walls
-        if control.horizontal or control.vertical or claim or not started or peers.bounds.reports:
+        if control.horizontal or control.vertical or claim or not started or peers.margins.bounds.reports:
             peers.report_bounds(tick + 1, control.horizontal, control.vertical, not started, claim)
         if self.adrift != adrift:
             peers.links.suspend(self.adrift)

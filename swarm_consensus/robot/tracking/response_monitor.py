@@ -49,11 +49,8 @@ class ResponseMonitor:
         self._least: float = (_LEAST * min(vehicle.speed, 1.0)) ** 2
         self._applies: bool = vehicle.trails or not self._flies  # the model of other multirotors has no dynamics
         self._tolerated: int = 1 + int(0.5 * vehicle.lag / _WINDOW_S)  # windows; half of the lag may be dead time
-        self._window: int = max(round(_WINDOW_S * config.rate), 1)  # ticks, like the next three
-        self._pulse: int = max(round(_PROBE_S * config.rate), 1)
-        self._due: int = self._pulse + round((vehicle.lag + 0.5 * _WINDOW_S) * config.rate)
-        self._cycle: int = round((_CYCLE_S + 3.0 * vehicle.lag) * config.rate)
-        self._probe: float = 0.5 * (vehicle.tracking / _PROBE_S if self._flies else min(vehicle.yaw_rate, 1.0))
+        self._window: int = max(round(_WINDOW_S * config.rate), 1)  # ticks
+        self._probes = _Probes(config)
         self._heading = math.nan  # rad, in the last tick; NaN if the vehicle was not observed
         self._asked: Vector = (0.0, 0.0, 0.0)  # m/s, the last command
         self._model: Vector = (0.0, 0.0, 0.0)  # m/s, the predicted velocity
@@ -61,9 +58,6 @@ class ResponseMonitor:
         self._quiet: int = _COMPARED * self._window  # ticks from one vertical motion to the next
         self._excites = 0  # ticks until then
         self._fits = 0  # consecutive windows in which a delay has fitted
-        self._ticks = 0  # since the vehicle was found to be late
-        self._moved = 0.0  # m or rad, since this probe began
-        self._answers = 0  # consecutive probes that were answered in time
         self._resumed = -1
         self.delay = 0.0  # s beyond the vehicle's lag; 0 while it responds in time
 
@@ -91,8 +85,8 @@ class ResponseMonitor:
         seen = pose.velocity
         if not self._flies:
             seen = (spatial(pose.odometry.velocity)[0], turned * self._rim / self._period, 0.0)
-        if self.delay:
-            self._listen(seen[2] * self._period if self._flies else turned)
+        if self.delay and self._probes.listen(seen[2] * self._period if self._flies else turned):
+            self.delay = 0.0
         if self.delay or math.isnan(before):
             self._model, self._predicted, self._measured, self._fits = seen, _Changes(), _Changes(), 0
             return
@@ -104,7 +98,8 @@ class ResponseMonitor:
             delay = self._fit()
             self._fits = self._fits + 1 if delay else 0
             if self._fits >= _PERSISTS:
-                self.delay, self._ticks, self._answers = delay * self._window * self._period, 0, 0
+                self.delay = delay * self._window * self._period
+                self._probes.begin()
 
     def forget(self) -> None:
         """Discard the velocities measured so far."""
@@ -126,33 +121,58 @@ class ResponseMonitor:
 
     def excited(self, command: VelocityCommand) -> VelocityCommand:
         """Return a tracking command, to which a multirotor that may be late adds a pulse up and one down."""
-        pulse = (self._quiet - self._excites) // self._pulse
+        pulse = (self._quiet - self._excites) // self._probes.pulse
         if pulse > 1:
             return command
-        up = -self._probe if pulse else self._probe
+        up = -self._probes.size if pulse else self._probes.size
         return VelocityCommand(command.linear + np.array((0.0, 0.0, up)), command.yaw_rate)
 
     @property
     def probe(self) -> VelocityCommand:
-        """The command for a late vehicle. Probes alternate in direction, and the first waits for it to stop."""
-        if self._ticks < self._cycle or self._ticks % self._cycle >= self._pulse:
+        """The command for a late vehicle."""
+        rate = self._probes.rate
+        if not rate:
             return STOP
-        rate = self._direction * self._probe
         return VelocityCommand(np.array((0.0, 0.0, rate)), 0.0) if self._flies else VelocityCommand(STOP.linear, rate)
+
+
+class _Probes:
+    """The probes of a late vehicle. They alternate in direction, and the first waits for it to stop."""
+
+    def __init__(self, config: AgentConfig) -> None:
+        vehicle = config.vehicle
+        self._period: float = config.period
+        self.pulse: int = max(round(_PROBE_S * config.rate), 1)  # ticks, like the next two
+        self._due: int = self.pulse + round((vehicle.lag + 0.5 * _WINDOW_S) * config.rate)
+        self._cycle: int = round((_CYCLE_S + 3.0 * vehicle.lag) * config.rate)
+        self.size: float = 0.5 * (vehicle.tracking / _PROBE_S if vehicle.dims == 3 else min(vehicle.yaw_rate, 1.0))
+        self._ticks = 0  # since the vehicle was found to be late
+        self._moved = 0.0  # m or rad, since this probe began
+        self._answers = 0  # consecutive probes that were answered in time
+
+    def begin(self) -> None:
+        self._ticks = 0
+        self._answers = 0
+
+    @property
+    def rate(self) -> float:
+        """The command along the axis of the probe, m/s or rad/s."""
+        is_due = self._ticks >= self._cycle and self._ticks % self._cycle < self.pulse
+        return self._direction * self.size if is_due else 0.0
 
     @property
     def _direction(self) -> float:
         return 1.0 if self._ticks // self._cycle % 2 else -1.0
 
-    def _listen(self, step: float) -> None:
-        """Add one period's motion along the axis of the probe, m or rad."""
+    def listen(self, step: float) -> bool:
+        """Add one period's motion along the axis, m or rad. Return whether the vehicle has answered twice in time."""
         self._ticks += 1
         phase = self._ticks % self._cycle
         self._moved = self._moved + step if phase else 0.0
         if phase == self._due:
-            share = self._moved * self._direction / (self._probe * self._pulse * self._period)
+            share = self._moved * self._direction / (self.size * self.pulse * self._period)
             self._answers = self._answers + 1 if share > 0.5 else 0
-            self.delay = 0.0 if self._answers >= 2 else self.delay
+        return self._answers >= 2
 
 
 class _Changes:

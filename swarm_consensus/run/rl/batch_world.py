@@ -135,9 +135,9 @@ class BatchRobot:
                 observer.rank(sender, distance)
                 doubt = length + state.length + state.stride * float(1 + age + self._silent)
                 travel = self.stride * float(tick - self.granted[sender]) + step
-                is_near = distance - doubt < max(peers.apart[sender] + horizon, _TRAVEL * travel)
+                is_near = distance - doubt < max(peers.margins.apart[sender] + horizon, _TRAVEL * travel)
                 is_taut = holds[sender] and (
-                    distance + doubt + horizon + step > peers.max_length[sender] or age > self._epoch
+                    distance + doubt + horizon + step > peers.margins.max_length[sender] or age > self._epoch
                 )
                 is_free = is_free and not (is_near or is_taut)
         self._is_free = is_free
@@ -177,7 +177,7 @@ class BatchRobot:
         else:
             peers.load(self, tick, False)
             constraints, stops = self._filter.limits(peers), stops or links.stale(peers.places, tick) is not None
-            limit = self._odometer.speed_limit(tick, peers.places, peers.lease, peers.contact)
+            limit = self._odometer.speed_limit(tick, peers.places, peers.lease, peers.margins.contact)
         if stops or constraints.blocked is not None:
             self.intervention = norm(asked[0], asked[1], asked[2])
             return 0.0, 0.0, 0.0

@@ -43,7 +43,7 @@ class Attenuation:
 
     def _length(self, robot: int, radio_range: float) -> float:
         """Return the distance between the setpoints that keeps the vehicles within a range, m."""
-        return float(self._peers.max_length[robot] - self._config.radio_range + radio_range)
+        return float(self._peers.margins.max_length[robot] - self._config.radio_range + radio_range)
 
 
 class MappedSight(Sight):
@@ -77,5 +77,8 @@ class MappedSight(Sight):
     def _links(self, robots: list[int], extra: float) -> tuple[Any, Any, Any, Any, Any]:
         """Return the arguments of `in_way`."""
         places, (setpoint, tail) = self._peers.places, self._peers.here.points
-        rho, margin = np.array([places.rho_running[robot] for robot in robots]), self._peers.sight[robots] + extra
+        rho, margin = (
+            np.array([places.rho_running[robot] for robot in robots]),
+            self._peers.margins.sight[robots] + extra,
+        )
         return setpoint, places.points(robots), rho, margin, (tail, places.tails()[robots]) if places.trailing else None

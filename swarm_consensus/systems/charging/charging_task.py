@@ -213,7 +213,7 @@ class ChargingPlanner:
 
     def _hears_most(self, neighbours: Neighbours) -> bool:
         """Return whether the robots that are not lost are a quorum."""
-        return self._fleet.is_quorum(~neighbours.lost_bits)
+        return self._fleet.is_quorum(~neighbours.census.lost_bits)
 
     def _lost_places(self, dock: int, place: Array, neighbours: Neighbours, view: View) -> int:
         """Return how many slots of a dock lost robots block; all if they block every path, or it has no power."""

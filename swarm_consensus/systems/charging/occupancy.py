@@ -90,7 +90,12 @@ class Occupancy:
         """Return the robots whose position is unknown and that may be on a dock."""
         found = []
         for robot, seat in enumerate(self._fleet.seats):
-            if neighbours.newest(robot) >= 0 or seat.place or seat.stage is Stage.AWAY or robot in neighbours.absent:
+            if (
+                neighbours.newest(robot) >= 0
+                or seat.place
+                or seat.stage is Stage.AWAY
+                or robot in neighbours.silent.absent
+            ):
                 continue
             is_parked = self._fleet.is_gone(robot) or not seat.boot
             if self._may_reach(robot, dock) is False:

@@ -144,7 +144,9 @@ class OrderedGoal:
         here, there, standoff = context.here.numbers, point.tolist(), neighbours.standoff
         for other in neighbours.placed:
             place = places.x[other], places.y[other], places.z[other]
-            apart = neighbours.apart[other] + (places.rho[other] if other in neighbours.lost else standoff) + BESIDE
+            apart = (
+                neighbours.margins.apart[other] + (places.rho[other] if other in neighbours.lost else standoff) + BESIDE
+            )
             nearer += math.dist(place, there) < distance
             if math.dist(place, here) < apart:
                 spacing = max(spacing, apart)

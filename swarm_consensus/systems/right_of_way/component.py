@@ -309,7 +309,7 @@ class RightOfWay(SystemComponent):
         neighbours, here = context.neighbours, context.neighbours.here
         places, found = neighbours.places, []
         for robot in neighbours.placed:
-            x, y, apart = places.x[robot], places.y[robot], neighbours.apart[robot]
+            x, y, apart = places.x[robot], places.y[robot], neighbours.margins.apart[robot]
             if robot in neighbours.lost:
                 apart += places.rho[robot]
             if abs(places.z[robot] - altitude) > apart + MARGIN:
@@ -334,7 +334,7 @@ class RightOfWay(SystemComponent):
             return None
         neighbours, (low, high) = context.neighbours, self._robot.geofence.band
         reach = self._robot.config.vehicle.reach + MARGIN
-        taken = [Height(neighbours.places.z[blocker], neighbours.apart[blocker] + MARGIN)]
+        taken = [Height(neighbours.places.z[blocker], neighbours.margins.apart[blocker] + MARGIN)]
         return free_level(altitude, (low + reach, high - reach), taken)
 
     def _stalled(self, now: float, x: float, y: float, preferred: PreferredVelocity) -> float:

@@ -1,45 +1,46 @@
-"""The groups of files that the guarantees rest on.
+"""The files that the guarantees rest on, derived from the imports.
 
 See ``bench/figures/audited_core.py``.
 """
 
 from __future__ import annotations
 
+import ast
 from pathlib import Path
 
 import swarm_consensus
 
 PACKAGE = Path(swarm_consensus.__file__).parent
-# line of sight, scans, people, the margin beside walls, and a fleet that changes
-BEYOND_S2 = ("sight/*", "sensing/*", "link_obstruction", "plane", "tangents", "wall_margin", "ledger", "territor*")
-PROTOCOLS = (  # the parts of these guarantees that keep state on a disk or in the map, and the rule for the motors
-    "robot/admission/membership",
-    "robot/admission/ledger_*",
-    "robot/admission/territory_store",
-    "robot/peers/link_sight",
-    "robot/sortie/life_cycle",
-)
-ASSUMED = (  # a frame arrives as it was sent, or not at all; the vehicle stays near its segment (A1)
-    "arrays",
-    "network/decoded_frame",
-    "network/frame*",
-    "network/inbox",
-    "robot/radio/frame_builder",
-    "robot/radio/transceiver",
-    "robot/tracking/body",
-    "robot/tracking/differential_drive",
-    "robot/tracking/following",
-    "robot/tracking/pass_through",
-    "robot/tracking/tracking",
-)
+NODE = "ros/robot/robot_node"  # it sends the commands
+SHIELD = "safety/shield"
+FOLLOWED = ("safety/", "robot/", "network/", "arrays", "receipts")  # imports elsewhere lead to no motion
+PROPOSERS = ("robot/guidance/", "robot/planning/", "robot/plugins/", "robot/status")  # they only request or report
+# what the shield needs only for line of sight, scans, people, the margin beside walls, and a fleet that changes
+BEYOND_S2 = ("sight/", "sensing/", "link_obstruction", "tangents", "wall_margin", "ledger", "territor")
 
 
-def _files(*patterns: str) -> list[Path]:
-    return sorted({path for pattern in patterns for path in PACKAGE.glob(f"{pattern}.py")})
+def imported_from(root: str, without: tuple[str, ...]) -> list[Path]:
+    """Return a module and all `FOLLOWED` ones that it imports, in any number of steps, except through `without`."""
+    found, due = set(), [PACKAGE / f"{root}.py"]
+    while due:
+        found.add(path := due.pop())
+        for name in _imports(path):
+            files = [each for each in (PACKAGE / f"{name}.py", PACKAGE / name / "__init__.py") if each.is_file()]
+            if name.startswith(FOLLOWED) and not name.startswith(without):
+                due += [each for each in files if each not in found]
+    return sorted(found)
+
+
+def _imports(path: Path) -> list[str]:
+    """Return what a file imports, as paths within the package. A name that is no module matches no file."""
+    nodes = [node for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))) if isinstance(node, ast.ImportFrom)]
+    names = [name for node in nodes for name in (node.module, *[f"{node.module}.{each.name}" for each in node.names])]
+    return [name.removeprefix("swarm_consensus.").replace(".", "/") for name in names]
 
 
 def groups() -> dict[str, list[Path]]:
-    """Return the files of S1 and S2, those that the other guarantees of motion add, and those that are assumed."""
-    beyond = _files(*[f"safety/{each}" for each in BEYOND_S2], *PROTOCOLS)
-    core = [path for path in _files("safety/**/*", "robot/admission/roll_call") if path not in beyond]
-    return {"S1 and S2": core, "line of sight, S10 to S13": beyond, "assumed": _files(*ASSUMED)}
+    """Return the shield's files for S1 and S2, its other files, and those that give it its inputs and obey it."""
+    core = imported_from(SHIELD, ("network/", "arrays", *[f"safety/{each}" for each in BEYOND_S2]))
+    rest = [path for path in imported_from(NODE, PROPOSERS) if path not in core]
+    beyond = [path for path in rest if path.is_relative_to(PACKAGE / "safety")]
+    return {"S1 and S2": core, "line of sight, S11 to S14": beyond, "around": sorted({*rest} - {*beyond})}

@@ -43,9 +43,11 @@ class PlainShield(NoShield):
             across = max(math.hypot(x, y, z), 1e-9)
             # a ground robot controls only the horizontal component
             x, y, z, slower = x / across, y / across, z / across, gain * distance / across
-            into.add(-x, -y, -z, 0.0, slower * max(distance - peers.apart[robot], 0.0), Limit("near", robot))
+            into.add(-x, -y, -z, 0.0, slower * max(distance - peers.margins.apart[robot], 0.0), Limit("near", robot))
             if self.links and peers.links.holds[robot]:
-                into.add(x, y, z, 0.0, slower * max(peers.max_length[robot] - distance, 0.0), Limit("link", robot))
+                into.add(
+                    x, y, z, 0.0, slower * max(peers.margins.max_length[robot] - distance, 0.0), Limit("link", robot)
+                )
         self.filter.keep_on_site(into, RobotPlace(own.x, own.y, own.z))
         self.filter.keep_in_band(into, own.z)
         return into
@@ -60,7 +62,7 @@ class TenseShield(PlainShield):
         """Add the tension -sum (2 R - D) / (R - D)^2 w to the requested velocity."""
         pull, peers = np.zeros(3), self.peers
         for robot in peers.links.maintained:
-            distance, reach = peers.places.distance[robot], peers.max_length[robot]
+            distance, reach = peers.places.distance[robot], peers.margins.max_length[robot]
             share = (2.0 * reach - distance) / max(reach - distance, 1e-3) ** 2
             pull += share * (self.setpoint - peers.positions([robot])[0])
         return super().step(request and MotionRequest(spatial(request.velocity - pull)), stop, follower)

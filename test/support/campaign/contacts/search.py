@@ -82,7 +82,9 @@ def _encounters(crossing: Crossing, probe: Engine, rng: Random) -> list[Encounte
     found = []
     for pair in sorted(closest, key=closest.__getitem__)[:3]:
         first, second = rng.sample([crossing.names[each] for each in pair], 2)
-        found.append(Encounter(round(closest[pair][1] - rng.choice([0.0, 0.5, 1.0, 2.0]) * rng.random(), 2), first, second))
+        found.append(
+            Encounter(round(closest[pair][1] - rng.choice([0.0, 0.5, 1.0, 2.0]) * rng.random(), 2), first, second)
+        )
     return [found[0], *found]  # the closest pair is drawn most often
 
 

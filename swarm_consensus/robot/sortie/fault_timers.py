@@ -1,0 +1,46 @@
+"""How long each fault has lasted that ends a flight if it persists."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from swarm_consensus.agreement.errors import StorageError
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.disk import Disk
+from swarm_consensus.safety.reasons import Hold, Reason
+
+_FAILSAFE_S: Final = 30.0  # for which a drone that does not follow commands may hover before its landing begins
+
+
+class FaultTimers:
+    """Call `update` in each tick."""
+
+    def __init__(self, config: AgentConfig, disk: Disk) -> None:
+        self._config = config
+        self._disk = disk
+        self._disk_fault_ticks = 0
+        self._failsafe_ticks = 0
+        self.cut_off_ticks = 0
+        self.disk_fault: Hold | None = None
+
+    def update(self, is_cut_off: bool, is_in_failsafe: bool) -> None:
+        self.cut_off_ticks = self.cut_off_ticks + 1 if is_cut_off else 0
+        self._failsafe_ticks = self._failsafe_ticks + 1 if is_in_failsafe else 0
+        try:
+            self._disk.check()
+            self.disk_fault = None
+            self._disk_fault_ticks = 0
+        except StorageError as error:
+            self.disk_fault = Hold(Reason.DISK, f"stopped until its disk works again: {error}")
+            self._disk_fault_ticks += 1
+
+    @property
+    def expired(self) -> Hold | None:
+        """The fault for which a drone must land, or None."""
+        if self._disk_fault_ticks >= self._config.land_after:
+            return Hold(Reason.DISK, "its disk has failed")
+        if self.cut_off_ticks >= self._config.land_after:
+            return Hold(Reason.NO_QUORUM, "cut off from the swarm")
+        if self._failsafe_ticks > _FAILSAFE_S * self._config.rate:
+            return Hold(Reason.VEHICLE, "the vehicle does not follow commands")
+        return None

@@ -1,0 +1,106 @@
+"""Which other robots are lost, and for how long each may have moved after its last state."""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+from librt.vecs import vec
+from mypy_extensions import i64
+
+from swarm_consensus.safety.advertisements import Advertisements
+from swarm_consensus.safety.config import Peer, SafetyConfig, start_tolerance
+from swarm_consensus.safety.known_places import FOR_EVER, ROWS, KnownPlaces
+from swarm_consensus.safety.liveness import Liveness
+from swarm_consensus.safety.vehicle import LIFT
+
+FIRST_STEPS: Final = 0.5  # s of travel, by which a robot of version 0.3 may leave its start before it is admitted
+_NOISE: Final = 0.05  # m
+
+
+class LostRobots:
+    """`PeerTable` keeps the first four attributes up to date.
+
+    Attributes
+    ----------
+    absent
+        The robots without a state whose position is assumed, each with that position, m.
+    departed
+        The robots that have left or are away, each with a tick by which it had stopped.
+    accounted
+        The robots that need no state, because they are in their territories or off the site.
+    floors
+        By robot index, the tick before which states are obsolete, because the robot was taken elsewhere.
+    doubted
+        A lost robot that may have moved on the grants of one that has restarted; set by `travel_ticks`.
+    """
+
+    def __init__(
+        self, config: SafetyConfig, places: KnownPlaces, liveness: Liveness, advertisements: Advertisements
+    ) -> None:
+        self._config = config
+        self._places = places
+        self._liveness = liveness
+        self._lease = liveness.lease
+        self._advertisements = advertisements
+        self._max_age: i64 = config.max_age
+        self._lost_after: i64 = config.lost_after
+        self.absent: dict[int, tuple[float, float, float]] = {}
+        self.departed: dict[int, int] = {}
+        self.accounted: set[int] = set()
+        self.floors: vec[i64] = vec[i64]([0] * ROWS)
+        self.doubted: int | None = None
+
+    def find(self, tick: i64) -> list[int]:
+        """Return the robots that are gone, or have been silent for too long."""
+        oldest, boot = tick - self._lost_after, self._liveness.boot
+        silent, absent, departed = [], self.absent, self.departed
+        for robot, last in enumerate(self._lease.last):
+            is_gone = (absent and robot in absent) or (departed and robot in departed) or self.is_covered(robot)
+            if is_gone or max(last, boot) < oldest:
+                silent.append(robot)
+        return silent
+
+    def is_covered(self, robot: int) -> bool:
+        """Return whether a territory or an operator's word stands in for a robot's state."""
+        return self._places.ticks[robot] < 0 and robot in self.accounted
+
+    def travel_ticks(self, robot: int, tick: i64) -> int:
+        """Return for how many ticks a lost robot may have moved after its last state; FOR_EVER if it may move now.
+
+        Its lease ends `lost_after` after its last sign of life. It stops sooner if a robot to which it maintains a link
+        has not heard it. A robot that must not move itself does without the confirmation of a quorum.
+        """
+        config, places, peer = self._config, self._places, self._config.roster[robot]
+        state, last, departed = places.ticks[robot], self._lease.last[robot], self.departed.get(robot)
+        if departed is None and self._liveness.quorate(int(tick)) and not self._has_stopped(robot, tick):
+            return FOR_EVER
+        if robot in self.absent:  # it may have started off its position by its tracking error bound, and turned
+            if departed is None and last >= 0:  # other robots have received it, and will relay its state
+                return FOR_EVER
+            off = peer.reach + start_tolerance(peer.reach, peer.localisation[0])
+            return math.ceil(FIRST_STEPS * config.rate + off / (peer.speed * config.period))
+        if state < 0 or (last == state and is_grounded(peer, places.z[robot], places.w[robot])):
+            return 0  # there is no state that it could have moved from, or it stays in its column
+        if departed is not None:
+            return max(departed - int(state), 0)
+        links = self._advertisements.links_of(robot, (last - 1) // self._max_age)
+        lease = 2 * self._max_age if links & self._lease.witnesses(robot, 0) else self._lost_after
+        timeout: int = math.ceil(peer.silence * config.rate)  # its vehicle may keep the last command this long
+        return int(last - state + lease) + 2 + timeout
+
+    def _has_stopped(self, robot: int, tick: i64) -> bool:
+        """Return whether a quorum confirms that a lost robot is stationary, and near its state if there is one."""
+        if self._lease.is_located(robot, tick):
+            return True
+        if not self._lease.is_stationary(robot, tick):
+            return False
+        if self._places.ticks[robot] < 0:
+            return True
+        self.doubted = robot
+        return False
+
+
+def is_grounded(peer: Peer, setpoint: float, tail: float) -> bool:
+    """Return whether a segment with these altitudes, m, is the column of a drone that is on the ground or lands."""
+    return bool(peer.flies and setpoint <= peer.height + _NOISE and tail >= peer.height + LIFT - _NOISE)
