@@ -25,7 +25,7 @@ def main() -> None:
     for name, paths in found.items():
         for path in paths:
             table.add_row(name, str(path.relative_to(PACKAGE)), str(lines([path])), end_section=path == paths[-1])
-    for name, paths in (found | {"all": [path for paths in found.values() for path in paths]}).items():
+    for name, paths in (found | {"all": [path for group in found.values() for path in group]}).items():
         table.add_row(name, f"{len(paths)} files", str(lines(paths)))
     Console().print(table)
 

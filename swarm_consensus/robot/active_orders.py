@@ -50,7 +50,9 @@ class ActiveOrders:
         self.is_new = False  # the robot has yet to take the last `change`
 
     def change(self, task: Task, area: Area | None) -> None:
-        self.task, self.area, self.is_new = task, area, True
+        self.task = task
+        self.area = area
+        self.is_new = True
 
     def take_change(self) -> bool:
         """Return whether the task or the geofence changed since the last call."""

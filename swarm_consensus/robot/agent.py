@@ -52,7 +52,8 @@ class Agent:
         shield: type[Shield] = Shield,
     ) -> None:
         self.parts = Parts(config, storage, secrets, disk or MemoryDisk(), shield)
-        self.config, self.neighbours = self.parts.config, self.parts.neighbours
+        self.config = self.parts.config
+        self.neighbours = self.parts.neighbours
         self._given = TickInput(-1, None, ())  # of the last tick
         self._now: TickContext | None = None  # None until the robot has had a position
         self.decision = TickDecision()  # of the last tick

@@ -47,7 +47,8 @@ class TickContext:
         self.here = Point(x, y, z)  # the setpoint
         self.moves: Vector = shield.velocity  # m/s, of the setpoint in the previous tick
         self.active = active  # the constraints that were active then
-        self.neighbours, self.view = neighbours, neighbours.view  # the other robots, and their position uncertainty
+        self.neighbours = neighbours  # the other robots
+        self.view = neighbours.view  # their position uncertainty
         self.odometry = odometry  # None if the robot has no position
         self.notes = notes  # messages of the same behaviour on neighbours, each with its sender
         self.charge: float | None = given.charge  # state of charge, 0 to 1; None without a battery

@@ -103,7 +103,8 @@ class Constraints:
         elif slope < 1.0:
             self._add_cone(x, y, z, slope, limit)
         elif self.blocked is None or slope > self._steepest:  # NaN also ends up here
-            self.blocked, self._steepest = limit, slope
+            self.blocked = limit
+            self._steepest = slope
 
     def add_wedge(self, x: float, y: float, rho: float, limit: Any) -> None:
         """Allow only horizontal velocities that lead away from every point within `rho` of the offset (-x, -y), m."""

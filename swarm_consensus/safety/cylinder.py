@@ -36,17 +36,22 @@ class Gap:
     def __init__(
         self, own: RobotPlace, other: RobotPlace, radius: float, height: float, column: bool, is_planar: bool = False
     ) -> None:
-        self.own, self.other, self.radius, self.height = own, other, radius, height
+        self.own = own
+        self.other = other
+        self.radius = radius
+        self.height = height
         ax, ay, bx, by = own.x - own.u, own.y - own.v, other.x - other.u, other.y - other.v
         cx, cy = own.u - other.u, own.v - other.v
         share, theirs = nearest_shares(
             ax * ax + ay * ay, bx * bx + by * by, ax * bx + ay * by, cx * ax + cy * ay, cx * bx + cy * by
         )
-        self.fx, self.fy = other.u + theirs * bx, other.v + theirs * by  # m, the other's nearest point in the plane
+        self.fx = other.u + theirs * bx  # m, the other's nearest point in the plane
+        self.fy = other.v + theirs * by
         x, y = own.u + share * ax - self.fx, own.v + share * ay - self.fy
         self.across = math.sqrt(x * x + y * y)  # m, horizontal distance
         size = max(self.across, _EPSILON)
-        self.nx, self.ny = x / size, y / size  # away from the other; zero where the segments cross
+        self.nx = x / size  # away from the other; zero where the segments cross
+        self.ny = y / size
         self.top = max(other.z, other.w)  # m
         bottom = -math.inf if column else min(other.z, other.w)
         above, below = min(own.z, own.w) - self.top, bottom - max(own.z, own.w)

@@ -42,7 +42,8 @@ class ErrorBounds:
     """The newest report of each robot that has made one. `own` is this robot's index among `count` robots."""
 
     def __init__(self, own: int, count: int) -> None:
-        self._own, self.count = own, count
+        self._own = own
+        self.count = count
         self.reports: dict[int, ErrorBound] = {}
 
     def put(self, report: ErrorBound) -> bool:

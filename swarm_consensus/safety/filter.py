@@ -123,13 +123,15 @@ class SafetyFilter:
 
     def keep(self, wall: FreeSpace | None, altitude: tuple[float, float]) -> None:
         """Set an additional fence, or none, and the altitude band, m. The world's fence always applies."""
-        self._ordered, self._altitude = wall, altitude
+        self._ordered = wall
+        self._altitude = altitude
 
     def widen(self, extra_error: float, error: float = 0.0) -> None:
         """Allow for more tracking error from now on, and beside walls for more position error, m."""
         if extra_error != self._extra_error or error != self._error:
             self.clearance += extra_error - self._extra_error + (error - self._error)
-            self._extra_error, self._error = extra_error, error
+            self._extra_error = extra_error
+            self._error = error
 
     def observe(self, position: Vector | None, setpoint: Vector, tail: Vector | None) -> None:
         """Measure the tracking error, which the margin to walls must cover. Call it in every tick, before `limits`."""

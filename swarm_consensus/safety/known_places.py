@@ -58,12 +58,15 @@ class KnownPlaces:
         self.x: vec[float] = vec[float]([_FAR] * ROWS)  # m, setpoints
         self.y: vec[float] = vec[float]([_FAR] * ROWS)
         self.z: vec[float] = vec[float]([_FAR] * ROWS)
-        self.u, self.v, self.w = self.x, self.y, self.z  # m, tails; equal to the setpoints without inertia
+        self.u = self.x  # m, tails; equal to the setpoints without inertia
+        self.v = self.y
+        self.w = self.z
         self.rounding: vec[float] = vec[float]([0.0] * ROWS)  # m, bound on the error of each state as it was sent
         self.rho: vec[float] = vec[float]([0.0] * ROWS)  # m, position uncertainty during this tick
         self.rho_running: vec[float] = vec[float]([0.0] * ROWS)  # m, the same without the command timeout
         self.distance: vec[float] = vec[float]([0.0] * ROWS)  # m, between the setpoints
-        self.gap = self.far = self.distance  # m, least (in the plane, if `lands`) and greatest between the segments
+        self.gap = self.distance  # m, least between the segments; in the plane, if `lands`
+        self.far = self.distance  # m, greatest between them
         self._span = Span(self.here, RobotPlace(_FAR, _FAR, _FAR))
         for peer in peers:
             self.add(peer, config.period)
@@ -76,8 +79,11 @@ class KnownPlaces:
         self.count += 1
         if peer.trails and not self.trailing:  # tails and gaps have been the columns of setpoints and distances so far
             self.trailing = True
-            self.u, self.v, self.w = vec[float](list(self.x)), vec[float](list(self.y)), vec[float](list(self.z))
-            self.gap, self.far = vec[float]([_FAR] * ROWS), vec[float]([_FAR] * ROWS)
+            self.u = vec[float](list(self.x))
+            self.v = vec[float](list(self.y))
+            self.w = vec[float](list(self.z))
+            self.gap = vec[float]([_FAR] * ROWS)
+            self.far = vec[float]([_FAR] * ROWS)
 
     def used(self, column: vec[float]) -> Array:
         """Return the rows of a column that are in use, (n,)."""

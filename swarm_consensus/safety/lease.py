@@ -49,15 +49,19 @@ class Echo:
     def __init__(self, payload: Raw | None) -> None:
         self.count: i64 = 0
         self.age: i64 = 0
-        self.heard, self.unknown = 0, _UNKNOWN
+        self.heard = 0
+        self.unknown = _UNKNOWN
         self.reports: list[tuple[int, int, int]] = []  # authors, their silent robots, and those that they doubt
         self.silent: tuple[tuple[int, int], ...] = ()
         try:
             said = _decoder.decode(payload or b"")
         except UNREADABLE:
             return
-        self.count, self.age = said.count, said.age
-        self.heard, self.unknown, self.silent = _bits(said.heard), _bits(said.unknown), said.silent
+        self.count = said.count
+        self.age = said.age
+        self.heard = _bits(said.heard)
+        self.unknown = _bits(said.unknown)
+        self.silent = said.silent
         for number, (authors, silent) in enumerate(said.reports):
             doubts = said.doubts[number] if number < len(said.doubts) else None
             self.reports.append((_bits(authors), _bits(silent), _UNKNOWN if doubts is None else _bits(doubts)))
@@ -86,7 +90,8 @@ class Lease:
     def __init__(self, config: SafetyConfig, is_quorum: Callable[[int], bool], running: Callable[[], int]) -> None:
         count = len(config.roster)
         self._own: int = config.index
-        self._is_quorum, self._running = is_quorum, running
+        self._is_quorum = is_quorum
+        self._running = running
         self._epoch: i64 = config.max_age
         self._length: i64 = config.lost_after
         self._silence: i64 = (self._length - self._epoch) // 2  # half for the way to an author, half for the way back
@@ -111,7 +116,8 @@ class Lease:
             self.forgotten[robot] = tick
 
     def grow(self) -> None:
-        self.last, self._reported = append(self.last, NEVER), append(self._reported, NEVER)
+        self.last = append(self.last, NEVER)
+        self._reported = append(self._reported, NEVER)
         self.granted = append(self.granted, NEVER)
         self.forgotten = append(self.forgotten, self._boot)
         self._reports = [_UNKNOWN] * len(self.last)  # they say nothing of the new robot

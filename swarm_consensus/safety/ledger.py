@@ -57,8 +57,11 @@ class Ledger:
     def __init__(self, seats: Sequence[Seat]) -> None:
         self.seats: list[Seat] = []
         self.revision = 0  # increases with every change
-        self.members = self.joiners = 0
-        self._pending = self._seated = self._retired = 0
+        self.members = 0
+        self.joiners = 0
+        self._pending = 0
+        self._seated = 0
+        self._retired = 0
         for robot, seat in enumerate(seats):
             self.put(robot, seat)
 

@@ -35,7 +35,8 @@ class LinkMaintenance:
         self.maintained: tuple[int, ...] = ()  # robot indices
         self.holds: vec[bool] = vec[bool]([False] * ROWS)  # the same, by robot index
         self.names: tuple[str, ...] = ()
-        self.bitmap, self._marks = b"", self.topology.marks
+        self.bitmap = b""
+        self._marks = self.topology.marks
         self._refresh(0)
 
     @property

@@ -24,13 +24,16 @@ class Liveness:
     """
 
     def __init__(self, config: SafetyConfig, boot: int, ledger: Ledger | None = None) -> None:
-        self._ledger, self._starts_linked = ledger, bool(config.start_links)
+        self._ledger = ledger
+        self._starts_linked = bool(config.start_links)
         self._everybody: int = (1 << len(config.roster)) - 1
         self._max_age: i64 = config.max_age
         self._lost_after: i64 = config.lost_after
         self.lease = Lease(config, self.is_quorum, self._running)
-        self.present, self.casting = 0, 1
-        self.has_quorum = self.has_lease = False
+        self.present = 0
+        self.casting = 1
+        self.has_quorum = False
+        self.has_lease = False
         self.boot: i64 = 0  # tick at which this robot was switched on
         self.tick: i64 = 0  # of the last update
         self._still_until: i64 = 0
@@ -38,7 +41,8 @@ class Liveness:
 
     def switch_on(self, tick: i64) -> None:
         """Set the first tick. After a restart, the robot waits until the others know of it."""
-        self.boot = self.tick = tick
+        self.boot = tick
+        self.tick = tick
         self._still_until = 0 if self._starts_linked else tick + self._lost_after
         self.lease.switch_on(tick)
 
@@ -62,7 +66,8 @@ class Liveness:
             self.present = bits_from(self.lease.last, max(newest, self.boot + 1))
         else:  # at its start, every robot counts as alive
             self.present = self._everybody if newest <= self.boot else bits_from(self.lease.last, newest)
-        self.tick, self.has_quorum = tick, self.is_quorum(self.present)
+        self.tick = tick
+        self.has_quorum = self.is_quorum(self.present)
         self.has_lease = self.lease.is_granted(tick - self._lost_after)
         if not (self.has_quorum and self.has_lease):
             self.wait_to_be_heard(tick)

@@ -94,7 +94,8 @@ class Enclosure:
         a, b, c, d = self._ends
         if self._inside is not None and max(norm(x - a, y - b), norm(u - c, v - d)) >= self._around:
             segment = shapely.LineString([(x, y), (u, v)])
-            self._ends, self._around = (x, y, u, v), float(self._inside.exterior.distance(segment)) - _ON_FENCE
+            self._ends = (x, y, u, v)
+            self._around = float(self._inside.exterior.distance(segment)) - _ON_FENCE
             self._holds = self._around > 0.0 and bool(shapely.contains_xy(self._inside, x, y))
         return self._holds
 
@@ -106,7 +107,8 @@ class FreeSpace:
     """
 
     def __init__(self, obstacles: Sequence[Prism], fence: Array, name: str = "obstacle") -> None:
-        self._enclosure, self._is_fenced = Enclosure(fence), True
+        self._enclosure = Enclosure(fence)
+        self._is_fenced = True
         self._name = name  # of the obstacles in the labels of constraints
         self._map = decomposed(obstacles, fence)
         self._heights: list[float] = [float(prism.height) for prism in obstacles]
@@ -153,7 +155,9 @@ class FreeSpace:
     def _locate(self, own: RobotPlace) -> None:
         u, v = (own.u, own.v) if own.trails else (own.x, own.y)
         if self._enclosure.holds(own.x, own.y, u, v) != self._is_fenced:
-            self._is_fenced, self._query, self._free = not self._is_fenced, (0.0, 0.0, -1.0), (0.0, 0.0, 0.0, 0.0)
+            self._is_fenced = not self._is_fenced
+            self._query = (0.0, 0.0, -1.0)
+            self._free = (0.0, 0.0, 0.0, 0.0)
 
     def _update_nearby(self, x: float, y: float, radius: float) -> None:
         """Cache the pieces that may be within `radius`, in file order, unless the last query still covers them."""

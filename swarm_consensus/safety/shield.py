@@ -42,7 +42,8 @@ class MotionRequest:
     """A proposed velocity of the setpoint, m/s. The filter may slow a `straight` one down, but does not turn it."""
 
     def __init__(self, velocity: Vector, straight: bool = False) -> None:
-        self.velocity, self.straight = velocity, straight
+        self.velocity = velocity
+        self.straight = straight
 
 
 @mypyc_attr(free_list_len=1)
@@ -50,7 +51,9 @@ class ShieldStep:
     """The shield's answer. The setpoint has left `start`, m, at a `share` of the filtered `velocity`, m/s."""
 
     def __init__(self, start: Vector, result: FilterResult, share: float) -> None:
-        self.start, self.result, self.share = start, result, share
+        self.start = start
+        self.result = result
+        self.share = share
         self.velocity: Vector = (result.x, result.y, result.z)
 
 
@@ -78,7 +81,9 @@ class Shield:
     """
 
     def __init__(self, config: SafetyConfig, peers: PeerTable, territories: Territories | None = None) -> None:
-        self.config, self.peers, self.filter = config, peers, SafetyFilter(config)
+        self.config = config
+        self.peers = peers
+        self.filter = SafetyFilter(config)
         self.territories = territories or Territories(config, peers, (), lambda _: None)  # then none can be stored
         self.base_case = BaseCase(config, peers, self.filter, self.territories)
         self.gate = CommandGate(config)
@@ -97,7 +102,9 @@ class Shield:
         self._constraints: Constraints | None = None  # of this tick
         self._grounded = -1  # tick of its last state on the ground, until a quorum has heard a later one
         self._other_landed = False  # the only other robot is a drone on the ground
-        self.is_placed = self.admitted = self.reserves = False
+        self.is_placed = False
+        self.admitted = False
+        self.reserves = False
         self.cut_off: Hold | None = None
 
     @property
@@ -122,7 +129,10 @@ class Shield:
         if setpoint[0] != self._setpoint[0] or setpoint[1] != self._setpoint[1]:
             self.peers.placed_at = self._tick + 1 if self.is_placed else self.peers.liveness.boot
         self.base_case.note_placement()
-        self._setpoint, self._tail, self._drift, self.is_placed = setpoint, tail, drift, True
+        self._setpoint = setpoint
+        self._tail = tail
+        self._drift = drift
+        self.is_placed = True
 
     def occupy(self, x: float, y: float, ground: float, top: float, rises: bool) -> None:
         """Make the segment the column in which the autopilot takes off or lands. The setpoint is at its far end; m."""
@@ -131,7 +141,8 @@ class Shield:
     def leave_column(self, altitude: float) -> None:
         """Take over from the autopilot at this altitude, m. The segment shrinks within the column."""
         x, y, z = self._setpoint
-        self._setpoint, self._tail = (x, y, max(z, altitude)), (x, y, altitude)
+        self._setpoint = (x, y, max(z, altitude))
+        self._tail = (x, y, altitude)
 
     def land(self, reserves: bool, ground: float, is_forced: bool) -> None:
         """Reserve the column down to the altitude `ground`, m, or give it up. `is_forced` requests a `BlindLanding`."""
@@ -161,7 +172,8 @@ class Shield:
 
     def observe(self, tick: int, position: Vector | None) -> None:
         """Find where the other robots may be during this tick. `position` is the vehicle's, m, if it is known."""
-        self._tick, self._constraints = tick, None
+        self._tick = tick
+        self._constraints = None
         if self.territories.is_used:
             self.territories.apply(tick)
         self.filter.observe(position, self._setpoint, self._tail)
@@ -185,10 +197,13 @@ class Shield:
 
     def supervise(self, admitted: bool, barred: Hold | None) -> None:
         """Decide whether the robot is cut off. `barred` is the admission protocol's reason to stop, if it has one."""
-        before, self.admitted, self.cut_off = self.cut_off, admitted, barred or self._out_of_contact()
+        before = self.cut_off
+        self.admitted = admitted
+        self.cut_off = barred or self._out_of_contact()
         self.territories.update(self._tick, admitted and self.cut_off is None)
         if self.territories.holds:
-            self.admitted, self.cut_off = True, None
+            self.admitted = True
+            self.cut_off = None
         if self._drift is None:
             self.base_case.check(self.admitted and self.cut_off is None)
         else:
@@ -267,7 +282,8 @@ class Shield:
         result = FilterResult(0.0, 0.0, 0.0, [], True) if request is None else self._filtered(request)
         (x, y, z), share = start, 1.0
         period: float = self.config.period
-        self._velocity, self._drift = STILL, None
+        self._velocity = STILL
+        self._drift = None
         if drift is not None:
             self._setpoint = (x + drift[0], y + drift[1], z + drift[2])
             self._tail = None if tail is None else (tail[0] + drift[0], tail[1] + drift[1], tail[2] + drift[2])

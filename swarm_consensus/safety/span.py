@@ -18,21 +18,30 @@ class RobotPlace:
     __slots__ = ("trails", "u", "v", "w", "x", "y", "z")
 
     def __init__(self, x: float, y: float, z: float) -> None:
-        self.x = self.u = x
-        self.y = self.v = y
-        self.z = self.w = z
+        self.x = x
+        self.u = x
+        self.y = y
+        self.v = y
+        self.z = z
+        self.w = z
         self.trails = False  # whether the vehicle has inertia
 
     def move(self, x: float, y: float, z: float) -> None:
         """Set the setpoint, and also the tail if the vehicle has no inertia."""
-        self.x, self.y, self.z = x, y, z
+        self.x = x
+        self.y = y
+        self.z = z
         if not self.trails:
-            self.u, self.v, self.w = x, y, z
+            self.u = x
+            self.v = y
+            self.w = z
 
     def trail(self, u: float, v: float, w: float) -> None:
         """Set the tail, and mark the vehicle as having inertia."""
         self.trails = True
-        self.u, self.v, self.w = u, v, w
+        self.u = u
+        self.v = v
+        self.w = w
 
     @property
     def points(self) -> tuple[Array, Array]:
@@ -51,14 +60,20 @@ class Span:
         self.distance = 0.0  # m, between the setpoints
         self.gap = 0.0  # m, between the nearest points of both segments
         self.far = 0.0  # m, largest distance between an end of each segment
-        self.wx = self.wy = self.wz = 0.0  # m, from the other robot's nearest point to this robot's
-        self.fx = self.fy = self.fz = 0.0  # m, the other robot's nearest point
+        self.wx = 0.0  # m, from the other robot's nearest point to this robot's
+        self.wy = 0.0
+        self.wz = 0.0
+        self.fx = 0.0  # m, the other robot's nearest point
+        self.fy = 0.0
+        self.fz = 0.0
 
     def measure(self) -> None:
         """Update the distances from the current positions."""
         own, other = self.own, self.other
         x, y, z = own.x - other.x, own.y - other.y, own.z - other.z
-        self.distance = self.gap = self.far = math.sqrt(x * x + y * y + z * z)
+        self.distance = math.sqrt(x * x + y * y + z * z)
+        self.gap = self.distance
+        self.far = self.distance
         if own.trails or other.trails:
             self._measure_segments()
 
@@ -66,8 +81,12 @@ class Span:
         """Compute the nearest points. This is separate from `measure` because only close pairs need them."""
         own, other = self.own, self.other
         if not (own.trails or other.trails):  # else `measure` has found them
-            self.wx, self.wy, self.wz = own.x - other.x, own.y - other.y, own.z - other.z
-            self.fx, self.fy, self.fz = other.x, other.y, other.z
+            self.wx = own.x - other.x
+            self.wy = own.y - other.y
+            self.wz = own.z - other.z
+            self.fx = other.x
+            self.fy = other.y
+            self.fz = other.z
 
     def _measure_segments(self) -> None:
         own, other = self.own, self.other
@@ -79,12 +98,12 @@ class Span:
         c = ax * bx + ay * by + az * bz
         along, across = cx * ax + cy * ay + cz * az, cx * bx + cy * by + cz * bz
         share, theirs = nearest_shares(a, b, c, along, across)
-        self.fx, self.fy, self.fz = other.u + theirs * bx, other.v + theirs * by, other.w + theirs * bz
-        self.wx, self.wy, self.wz = (
-            own.u + share * ax - self.fx,
-            own.v + share * ay - self.fy,
-            own.w + share * az - self.fz,
-        )
+        self.fx = other.u + theirs * bx
+        self.fy = other.v + theirs * by
+        self.fz = other.w + theirs * bz
+        self.wx = own.u + share * ax - self.fx
+        self.wy = own.v + share * ay - self.fy
+        self.wz = own.w + share * az - self.fz
         self.gap = math.sqrt(self.wx * self.wx + self.wy * self.wy + self.wz * self.wz)
         ahead = max(self.distance, _distance(own.x, own.y, own.z, other.u, other.v, other.w))
         behind = max(math.sqrt(cx * cx + cy * cy + cz * cz), _distance(own.u, own.v, own.w, other.x, other.y, other.z))

@@ -49,10 +49,14 @@ class Territories:
     """
 
     def __init__(self, config: SafetyConfig, peers: PeerTable, stored: Iterable[Territory], save: Save) -> None:
-        self._config, self._peers, self._own = config, peers, config.index
+        self._config = config
+        self._peers = peers
+        self._own = config.index
         self.table = TerritoryTable(config, stored, save)
         self.is_used = bool(self.table.entries)
-        self.holds = self.is_ready = self.is_pending = False
+        self.holds = False
+        self.is_ready = False
+        self.is_pending = False
         self.keeps: list[Territory] = []
         self.borders: dict[int, Border] = {}  # by robot index
         self._applied: dict[int, Territory] = {}
@@ -60,7 +64,8 @@ class Territories:
         self._made: Territory | None = None  # the last entry that this robot has made since its start
         self._resumes = self.own if config.restarted else None  # the entry under which it may go on after a restart
         self._tick = 0
-        self._sent = self._granted = FOR_EVER  # ticks at which its entry was first sent, and granted by a quorum
+        self._sent = FOR_EVER  # tick at which its entry was first sent
+        self._granted = FOR_EVER  # tick at which a quorum had granted it
         self._knows: dict[int, int] = {}  # by robot index: a tick at which that robot knew the entry
 
     @property
@@ -110,7 +115,8 @@ class Territories:
     def _put(self, entry: Territory) -> bool:
         if not self.table.put(entry):
             return False
-        self._made, self.is_used = entry, True
+        self._made = entry
+        self.is_used = True
         self._apply_own()
         return True
 
@@ -127,7 +133,8 @@ class Territories:
         """Put the stored table in force. Call it before a frame is used, and before the peers are measured."""
         self.table.store(tick)
         entries, peers = self.table.entries, self._peers
-        self.is_used, self._in_force = bool(self.table.latest), entries
+        self.is_used = bool(self.table.latest)
+        self._in_force = entries
         for robot, entry in entries.items():
             if robot != self._own and robot < peers.places.count and self._applied.get(robot) is not entry:
                 self._note_border(entry)
@@ -149,13 +156,16 @@ class Territories:
         own = self.own
         if own is not None and self._applied.get(self._own) is not own:
             self._note_border(own)
-            self._sent, self._granted, self._knows = FOR_EVER, FOR_EVER, {}
+            self._sent = FOR_EVER
+            self._granted = FOR_EVER
+            self._knows = {}
             self._peers.is_confined = own.stage is not ClaimStage.CLAIMED
             self.is_pending = own.stage in (ClaimStage.CLAIMED, ClaimStage.RELEASED)
 
     def update(self, tick: int, is_ready: bool) -> None:
         """Advance the protocol, after the peers were measured."""
-        self._tick, self.is_ready = tick, is_ready
+        self._tick = tick
+        self.is_ready = is_ready
         if not self.is_used:
             return
         own, stored, peers = self.own, self.table.entries.get(self._own), self._peers

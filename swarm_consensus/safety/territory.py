@@ -103,7 +103,9 @@ class Border:
     def __init__(self, shape: shapely.Polygon, limit: Limit, inside: bool) -> None:
         self.closed = shape.envelope.buffer(1.0, join_style="mitre").difference(shape) if inside else shape
         shapely.prepare(self.closed)
-        self._shape, self._inside, self.limit = shape, inside, limit
+        self._shape = shape
+        self._inside = inside
+        self.limit = limit
         outlines = [shapely.get_coordinates(piece)[:-1].tolist() for piece in convex_pieces(self.closed)]
         self._pieces = [WallPiece([(x, y) for x, y in corners], np.inf, limit) for corners in outlines]
 

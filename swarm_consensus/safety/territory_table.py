@@ -34,12 +34,15 @@ class TerritoryTable:
     """`entries` are the stored ones by robot index, the last change last. Only they are in force and are sent."""
 
     def __init__(self, config: SafetyConfig, stored: Iterable[Territory], save: Save) -> None:
-        self._save, self._rate = save, config.rate
+        self._save = save
+        self._rate = config.rate
         self._site = shapely.Polygon(config.fence).envelope.buffer(config.radio_range) if len(config.fence) else None
         self.entries = {entry.robot: entry for entry in stored if self.is_valid(entry)}
         self.latest = dict(self.entries)  # including those that are not stored yet
         self._write: tuple[dict[int, Territory], Callable[[], bool]] | None = None
-        self._retry = self._repeats = self._turn = 0
+        self._retry = 0
+        self._repeats = 0
+        self._turn = 0
         self._digest = b""  # as the payload of a note; none for the empty table
         self._past: list[bytes] = []
         self._note_change()
@@ -75,20 +78,23 @@ class TerritoryTable:
             self._write = None if is_durable is None else (dict(self.latest), is_durable)
             self._retry = tick + self._rate if is_durable is None else 0
         if self._write is not None and self._write[1]():
-            self.entries, self._write = self._write[0], None
+            self.entries = self._write[0]
+            self._write = None
             self._note_change()
 
     def _note_change(self) -> None:
         if self.entries:
             data = msgspec.msgpack.encode([self.entries[robot] for robot in sorted(self.entries)])
             self._digest = msgspec.msgpack.encode(blake2b(data, digest_size=8).digest())
-            self._past, self._repeats = [*self._past[-_PAST:], self._digest], _REPEATS
+            self._past = [*self._past[-_PAST:], self._digest]
+            self._repeats = _REPEATS
 
     def notes(self) -> tuple[tuple[Raw, ...], tuple[Raw, ...]]:
         """Return the digest, which every frame must carry, and entries: alternately the newest, and all in turn."""
         if not self._repeats or not self.entries:
             return note(DIGEST, self._digest or None), ()
-        self._repeats, self._turn = self._repeats - 1, self._turn + 1
+        self._repeats = self._repeats - 1
+        self._turn = self._turn + 1
         entries = list(reversed(self.entries.values()))
         first = 0 if self._turn % 2 else self._turn // 2 % len(entries)
         chosen = (entries[first:] + entries[:first])[:_PER_NOTE]

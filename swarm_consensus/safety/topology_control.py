@@ -78,9 +78,11 @@ class TopologyControl:
         self._own = own
         self._max_length: list[float] = max_length.tolist()
         self._length = epoch
-        self._witnesses, self._idle = witnesses, idle
+        self._witnesses = witnesses
+        self._idle = idle
         self._epoch = -1
-        self._walls, self._walled = walls, walls.any
+        self._walls = walls
+        self._walled = walls.any
         self._sizes: dict[int, _Size] = {}  # cached sort keys for the ending epoch, by pair
         self._label = [-1] * ROWS  # epoch of each robot's last advertisement
         self._claims: list[frozenset[int]] = [frozenset()] * ROWS  # the links in that advertisement

@@ -41,7 +41,8 @@ class TrackingMonitor:
         self._jump: float = 0.5 * vehicle.reach + RESERVE * speed * config.period
         self._forgets: int = round(_FORGET_S * config.rate) if vehicle.dims == 2 else 0  # ticks; 0: never
         self._calm = 0  # ticks since the bound was last exceeded or the extra error reduced
-        self._last = self._before = 0.0  # m, the errors of the last two ticks
+        self._last = 0.0  # m, the error of the last tick
+        self._before = 0.0  # m, and of the one before
         self.beyond = 0.0  # m, present excess over the bound
         self.extra_error = 0.0  # m, largest excess so far, not counting jumps
         self.jumped = 0.0  # m, size of a jump beyond the bound, until the body is within it again
@@ -54,12 +55,14 @@ class TrackingMonitor:
             self.jumped = off
         lately = min(self._last, self._before)  # one or two ticks may be noise
         self.beyond = max(min(off, lately) - self._bound, 0.0)
-        self._last, self._before = off, self._last
+        self._before = self._last
+        self._last = off
         if self.beyond and not self.jumped and not recovers:
             self.extra_error = min(max(self.extra_error, math.ceil(self.beyond / GRAIN) * GRAIN), self._most)
         self._calm = 0 if self.beyond else self._calm + 1
         if self.extra_error and self._calm >= self._forgets > 0:
-            self.extra_error, self._calm = max(round(self.extra_error / GRAIN) - 1, 0) * GRAIN, 0
+            self.extra_error = max(round(self.extra_error / GRAIN) - 1, 0) * GRAIN
+            self._calm = 0
 
     @property
     def advertised(self) -> float:

@@ -73,7 +73,8 @@ class WallPiece:
         """Measure from a point at altitude z, which is minus infinity for a ground robot."""
         above = max(z - self._height, 0.0)
         if self._contains(x, y):
-            self.offset, self._foot = (0.0, 0.0, above), (x, y, self._height if above > 0.0 else 0.0)
+            self.offset = (0.0, 0.0, above)
+            self._foot = (x, y, self._height if above > 0.0 else 0.0)
             return
         nearest2, p, q = math.inf, 0.0, 0.0
         a, b = self._corners[-1]
@@ -85,7 +86,8 @@ class WallPiece:
             if distance2 < nearest2:
                 nearest2, p, q = distance2, u, v
             a, b = c, d
-        self.offset, self._foot = (x - p, y - q, above), (p, q, self._height if above > 0.0 else 0.0)
+        self.offset = (x - p, y - q, above)
+        self._foot = (p, q, self._height if above > 0.0 else 0.0)
 
     def _contains(self, x: float, y: float) -> bool:
         a, b = self._corners[-1]
@@ -98,7 +100,8 @@ class WallPiece:
     def _measure_beside(self, x: float, y: float, u: float, v: float) -> None:
         """Measure from a segment in the plane."""
         if self._contains(x, y) or self._contains(u, v):
-            self.offset, self._foot = (0.0, 0.0, 0.0), (x, y, 0.0)
+            self.offset = (0.0, 0.0, 0.0)
+            self._foot = (x, y, 0.0)
             return
         self._measure_edges(x, y, 0.0, u, v, 0.0, 0.0)
 
@@ -117,7 +120,9 @@ class WallPiece:
             offset = (x + mine * i - foot[0], y + mine * j - foot[1], z + mine * k - level)
             distance2 = offset[0] * offset[0] + offset[1] * offset[1] + offset[2] * offset[2]
             if distance2 < nearest2:
-                nearest2, self.offset, self._foot = distance2, offset, foot
+                nearest2 = distance2
+                self.offset = offset
+                self._foot = foot
             a, b = c, d
 
     def _measure_over(self, x: float, y: float, z: float, u: float, v: float, w: float) -> None:
@@ -130,14 +135,16 @@ class WallPiece:
             offset, foot = self.offset, self._foot
             self._measure_above(p, q, r, u, v, w)
             if _size(offset) <= _size(self.offset):
-                self.offset, self._foot = offset, foot
+                self.offset = offset
+                self._foot = foot
         else:
             self._measure_above(p, q, r, u, v, w)
 
     def _measure_above(self, x: float, y: float, z: float, u: float, v: float, w: float) -> None:
         """Measure from a segment that is nowhere lower than the piece; the first end is the lower one."""
         if self._contains(x, y):  # the top is flat, so the lower end is the nearest point
-            self.offset, self._foot = (0.0, 0.0, z - self._height), (x, y, self._height)
+            self.offset = (0.0, 0.0, z - self._height)
+            self._foot = (x, y, self._height)
         else:
             self._measure_edges(x, y, z, u, v, w, self._height)
 

@@ -1,4 +1,4 @@
-"""Whether a drone with an autopilot may be above a robot or an obstacle, on which it would land after a radio failure."""
+"""Whether a drone with an autopilot may be above a robot or an obstacle, and so land on it after a failure."""
 
 from __future__ import annotations
 

@@ -54,11 +54,13 @@ class LedgerGossip:
     """One robot's side of the exchange. Call `refresh` after any change of the ledger."""
 
     def __init__(self, config: AgentConfig, ledger: Ledger) -> None:
-        self._config, self._ledger = config, ledger
+        self._config = config
+        self._ledger = ledger
         self.shared = 0  # bitmap of the robots that have acknowledged the present ledger
         self.conflict: tuple[int, int] | None = None  # the last neighbour with another roster, and the tick
         self._revision = -1
-        self._encoded = self._digest = b""
+        self._encoded = b""
+        self._digest = b""
         self._contained: dict[bytes, None] = {}  # digests, oldest first
         self._pending: dict[bytes, dict[int, bytes]] = {}  # pages by digest
         self._sends_until = -1  # tick
@@ -67,7 +69,8 @@ class LedgerGossip:
     def refresh(self, tick: int) -> None:
         """Start a new round of acknowledgements if the ledger has changed."""
         if self._revision != self._ledger.revision:
-            self._revision, self.shared = self._ledger.revision, 0
+            self._revision = self._ledger.revision
+            self.shared = 0
             self._encoded = msgspec.msgpack.encode((roster_digest(self._config.names), self._ledger.seats))
             self._digest = _digest_of(self._encoded)
             self._note_contained(self._digest)

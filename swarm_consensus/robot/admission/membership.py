@@ -46,7 +46,8 @@ class UnheardRobots:
     """
 
     def __init__(self, config: AgentConfig, ledger: Ledger) -> None:
-        self._config, self._ledger = config, ledger
+        self._config = config
+        self._ledger = ledger
         self._parking = shapely.union_all([shapely.Polygon(area.polygon) for area in config.parking])
         shapely.prepare(self._parking)
 
@@ -106,14 +107,17 @@ class Membership:
     """The protocol's state on one robot. `config` gains the stored additions; `on_growth` is called for later ones."""
 
     def __init__(self, config: AgentConfig, disk: Disk, on_growth: Callable[[], None]) -> None:
-        self._config, self._disk, self._on_growth = config, disk, on_growth
+        self._config = config
+        self._disk = disk
+        self._on_growth = on_growth
         self._own: int = config.index
         self.ledger = load_ledger(config, disk)
         self._gossip = LedgerGossip(config, self.ledger)
         self._unheard = UnheardRobots(config, self.ledger)
         self.out = False
         self.hold: Hold | None = None  # why the membership keeps the robot from moving
-        self._saved, self._disk_fault = -1, ""  # revision of the last write, and why it failed
+        self._saved = -1  # revision of the last write
+        self._disk_fault = ""  # why it failed
         self._receipt: Receipt = None  # of that write
         self._parting: Seat | None = None  # its own entry as LEFT, which the disk must have before the ledger does
         self._parted: Receipt = None  # of the first write with that entry
@@ -174,7 +178,8 @@ class Membership:
         if said.data and not said.pages:
             self._add(said.data, tick)
         if said.count > len(ledger.seats):
-            self._longer, self._longer_since = (sender, tick), self._longer_since if self._longer else tick
+            self._longer_since = self._longer_since if self._longer else tick
+            self._longer = (sender, tick)
         if not self._gossip.hear(sender, said, tick):
             return False
         if said.out:
@@ -253,7 +258,8 @@ class Membership:
                 started = min(seat.boot * config.rate, tick)
                 self._awaited[robot] = (started, tick + config.lost_after)
                 neighbours.note_return(robot, started)
-        self._applied, self._applied_revision = list(self.ledger.seats), self.ledger.revision
+        self._applied = list(self.ledger.seats)
+        self._applied_revision = self.ledger.revision
 
     def observe(self, neighbours: Neighbours, tick: int, is_placed: bool) -> None:
         """Acknowledge, admit and leave as this tick's frames allow. `is_placed`: the start checks have passed."""
@@ -292,9 +298,11 @@ class Membership:
             place: Place = (round(100 * here.x), round(100 * here.y), round(100 * here.z))
             draft = Ledger(ledger.seats)
             draft.change(own, Stage.LEFT, tick // self._config.rate, place if is_placed else None)
-            self._parting, self._saved = draft.seats[own], -1
+            self._parting = draft.seats[own]
+            self._saved = -1
             self._store()
-            self._parting, self._parted = None if self._disk_fault else self._parting, self._receipt
+            self._parting = None if self._disk_fault else self._parting
+            self._parted = self._receipt
         if self._parting is not None and is_durable(self._parted):  # else it could restart as a member
             ledger.put(own, ledger.seats[own].merged(self._parting))
             self._parting = None
@@ -309,9 +317,11 @@ class Membership:
                 seats[self._own] = seats[self._own].merged(self._parting)
             try:
                 self._receipt = save_ledger(self._config, seats, self._disk)
-                self._saved, self._disk_fault = self.ledger.revision, ""
+                self._saved = self.ledger.revision
+                self._disk_fault = ""
             except StorageError as error:
-                self._saved, self._disk_fault = -1, str(error)
+                self._saved = -1
+                self._disk_fault = str(error)
         self._receipt = None if is_durable(self._receipt) else self._receipt
         return self._receipt is None and not self._disk_fault
 

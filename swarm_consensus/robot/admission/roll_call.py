@@ -40,7 +40,9 @@ class _Attendance:
     def __init__(self, payload: Raw, count: int) -> None:
         self.count = count
         self.is_read = False
-        self.view, self.shared, self.out = b"", 0, False
+        self.view = b""
+        self.shared = 0
+        self.out = False
         try:
             view, shared, self.out = _decoder.decode(payload)
         except UNREADABLE:
@@ -63,8 +65,10 @@ class RollCall:
         self._due: int | None = None  # tick at which that wait ends
         self._remembers = config.start is not None  # False after a restart, which loses the view
         self._heard = -1  # the other robots with a known state; -1 before the first update
-        self._view, self._shared = b"", 0  # its view, including itself, and the robots that share it
-        self._knows_all = self._agrees = False  # the view is complete; it counts itself as sharing it
+        self._view = b""  # its view, including itself
+        self._shared = 0  # the robots that share it
+        self._knows_all = False  # the view is complete
+        self._agrees = False  # it counts itself as sharing it
         self._others_left = False  # others went out with an incomplete view, so it need not wait either
         self._left_behind = False  # others went out without this robot
         self._answers_until = -1
@@ -81,7 +85,8 @@ class RollCall:
             return
         is_same = report.view == self._view
         if report.out and report.view != self._everybody:
-            self._others_left = self._remembers = True
+            self._others_left = True
+            self._remembers = True
         if not is_same and not report.view[self._own >> 3] >> (self._own & 7) & 1:
             self._left_behind = self._left_behind or (report.out and not self.out)
         if is_same and report.shared != self._shared:
@@ -97,9 +102,11 @@ class RollCall:
             self._heard = neighbours.census.heard_bits
             self._view = _bitmap(self._heard | 1 << self._own, self._count)
             self._knows_all = self._view == self._everybody
-            self._shared, self._agrees = 0, False
+            self._shared = 0
+            self._agrees = False
         if not self._agrees and (self._remembers or self._knows_all):
-            self._shared, self._agrees = self._shared | 1 << self._own, True
+            self._shared = self._shared | 1 << self._own
+            self._agrees = True
         if self.out:
             return
         if self._left_behind:

@@ -44,7 +44,8 @@ class StartCheck:
     """
 
     def __init__(self, config: AgentConfig) -> None:
-        self._config, self._match = config, ScanMatch(config)
+        self._config = config
+        self._match = ScanMatch(config)
         self._obstacles = shapely.STRtree([shapely.Polygon(each.polygon) for each in config.obstacles])
         self._fence = shapely.Polygon(config.fence) if len(config.fence) else None
         self._last: VehiclePose | None = None
@@ -58,8 +59,10 @@ class StartCheck:
         """Return the status text for an implausible pose, or ''. `scans` are this tick's, `cleaned`."""
         config = self._config
         if self._has_jumped(pose):
-            self._since, self._scans = pose.odometry.tick, {}
-        self._last, self.reason = pose, Reason.MISPLACED
+            self._since = pose.odometry.tick
+            self._scans = {}
+        self._last = pose
+        self.reason = Reason.MISPLACED
         for scan in scans:
             if config.walls and scan.time >= (self._since - 0.5) * config.period:
                 self._scans[scan.scanner] = self._scan_fault(scan)

@@ -42,7 +42,8 @@ class FixedStart(Admission):
 
     def __init__(self, config: AgentConfig) -> None:
         super().__init__(Ledger([Seat()] * len(config.roster)))
-        self._config, self._roll_call = config, RollCall(config)
+        self._config = config
+        self._roll_call = RollCall(config)
 
     def accepts(self, frame: DecodedFrame, neighbours: Neighbours, tick: int) -> bool:
         for remark in frame.remarks:
@@ -55,7 +56,8 @@ class FixedStart(Admission):
     ) -> bool:
         if sortie.resumes_flight and not self._config.restarted:  # a reboot in the air: go on as with ``rejoin``
             self._config = replace(self._config, start=None)
-            self._roll_call, self.out = RollCall(self._config), False
+            self._roll_call = RollCall(self._config)
+            self.out = False
             neighbours.links.drop_all()
             neighbours.liveness.wait_to_be_heard(tick)
         if self.started:
@@ -63,12 +65,14 @@ class FixedStart(Admission):
         fault = astray(pose.odometry, self._config)
         if not fault and self.misplaced is not None:
             neighbours.liveness.wait_to_be_heard(tick)
-        self.started, self.misplaced = not fault, Hold(Reason.MISPLACED, fault) if fault else None
+        self.started = not fault
+        self.misplaced = Hold(Reason.MISPLACED, fault) if fault else None
         return True
 
     def observe(self, neighbours: Neighbours, sortie: SortieControl, systems: Components, tick: int) -> None:
         self._roll_call.observe(neighbours, tick)
-        self.out, self.hold = self._roll_call.out, None
+        self.out = self._roll_call.out
+        self.hold = None
         if neighbours.census.unknown:
             name = self._config.roster[neighbours.census.unknown[0]].name
             self.hold = Hold(Reason.WAITING_FOR_ROBOT, f"waiting for {name}", name)
@@ -91,7 +95,9 @@ class OpenStart(Admission):
 
     def __init__(self, config: AgentConfig, membership: Membership) -> None:
         super().__init__(membership.ledger)
-        self._config, self._membership, self._check = config, membership, StartCheck(config)
+        self._config = config
+        self._membership = membership
+        self._check = StartCheck(config)
         self._announced: Vector | None = None  # m, its position when it last announced its start
         self._handed_over = False  # the components are ready for a shutdown
 
@@ -131,7 +137,8 @@ class OpenStart(Admission):
         if known is not None and (self.started or not fault):
             self._membership.announce(tick)
             sortie.forget_start()
-        self.started, self.misplaced = not fault, Hold(check.reason, fault) if fault else None
+        self.started = not fault
+        self.misplaced = Hold(check.reason, fault) if fault else None
         if check.reason is Reason.NO_SCAN and scans.fault is not None:
             self.misplaced = scans.fault
         return True
@@ -143,9 +150,11 @@ class OpenStart(Admission):
             membership.leave()
         is_checked = membership.out or membership.is_leaving or self._check.has_compared(neighbours)
         membership.observe(neighbours, tick, self.started and is_checked)
-        self.out, self.hold = membership.out, membership.hold
+        self.out = membership.out
+        self.hold = membership.hold
         if membership.is_leaving:
-            self._handed_over, self.leaves = systems.leave(), _RETIRED if membership.is_retired else LEAVING
+            self._handed_over = systems.leave()
+            self.leaves = _RETIRED if membership.is_retired else LEAVING
 
     def substitute(self, tick: int) -> bytes | None:
         return self._membership.substitute(tick)

@@ -48,7 +48,10 @@ class BehaviourArbiter:
         requests: YieldRequests,
     ) -> None:
         self._config = config
-        self._active_orders, self._geofence, self._planner, self._components = active_orders, geofence, planner, parts
+        self._active_orders = active_orders
+        self._geofence = geofence
+        self._planner = planner
+        self._components = parts
         self._dims = config.vehicle.dims
         self._link = config.radio_range - config.margin - 2.0 * (config.vehicle.reach + config.vehicle.uncertainty)
         self._speed = config.roster[config.index].speed
@@ -64,7 +67,8 @@ class BehaviourArbiter:
             task = self._at_ordered_altitude(task)
             task = dataclasses.replace(task, altitude=min(task.altitude, ceiling - self._config.vehicle.headroom))
         self._planner.reconfigure(task, self._geofence.corners, ceiling)
-        self._task, self._stays = task, task.base == self._config.index
+        self._task = task
+        self._stays = task.base == self._config.index
         self._goal = None if task.goal is None else task.goal[: self._dims]
         follows_goal = task.goal is not None and task.behaviour in WITH_GOAL
         self._climbs = self._dims == 3 and self._active_orders.altitude is not None and not follows_goal
@@ -94,7 +98,8 @@ class BehaviourArbiter:
 
     def _make_behaviour(self) -> None:
         name = self._task.behaviour
-        self._behaviour, self._is_shipped = made(name, self._briefing()), name in SHIPPED
+        self._behaviour = made(name, self._briefing())
+        self._is_shipped = name in SHIPPED
         self._yields = bool(getattr(self._behaviour, "yields", True))
         self._is_lazy = self._is_shipped or bool(getattr(self._behaviour, "lazy", False))
 

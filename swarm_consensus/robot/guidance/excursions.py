@@ -56,15 +56,23 @@ class ExcursionControl:
         systems: Components,
         admission: Admission,
     ) -> None:
-        self._config, self._excursion, self._territories = config, planner.excursion, territories
+        self._config = config
+        self._excursion = planner.excursion
+        self._territories = territories
         self._shapes = TerritoryShapes(config, neighbours, planner)
-        self._planner, self._sortie, self._orders, self._systems = planner, sortie, orders, systems
-        self._admission, self._rate, self._speed = admission, config.rate, config.roster[config.index].speed
+        self._planner = planner
+        self._sortie = sortie
+        self._orders = orders
+        self._systems = systems
+        self._admission = admission
+        self._rate = config.rate
+        self._speed = config.roster[config.index].speed
         self.hold: Hold | None = None
         self.goal: Array | None = None
         self._automatic: ExcursionPlan | None = None  # the last plan that nobody has requested
         self._behaviour = orders.task.behaviour  # under which the plan was made
-        self._since = self._retry = 0  # ticks: of the last change of phase, and from which it may claim again
+        self._since = 0  # tick of the last change of phase
+        self._retry = 0  # tick from which it may claim again
         self._watched: tuple[int, float, int] | None = None  # tick, distance to the goal, m, and ticks held by links
         self._best = (math.inf, 0)  # m, the shortest way back so far, and the tick at which it was found
         self._held_since = 0  # tick
@@ -78,7 +86,9 @@ class ExcursionControl:
             territories.is_used or excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery
         ):
             return
-        self.hold, self.goal, own = None, None, territories.own
+        self.hold = None
+        self.goal = None
+        own = territories.own
         stored = territories.table.entries.get(self._config.index)
         self._mind_borders(now)
         if self._orders.task.behaviour != self._behaviour:
@@ -102,7 +112,10 @@ class ExcursionControl:
 
     def _enter(self, phase: ExcursionPhase, tick: int) -> None:
         if phase is not self._excursion.phase:
-            self._excursion.phase, self._since, self._watched, self._best = phase, tick, None, (math.inf, tick)
+            self._excursion.phase = phase
+            self._since = tick
+            self._watched = None
+            self._best = (math.inf, tick)
             self._excursion.is_held_back, self._excursion.time_left, self._aside = False, math.inf, None
 
     def _mind_borders(self, now: TickContext) -> None:

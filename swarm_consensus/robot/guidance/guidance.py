@@ -56,16 +56,24 @@ class MotionGuidance:
         excursions: ExcursionControl,
     ) -> None:
         self._excursions = excursions
-        self._config, self._shield, self._neighbours, self._tracking = config, shield, neighbours, tracking
-        self._sortie, self._systems, self._orders = sortie, systems, orders
-        self._geofence, self._planner, self._perception = geofence, planner, shield.filter.perception
+        self._config = config
+        self._shield = shield
+        self._neighbours = neighbours
+        self._tracking = tracking
+        self._sortie = sortie
+        self._systems = systems
+        self._orders = orders
+        self._geofence = geofence
+        self._planner = planner
+        self._perception = shield.filter.perception
         self._dims: int = config.vehicle.dims
         self._period: float = config.period
         self._speed: float = config.roster[config.index].speed
         self.deadlock = DeadlockResolver(config, planner.ahead)
         self.arbiter = BehaviourArbiter(config, orders, geofence, planner, systems, self.deadlock.requests)
         self.progress = ProgressMonitor(config)
-        self._airspace, self._pass_through = Airspace(config), PassThrough(config, tracking.body.traits)
+        self._airspace = Airspace(config)
+        self._pass_through = PassThrough(config, tracking.body.traits)
         self._way_out: tuple[int, Vector] | None = None  # the drone that it gives way to, and the velocity to do so
         self._preferred: PreferredVelocity | None = None  # of this tick; None if the robot stops
         self._original: Vector | None = None  # m/s, before deadlock resolution; None if that did not apply
@@ -98,7 +106,8 @@ class MotionGuidance:
 
     def request(self, now: TickContext, stop: ActiveStop | None) -> MotionRequest | None:
         """Return this tick's request, or None to stand. A user's behaviour or system that fails stops the robot."""
-        self._preferred = self._original = None
+        self._preferred = None
+        self._original = None
         self.decision, pose = TickDecision(None if stop is None else stop.hold), self._tracking.pose
         if self._tracking.body.is_parked:
             self._shield.announce_stop(self.deadlock.stay(now.tick))
@@ -112,7 +121,8 @@ class MotionGuidance:
         override, decision, (x, y, z) = self.arbiter.override, self.decision, spatial(preferred.velocity)
         if not norm(x, y, z) < math.inf:  # a user's code was checked before
             text = f"the preferred velocity is not finite (behaviour {self._orders.task.behaviour})"
-            self._preferred, self.decision = None, TickDecision(Hold(Reason.FAULT, text))
+            self._preferred = None
+            self.decision = TickDecision(Hold(Reason.FAULT, text))
             return None
         # the shield would shorten it too, and the deadlock resolution would take that for an obstacle
         decision.desired = shortened(x, y, z, self._speed) if norm(x, y, z) > self._speed + TOLERANCE else (x, y, z)

@@ -22,7 +22,9 @@ _PIECES: Final = 16  # of an area, to each of which a corridor is planned
 class TerritoryShapes:
     def __init__(self, config: AgentConfig, neighbours: Neighbours, planner: PathPlanner) -> None:
         me = config.roster[config.index]
-        self._config, self._neighbours, self._planner = config, neighbours, planner
+        self._config = config
+        self._neighbours = neighbours
+        self._planner = planner
         # m, to each side of a path; a robot with a scanner must get past what is not on the map
         self._leeway = max(0.5 * (footprint(me) + CLEARANCE), 0.5) * (3.0 if me.sees else 1.0)
 
@@ -50,13 +52,17 @@ class TerritoryShapes:
         config, known, places = self._config, self._neighbours, self._neighbours.places
         gap = 3.0 * _GAP if partly else _GAP  # robots that part together each need room for a territory
         robots = [
-            _wider(segment_of(places.span(robot).other), known.footprint(robot) + places.rho[robot] * is_lost + gap)
+            _wider(
+                segment_of(places.span(robot).other), known.margins.footprint(robot) + places.rho[robot] * is_lost + gap
+            )
             for robot in known.placed
             for is_lost in [robot in known.lost]
         ]
         taken = shapely.union_all([closed.buffer(_SEAM, join_style="mitre"), *robots])
         others = {index: peer.home for index, peer in enumerate(config.roster) if index != config.index and peer.flies}
-        pads = [_wider(shapely.Point(pad[:2]), known.footprint(index) + 0.3) for index, pad in others.items() if pad]
+        pads = [
+            _wider(shapely.Point(pad[:2]), known.margins.footprint(index) + 0.3) for index, pad in others.items() if pad
+        ]
         avoided, homes = shapely.union_all([taken, *pads]), [] if home is None else [shapely.Point(home)]
         best = avoided if spared is None else avoided.union(_wider(spared, self.clearance + self._leeway))
         for blocked, extra in dict.fromkeys([(best, (*homes,)), (avoided, (*homes,)), (avoided, ()), (taken, ())]):
@@ -106,7 +112,8 @@ class TerritoryShapes:
         known, places = self._neighbours, self._neighbours.places
         lost = [robot for robot in known.placed if known.is_stationary(robot)]
         regions = [
-            _wider(segment_of(places.span(each).other), known.apart[each] + places.rho[each] + 0.3) for each in lost
+            _wider(segment_of(places.span(each).other), known.margins.apart[each] + places.rho[each] + 0.3)
+            for each in lost
         ]
         free = area.buffer(-0.1).difference(shapely.union_all([shapely.Polygon(), *regions]))
         return None if free.is_empty else shapely.shortest_line(free, shapely.Point(place)).coords[0]

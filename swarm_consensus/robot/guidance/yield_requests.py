@@ -48,7 +48,8 @@ class YieldRequests:
 
     def __init__(self, config: AgentConfig, way: Way) -> None:
         self._way = way
-        self._index, self._kept = config.index, round(KEPT * config.rate)
+        self._index = config.index
+        self._kept = round(KEPT * config.rate)
         self._asked: dict[int, tuple[int, int]] = {}  # by requester: tick of its last request, and its rank
         self.payload: bytes | None = None  # the request to send in this tick
 

@@ -52,8 +52,11 @@ class SensedSight:
     """
 
     def __init__(self, config: AgentConfig, peers: PeerTable, free: Layer) -> None:
-        self._config, self._places, self._scanned = config, peers.places, free
-        self._through, self._range = Attenuation(config, peers), unmapped_range(config.wall_ranges)[0]
+        self._config = config
+        self._places = peers.places
+        self._scanned = free
+        self._through = Attenuation(config, peers)
+        self._range = unmapped_range(config.wall_ranges)[0]
         self._every = max(round(_EVERY * config.rate), 1)
         self._rooms = [sight_room(config.roster, peer) for peer in config.roster]
         self._errors = [peer.localisation[0] for peer in config.roster]  # m, by which a robot misplaces what it sees

@@ -102,7 +102,8 @@ class LinkState:
     def grow(self) -> None:
         """Append a robot."""
         robot = int(self._count)
-        self._count, self._width = robot + 1, max(self._width, robot // 8 + 1)
+        self._count = robot + 1
+        self._width = max(self._width, robot // 8 + 1)
         self.epochs[robot], self._most = _UNHEARD, _per_frame(self._width, self._anchored)
         self._claims.append(LinkClaim(robot, 0, b"", None))
         self.network = None

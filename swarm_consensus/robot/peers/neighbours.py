@@ -49,7 +49,8 @@ class Neighbours(PeerTable):
         self._widest_kept = -1.0  # m, cache for `widest`; -1: invalid
         self._living: NDArray[np.intp] | None = None
         super().__init__(config, boot, ledger)
-        self.view, self.state_relay = View(self.places), StateRelay(self, config)
+        self.view = View(self.places)
+        self.state_relay = StateRelay(self, config)
         if config.senses_walls:
             from swarm_consensus.robot.peers.link_sight import SensedSight  # noqa: PLC0415 - few robots need it
 
@@ -113,7 +114,9 @@ class Neighbours(PeerTable):
         ]
         self.lost_names = tuple([self._config.roster[robot].name for robot in failed])
         self.has_cylinders = bool(self.uncertain) or any(self.places.lands[robot] for robot in self.placed)
-        self._separations, self._widest_kept, self._living = None, -1.0, None
+        self._separations = None
+        self._widest_kept = -1.0
+        self._living = None
 
     def _measure_reception(self, tick: int) -> None:
         """Update `reception` from the maintained links or, without any, from the robots in range.
@@ -128,7 +131,8 @@ class Neighbours(PeerTable):
         robots = [robot for robot in list(self.links.maintained) or in_range if before[robot] or not received[robot]]
         counts = [received[robot] - before[robot] for robot in robots]
         self.reception = min(min(counts) / (period + tick - int(self._reception_due)), 1.0) if counts else None
-        self._received_before, self._reception_due = received, tick + period
+        self._received_before = received
+        self._reception_due = tick + period
 
     def _towards_a_link(self, setpoint: Vector, tick: int) -> Array | None:
         """Return the direction in which a robot can gain a link that it lacks, (2,), or None.

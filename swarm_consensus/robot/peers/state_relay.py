@@ -30,7 +30,8 @@ class StateRelay:
     """In each tick, call `hear` before `peers` reads a frame, and then `wants` and `messages`."""
 
     def __init__(self, peers: PeerTable, config: SafetyConfig) -> None:
-        self._peers, self._config = peers, config
+        self._peers = peers
+        self._config = config
         self.schedule = RelaySchedule(config.index)
         self._frames = 0
 

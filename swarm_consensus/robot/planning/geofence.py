@@ -28,7 +28,8 @@ class Geofence:
     """`clearance` is the minimum distance between the setpoint and a fence, m."""
 
     def __init__(self, config: AgentConfig, clearance: float) -> None:
-        self._config, self._clearance = config, clearance
+        self._config = config
+        self._clearance = clearance
         self._flies: bool = config.vehicle.dims == 3
         self.index = 0  # log index of the order; 0: no geofence was ordered
         self.corners: Array = config.fence  # (m, 2) m, the fence in force
@@ -50,12 +51,15 @@ class Geofence:
         self.corners.flags.writeable = False  # systems can read it
         low, high = self._config.altitude
         self.band = (max(low, area.altitude[0]), min(high, area.altitude[1])) if area.altitude else (low, high)
-        self.wall, self.enclosure = None, Enclosure(self.corners)
+        self.wall = None
+        self.enclosure = Enclosure(self.corners)
         self._note_outside()
 
     def _note_outside(self) -> None:
         self._free = shapely.Polygon(self.corners).buffer(-self._clearance)
-        self.outside, self.within, self._aim = True, False, None
+        self.outside = True
+        self.within = False
+        self._aim = None
 
     def look(self, setpoint: Vector, tail: Vector | None = None) -> None:
         """Update whether the setpoint and the tail, m, are both inside. An ordered geofence applies once they are."""
@@ -66,7 +70,8 @@ class Geofence:
             return
         ends = [setpoint] if tail is None else [setpoint, tail]
         if not self.within and all(self._free.distance(shapely.Point(end[:2])) <= _TOUCHING for end in ends):
-            self.wall, self.within = FreeSpace((), self.corners) if self.index else None, True
+            self.wall = FreeSpace((), self.corners) if self.index else None
+            self.within = True
         self.outside = not self.within or not all(self._is_level(end[2]) for end in ends)
 
     def aim(self, setpoint: Array, tick: int) -> Array:
@@ -74,7 +79,8 @@ class Geofence:
         if self.within:
             self._aim = setpoint[:2]
         elif self._aim is None or tick - self._looked >= ANEW * self._config.rate:
-            self._aim, self._looked = self._nearest(setpoint[:2]), tick
+            self._aim = self._nearest(setpoint[:2])
+            self._looked = tick
         low, high = self._levels
         deep = min(DEEP, (high - low) / 2.0)  # the approach is asymptotic, so aim beyond the boundary
         low, high = low + deep, high - deep

@@ -33,7 +33,9 @@ class LazySituation:
         count: int,
         base: int | None,
     ) -> None:
-        self.context, self._planner, self._dims = context, planner, dims
+        self.context = context
+        self._planner = planner
+        self._dims = dims
         self.tick = context.tick
         self.position: Array = context.reference if dims == 3 else context.reference[:2]
         self.goal = goal

@@ -26,7 +26,9 @@ class Mapper:
     """The map of a robot that keeps `clearance`, m, from known walls."""
 
     def __init__(self, config: AgentConfig, clearance: float, budget: Budget) -> None:
-        self._config, self._clearance, self._budget = config, clearance, budget
+        self._config = config
+        self._clearance = clearance
+        self._budget = budget
         self.site = SiteMap((), config.fence, clearance + scan_margin(config))
         self._back: list[SensedPaths] = []
 

@@ -113,10 +113,12 @@ class PathPlanner:
     """Plans one robot's paths to its goal, to docks and to other robots. `clearance` from walls is in m."""
 
     def __init__(self, config: AgentConfig, clearance: float) -> None:
-        self._config, self.clearance = config, clearance
+        self._config = config
+        self.clearance = clearance
         self.budget = Budget(PER_TICK)  # of all searches of this robot
         self._planners = RobotPlanners(self.budget)
-        self._dims, self._walls = config.vehicle.dims, planning_walls(config)
+        self._dims = config.vehicle.dims
+        self._walls = planning_walls(config)
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
         self._back: PathGuide | None = None
         self.asked: Array | None = None  # (d,) m, the last goal given to `ahead`: where a behaviour may be heading
@@ -198,7 +200,8 @@ class PathPlanner:
             return
         wider = [area.buffer(clearance - self.clearance + GRAIN, quad_segs=4) for area in self._areas if is_closed]
         self._parking = tuple([Prism(shapely.get_coordinates(area.exterior)[:-1], math.inf) for area in wider])
-        self._parking_clearance, self._back = clearance, None
+        self._parking_clearance = clearance
+        self._back = None
         task, fence, ceiling = self._settings
         self.reconfigure(task, fence, ceiling)
 

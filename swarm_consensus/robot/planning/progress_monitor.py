@@ -29,21 +29,27 @@ class ProgressMonitor:
         self._wanted: Vector = (0.0, 0.0, 0.0)  # m, integral of the preferred velocity since then
         self._time = 0.0  # s for which it has wanted to move since then
         self._limit: Limit | None = None  # the constraint that was last active since then
-        self._arrived, self._unreachable = False, ""
+        self._arrived = False
+        self._unreachable = ""
         self._waits_for: int | None = None
         self.at_goal: bool | None = None  # whether it stands at an ordered goal; None: the behaviour tells
 
     def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...]) -> None:
         """Update with this tick's preferred velocity, setpoint and active constraints."""
         self._arrived = bool(preferred.arrived) if self.at_goal is None else self.at_goal
-        self._waits_for, self._unreachable = preferred.waits_for, preferred.unreachable
+        self._waits_for = preferred.waits_for
+        self._unreachable = preferred.unreachable
         (u, v, w), (x, y, z) = spatial(preferred.velocity), self._place
         is_idle = self._arrived or (self._waits_for is None and norm(u, v, w) < self._idle)
         if is_idle or norm(here[0] - x, here[1] - y, here[2] - z) > self._step:
-            self._place, self._wanted, self._time, self._limit = here, (0.0, 0.0, 0.0), 0.0, None
+            self._place = here
+            self._wanted = (0.0, 0.0, 0.0)
+            self._time = 0.0
+            self._limit = None
         elif self._waits_for is None:
             (x, y, z), period = self._wanted, self._period
-            self._wanted, self._time = (x + period * u, y + period * v, z + period * w), self._time + period
+            self._wanted = (x + period * u, y + period * v, z + period * w)
+            self._time = self._time + period
             if active:
                 self._limit = _foremost(active)
 

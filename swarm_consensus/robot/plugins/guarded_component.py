@@ -34,7 +34,9 @@ class PartAdapter(SystemComponent):
     """Implements the component interface with a `RobotPart`, the short form for users."""
 
     def __init__(self, name: str, part: Any, robot: RobotContext) -> None:
-        self._name, self._part, self._situation = name, part, robot.situation
+        self._name = name
+        self._part = part
+        self._situation = robot.situation
         self._topic = topic_of(f"{name}.system")
 
     def grow(self) -> None:
@@ -119,7 +121,8 @@ class GuardedComponent(SystemComponent):
     """Wraps a user's component. After a failure in any hook, the next `reason_to_hold` raises `PluginError`."""
 
     def __init__(self, name: str, inner: SystemComponent) -> None:
-        self._name, self._inner = name, inner
+        self._name = name
+        self._inner = inner
         self._fault = ""
         self._closed: Sequence[Closed] = ()
         self._constraints: Sequence[VelocityConstraint] = ()

@@ -114,7 +114,8 @@ class LinkSecurity:
         if self._has_forgeries:  # whoever sends last must not displace the genuine frames every time
             for queue in queues.values():
                 self._rng.shuffle(queue)
-        self._round, self._has_forgeries = self._round + 1, False
+        self._round = self._round + 1
+        self._has_forgeries = False
         order = [sender for _, sender in sorted([(self._turns.get(sender, 0.0), sender) for sender in queues])]
         for sender in order[: self._budget]:  # a regular rhythm could always miss a message that is in every nth frame
             self._turns[sender] = self._round + 2.0 * float(self._rng.random())
@@ -139,7 +140,8 @@ class FrameVerifier:
     """Verifies frames for a passive receiver, such as a ground station. `group` is the group key, if one is used."""
 
     def __init__(self, trust: Trust | None, group: bytes, shelf: MarkShelf) -> None:
-        self.trust, self.group = trust, group
+        self.trust = trust
+        self.group = group
         sealed = trust is not None and trust.seal != "none"
         self._opener = opener(NOBODY, trust, group, shelf) if trust is not None and sealed else None
 

@@ -55,13 +55,12 @@ class Transceiver:
         self._own: int = config.index
         self._rate: int = config.rate
         self._room: int = config.room
-        self._config, self._security = config, LinkSecurity(config.index, config.trust, secrets, config.rate)
-        self._neighbours, self._components, self._requests, self._admission = (
-            neighbours,
-            components,
-            requests,
-            admission,
-        )
+        self._config = config
+        self._security = LinkSecurity(config.index, config.trust, secrets, config.rate)
+        self._neighbours = neighbours
+        self._components = components
+        self._requests = requests
+        self._admission = admission
         self.inbox = Inbox(
             own=config.index,
             roster_size=len(config.roster),
@@ -71,7 +70,8 @@ class Transceiver:
         self.world = WorldCheck(config)
         self._views = None if people is None else people.shared
         self.sequence = 0  # of the last frame
-        self._other_format, self._other_until = "", 0  # a text on frames of another release, and its last tick
+        self._other_format = ""  # a text on frames of another release
+        self._other_until = 0  # its last tick
         self._refused = 0
         self._refusals: tuple[tuple[str, int], ...] = ()  # that total by cause
 
@@ -208,5 +208,6 @@ class Transceiver:
             others["notice"] = notices
         total = self.inbox.dropped + self._security.refused + sum(others.values())
         if total != self._refused:
-            self._refused, self._refusals = total, refusals(self.inbox.counts, self._security.counts, others)
+            self._refused = total
+            self._refusals = refusals(self.inbox.counts, self._security.counts, others)
         return self._refusals

@@ -28,7 +28,8 @@ _decoder: Final = msgspec.msgpack.Decoder(FingerprintNote)
 
 class _Difference:
     def __init__(self, report: FingerprintNote, hold: Hold, tick: int) -> None:
-        self.report, self.hold = report, hold
+        self.report = report
+        self.hold = hold
         self.noted = tick  # of the sender's last different fingerprint
         self.heard = tick  # of its last frame
 
@@ -37,14 +38,16 @@ class WorldCheck:
     """One robot's comparison of fingerprints. It does nothing if `config` has none."""
 
     def __init__(self, config: AgentConfig) -> None:
-        self._config, self._own = config, config.fingerprint
+        self._config = config
+        self._own = config.fingerprint
         self._every: int = config.rate  # ticks between the notes of a running robot
         self._digest: bytes = b"" if self._own is None else self._own.digest
         self._short: tuple[Raw, ...] = ()
         self._full: tuple[Raw, ...] = ()
         if self._own is not None:
             name = config.roster[config.index].name[:LONGEST_NAME]
-            self._short, self._full = _note((self._digest,)), _note((self._digest, name, self._own.sections))
+            self._short = _note((self._digest,))
+            self._full = _note((self._digest, name, self._own.sections))
         self._differences: dict[int, _Difference] = {}  # by the sender's index
         self._unverified: _Difference | None = None
         self._hold: Hold | None = None

@@ -35,7 +35,8 @@ class Arming:
         if not disarmed:
             self.reason_to_hold = self._carried_off(setpoint, odometry)
             if self.reason_to_hold is None:
-                self.stage, self._down = "armed", False
+                self.stage = "armed"
+                self._down = False
             return
         if self.stage == "armed":
             self.stage = "disarming"

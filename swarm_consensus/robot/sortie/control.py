@@ -57,14 +57,18 @@ class SortieControl:
         planner: PathPlanner,
         disk: Disk,
     ) -> None:
-        self._shield, self._control = shield, VehicleControl()
-        self._config, self._active_orders, self._geofence = config, active_orders, geofence
+        self._shield = shield
+        self._control = VehicleControl()
+        self._config = config
+        self._active_orders = active_orders
+        self._geofence = geofence
         self._flies: bool = config.vehicle.dims == 3
         self.orders = LocalOrders(config, active_orders, disk)
         flown = config.restarted and self.orders.flown
         self.life = LifeCycle(active_orders, config.rate, self._flies, config.restarted, flown)
         self.vehicle = VehicleMonitor(config, self.life)
-        self._inputs, self._arming = LifeCycleInputs(), Arming(config)
+        self._inputs = LifeCycleInputs()
+        self._arming = Arming(config)
         self._site = LandingSite(config, geofence, planner)
         self._endurance = Endurance(config.battery_reserve or 0.0, config.roster[config.index].speed)
         self._pad = Pad(config, self.orders.pad)
@@ -284,10 +288,12 @@ class SortieControl:
         life, inputs, landing, vehicle = self.life, self._inputs, self._landing, self.vehicle.state
         # without a driver, `BehaviourArbiter` lowers the robot to the bottom of the altitude band
         if vehicle is None and life.descent is Descent.HERE:
-            self._landing, self.cause = None, None
+            self._landing = None
+            self.cause = None
             self.is_forced = self._flies and self.faults.cut_off_ticks >= LANDING_PATIENCE_S * self._config.rate
         elif life.descent is Descent.NONE or (self._flies and life.state in _NOT_LANDING):
-            self._landing, self.cause = None, None
+            self._landing = None
+            self.cause = None
             self.is_forced = inputs.arrived = inputs.released = False
         elif not life.released and life.state not in _NOT_LANDING:
             if landing is None or (landing.descent is not life.descent and landing.phase is LandingPhase.APPROACH):

@@ -23,13 +23,15 @@ class Endurance:
     """
 
     def __init__(self, reserve: float, speed: float) -> None:
-        self._reserve, self._speed = reserve, speed
+        self._reserve = reserve
+        self._speed = speed
         self._first: tuple[float, float] | None = None  # time, s, and charge at take-off
         self.must_return = False  # latched until `reset`
 
     def reset(self) -> None:
         """Forget the last flight."""
-        self._first, self.must_return = None, False
+        self._first = None
+        self.must_return = False
 
     def update(self, time: float, charge: float, distance: float, altitude: float) -> None:
         """Update from the state of charge at a time, s, the path length to the take-off point and the altitude, m."""

@@ -61,8 +61,12 @@ class Landing:
         ground: float,
         top: float,
     ) -> None:
-        self._config, self._geofence, self._site = config, geofence, site
-        self._altitude, self._ground, self._top = place[2], ground, top
+        self._config = config
+        self._geofence = geofence
+        self._site = site
+        self._altitude = place[2]
+        self._ground = ground
+        self._top = top
         self._resting = 0  # ticks on the ground
         self.descent = descent
         self.phase = LandingPhase.APPROACH
@@ -83,7 +87,8 @@ class Landing:
         if not in_control or off > (NEAR if self.phase is LandingPhase.APPROACH else 2.0 * NEAR):
             self.phase = LandingPhase.APPROACH
         elif not inputs.halted:
-            self.phase, self.returns = self._next(context, inputs.vehicle is not None), False
+            self.phase = self._next(context, inputs.vehicle is not None)
+            self.returns = False
         self.is_forced = self.is_forced and cut_off and self.phase is LandingPhase.APPROACH
 
     def _review(self, context: TickContext, inputs: LifeCycleInputs, cut_off: bool) -> None:

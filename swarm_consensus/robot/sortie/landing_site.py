@@ -24,19 +24,24 @@ _CORNERS: Final = 50  # maximum number of corners when a path is measured
 
 class LandingSite:
     def __init__(self, config: AgentConfig, geofence: Geofence, planner: PathPlanner) -> None:
-        self._config, self._geofence, self._planner = config, geofence, planner
+        self._config = config
+        self._geofence = geofence
+        self._planner = planner
         me = config.roster[config.index]
         self._clearance: float = planner.clearance  # m, from walls and the fence
         self._step = me.radius + me.reach + me.localisation[0]  # m
         self._walls = shapely.STRtree([shapely.Polygon(wall.polygon) for wall in config.obstacles])
-        self._preferred = self.spot = (0.0, 0.0)  # m
-        self._best, self._changes = math.inf, 0
+        self._preferred = (0.0, 0.0)  # m
+        self.spot = (0.0, 0.0)
+        self._best = math.inf
+        self._changes = 0
         self._occupied = 0  # s for which the preferred spot has been occupied
         self.stalled = 0  # s without progress
 
     def aim(self, x: float, y: float) -> None:
         """Begin a landing with a preferred spot, m."""
-        self._preferred = self.spot = (x, y)
+        self._preferred = (x, y)
+        self.spot = (x, y)
         self._best = math.inf
         self._changes = 0
         self._occupied = 0
@@ -60,11 +65,13 @@ class LandingSite:
             spot = self._preferred
         spot = spot or self._nearest_free(neighbours, others, here) or self.spot
         if spot != self.spot and self._changes < _CHANGES:
-            self._best, self._changes = math.inf, self._changes + 1
+            self._best = math.inf
+            self._changes = self._changes + 1
         self.spot = spot
         left = self.way_to(here, spot) + float(here[2])
         if left < self._best - _PROGRESS:
-            self._best, self.stalled = left, 0
+            self._best = left
+            self.stalled = 0
         else:
             self.stalled += 1
 

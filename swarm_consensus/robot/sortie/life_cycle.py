@@ -59,13 +59,17 @@ class LifeCycle:
     def __init__(
         self, active_orders: ActiveOrders, rate: int, flies: bool, rejoins: bool = False, flown: bool = False
     ) -> None:
-        self._active_orders, self._flies, self._rejoins, self._flown = active_orders, flies, rejoins, flown
+        self._active_orders = active_orders
+        self._flies = flies
+        self._rejoins = rejoins
+        self._flown = flown
         self._valid = round(ARM_VALID_S * rate)
         self._spent: int | None = None  # an `arm` from before this tick is ignored
         self._at_boot = not rejoins  # ``armed: true`` applies; a restart does not know whether it was cancelled
         self._patience = round(CONTACT_S * rate)
         self._was_ready = False  # the vehicle's first boot is over
-        self._why, self._cancels = "", False  # the driver's explanation, and `VehicleState.cancels`
+        self._why = ""  # the driver's explanation
+        self._cancels = False  # `VehicleState.cancels`
         self._cancelled: int | None = None  # an `arm` up to this tick is cancelled
         self._cause = ""  # why
         self._explained: int | None = -1  # the order that `_cause` refers to, as in `ActiveOrders.arming_at`
@@ -85,14 +89,16 @@ class LifeCycle:
 
     def note_driver(self, why: str, cancels: bool) -> None:
         """Take the explanation of the driver's state, and whether it cancels any order to arm."""
-        self._why, self._cancels = why, cancels
+        self._why = why
+        self._cancels = cancels
 
     def step(self, tick: int, inputs: LifeCycleInputs) -> None:
         """Advance by one tick."""
         if self._spent is None:
             self._spent = tick
         vehicle, before = inputs.vehicle, self.descent
-        self.descent, self.hold = max(self._ordered(), inputs.forced), None
+        self.descent = max(self._ordered(), inputs.forced)
+        self.hold = None
         self._arrived = self.descent is before and (self._arrived or inputs.arrived)
         if vehicle is None:
             self._without_driver(tick, inputs, before)
@@ -115,17 +121,22 @@ class LifeCycle:
 
     def _on_ground(self, tick: int, inputs: LifeCycleInputs, vehicle: LifeState) -> None:
         if self.active or self.released:
-            self._spent, self._flown = tick, True
-        self.active = self.released = self._rejoins = False
+            self._spent = tick
+            self._flown = True
+        self.active = False
+        self.released = False
+        self._rejoins = False
         self._cancel_on_fault(tick, inputs, vehicle)
         given = self._active_orders.arming_at
         if self.descent is not Descent.NONE and given is not None:
             self._spent = max(self._spent or 0, given + 1)
-        self.motors, self.hold = "disarmed", inputs.unfit or inputs.blocked
+        self.motors = "disarmed"
+        self.hold = inputs.unfit or inputs.blocked
         if not inputs.located or vehicle is LifeState.BOOTING:
             self.state = LifeState.BOOTING
         elif inputs.unfit is not None or vehicle is LifeState.PREFLIGHT:
-            self.state, self.hold = LifeState.PREFLIGHT, inputs.unfit
+            self.state = LifeState.PREFLIGHT
+            self.hold = inputs.unfit
         else:
             self.state = LifeState.LANDED if self._flown else LifeState.READY
             if not self._is_ordered():
@@ -135,7 +146,9 @@ class LifeCycle:
                 text = f"on the ground, disarmed: waiting for a new order to arm; the last was cancelled: {cause}"
                 self.hold = inputs.blocked or Hold(Reason.DISARMED, text)
             elif inputs.blocked is None and not inputs.halted:
-                self.motors, self.climbs, self._parked = "armed", True, False
+                self.motors = "armed"
+                self.climbs = True
+                self._parked = False
 
     def _cancel_on_fault(self, tick: int, inputs: LifeCycleInputs, vehicle: LifeState) -> None:
         """Cancel every `arm` so far while there is a fault whose repair would otherwise start the motors."""
@@ -151,7 +164,8 @@ class LifeCycle:
         if faults:
             if given != self._explained or not self._is_ordered():  # the first fault explains the cancellation
                 self._cause = faults[0]
-            self._cancelled, self._explained = tick, given
+            self._cancelled = tick
+            self._explained = given
 
     def _is_cancelled(self) -> bool:
         given = self._active_orders.arming_at
@@ -166,7 +180,8 @@ class LifeCycle:
     def _in_flight(self, inputs: LifeCycleInputs, vehicle: LifeState) -> None:
         self.active, descends = True, self.descent is not Descent.NONE
         if vehicle is LifeState.PILOT:
-            self.released = self.climbs = False
+            self.released = False
+            self.climbs = False
         # still in its reserved column, so it can abort by landing
         elif vehicle in (LifeState.ARMED, LifeState.TAKING_OFF):
             self.released = self.released or descends or inputs.halted or inputs.unfit is not None
@@ -191,14 +206,17 @@ class LifeCycle:
         # in the first tick of a return, `released` still describes the place where the robot is
         released = inputs.released and (self.descent is before or self.descent is not Descent.HOME)
         if self._flies and self.state is LifeState.LANDING and self.descent is Descent.HOME and released:
-            self._parked = self.released = True
+            self._parked = True
+            self.released = True
         if self._parked:
             self._on_ground(tick, inputs, LifeState.READY)
         elif not inputs.located or inputs.unfit is not None:
             self.state = LifeState.PREFLIGHT if inputs.located else LifeState.BOOTING
-            self.motors, self.hold = self._before_start(), inputs.unfit
+            self.motors = self._before_start()
+            self.hold = inputs.unfit
         else:
-            self.motors, self.state = inputs.resting, self._in_control(inputs)
+            self.state = self._in_control(inputs)
+            self.motors = inputs.resting
             self._flown = self._flown or inputs.resting == "armed"
             if self.descent is not Descent.NONE and released:
                 self.state = LifeState.LANDED if self._flown else LifeState.READY

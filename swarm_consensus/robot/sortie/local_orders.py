@@ -45,7 +45,8 @@ class LocalOrders:
     """Applies local orders to a robot's `ActiveOrders`, and stores them on its disk."""
 
     def __init__(self, config: AgentConfig, active_orders: ActiveOrders, disk: Disk) -> None:
-        self._active_orders, self._disk = active_orders, disk
+        self._active_orders = active_orders
+        self._disk = disk
         stored = self._load()
         rejoins = config.restarted or stored.pad is not None  # a reboot in flight comes without ``rejoin``
         self._record = stored if rejoins else LocalRecord(stored.halted_at, landed_at=stored.landed_at)

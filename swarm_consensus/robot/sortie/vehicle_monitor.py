@@ -20,12 +20,14 @@ class VehicleMonitor:
     """Derives from the driver's reports whether the vehicle follows commands, and the bound on its position error."""
 
     def __init__(self, config: AgentConfig, life: LifeCycle) -> None:
-        self._config, self._life = config, life
+        self._config = config
+        self._life = life
         self._flies: bool = config.vehicle.dims == 3
         self.state: LifeState | None = None  # None: no driver has reported, or the robot is not a drone
         self.hold: Hold | None = None  # why the vehicle does not follow commands
         self.is_lost = False  # the vehicle has no position fix
-        self.horizontal = self.vertical = 0.0  # m, position error beyond its localisation_m
+        self.horizontal = 0.0  # m, position error beyond its localisation_m
+        self.vertical = 0.0
         self._drift = 0.0  # m, bound on the drift since the fix was lost
         self._located = 0  # tick of the last odometry
         self._has_obeyed = False
@@ -36,7 +38,8 @@ class VehicleMonitor:
         if pose is not None:
             self._located = tick_input.tick
         if report is None and not away and self.state is None:
-            self.hold, self._has_obeyed = None, True
+            self.hold = None
+            self._has_obeyed = True
             return
         state = self._guess(away, pose) if report is None else report.state
         self._has_obeyed = self._has_obeyed or state is LifeState.IN_SWARM

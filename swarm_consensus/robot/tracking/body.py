@@ -75,7 +75,9 @@ class JumpRecovery:
         self.gap = gap
         self.active = jumped or (self.active and gap > self._tracking)
         if not self.active:
-            self._stuck, self._far, self._asks = 0.0, 0.0, False
+            self._stuck = 0.0
+            self._far = 0.0
+            self._asks = False
         elif self.is_far:
             self._far += self._period
 
@@ -118,7 +120,8 @@ class JumpCheck:
     """
 
     def __init__(self, config: AgentConfig) -> None:
-        self._config, self._match = config, ScanMatch(config) if config.vehicle.scanners else None
+        self._config = config
+        self._match = ScanMatch(config) if config.vehicle.scanners else None
         self._farthest = farthest(config.vehicle.reach)
         self._plausible: float = max(_PLAUSIBLE * self._farthest, 2.0 * config.vehicle.uncertainty)  # m
         self._last: Vector = (math.nan, math.nan, math.nan)  # m, the last position
@@ -132,9 +135,11 @@ class JumpCheck:
         """
         (x, y, z), (u, v, w), self._last = position, self._last, position
         if away <= self._farthest:
-            self._since, self.waits = None, False
+            self._since = None
+            self.waits = False
         elif away > self._plausible and norm(x - u, y - v, z - w) > self._farthest:
-            self._since, self.waits = tick, True
+            self._since = tick
+            self.waits = True
         since, match = self._since, self._match
         if since is None:
             return None if away <= self._farthest else carried_off(away, self._config)
@@ -157,7 +162,8 @@ class VehicleControl:
         self.column: LifeState | None = None  # READY, TAKING_OFF or LANDING while it is in its column
         self.top = 0.0  # m, lowest altitude of that column's upper end
         self.floor = 0.0  # m, altitude below which a multirotor counts as landed
-        self.horizontal = self.vertical = 0.0  # m, position error beyond the world file's bounds
+        self.horizontal = 0.0  # m, position error beyond the world file's bounds
+        self.vertical = 0.0
         self.fence: Enclosure | None = None  # the one in force
 
 
@@ -165,9 +171,13 @@ class Body:
     """Monitors the vehicle, and makes the named requests that keep the shield's segment true to it."""
 
     def __init__(self, config: AgentConfig, shield: Shield) -> None:
-        self._config, self._shield, self.traits = config, shield, Traits(config.vehicle)
+        self._config = config
+        self._shield = shield
+        self.traits = Traits(config.vehicle)
         self._stray = TrackingMonitor(config)
-        self._jump, self.recovery, self.response = JumpCheck(config), JumpRecovery(config), ResponseMonitor(config)
+        self._jump = JumpCheck(config)
+        self.recovery = JumpRecovery(config)
+        self.response = ResponseMonitor(config)
         self._rate: int = config.rate
         self._period: float = config.period
         self._obeyed = 0  # ticks for which the vehicle has been under control
@@ -212,7 +222,8 @@ class Body:
         `resumed` is the tick at which the last order to move took effect.
         """
         adrift, peers, column = self.adrift, self._shield.peers, control.column
-        self.away, self.uncontrolled = control.away, control.uncontrolled or not started
+        self.away = control.away
+        self.uncontrolled = control.uncontrolled or not started
         self.is_parked = column is not None and column is not LifeState.TAKING_OFF
         self.response.update(None if self.away or not started else pose, resumed)
         if pose is not None:

@@ -44,7 +44,8 @@ class Passed:
     """The vehicle's `command`, and the setpoint's `velocity`, m/s."""
 
     def __init__(self, command: VelocityCommand, velocity: Vector) -> None:
-        self.command, self.velocity = command, velocity
+        self.command = command
+        self.velocity = velocity
 
 
 class PassThrough:
@@ -67,7 +68,9 @@ class PassThrough:
         self._tick = -1
         self._constraints = Constraints(2, 0.0)
         self.active: list[Limit] = []
-        self._heading = self._speed = self._bound = 0.0
+        self._heading = 0.0
+        self._speed = 0.0
+        self._bound = 0.0
         self._lever = 0.0  # m, from a rover's axle forward to its stopping point
         self._setpoint: Vector = (0.0, 0.0, 0.0)
         self._rest_point: Vector = (0.0, 0.0, 0.0)
@@ -84,8 +87,12 @@ class PassThrough:
         """Set the setpoint `setpoint` and the stopping point `rest_point`, m, and the speed limit, m/s."""
         traits = self._traits
         if tick != self._tick + 1:
-            self._stopped, self._steers, self._corrects = 0, False, 0
-        self._tick, self._heading, self._setpoint = tick, pose.heading, setpoint
+            self._stopped = 0
+            self._steers = False
+            self._corrects = 0
+        self._tick = tick
+        self._heading = pose.heading
+        self._setpoint = setpoint
         self._rest_point = rest_point if traits.flies else (rest_point[0], rest_point[1], setpoint[2])
         self._speed = speed if margin is None else min(speed, margin.speed)
         self._bound = traits.tracking if margin is None else margin.bound
@@ -97,7 +104,8 @@ class PassThrough:
 
     def filtered(self, wanted: VelocityCommand, constraints: Constraints) -> Passed | None:
         """Filter a finite command. Return None if the tracking controller has to follow its velocity instead."""
-        self._constraints, self.active = constraints, []
+        self._constraints = constraints
+        self.active = []
         forward, left, up = spatial(wanted.linear)
         turn: float = wanted.yaw_rate
         return self._fly(forward, left, up, turn) if self._traits.flies else self._drive(forward, turn)

@@ -54,7 +54,8 @@ class ResponseMonitor:
         self._heading = math.nan  # rad, in the last tick; NaN if the vehicle was not observed
         self._asked: Vector = (0.0, 0.0, 0.0)  # m/s, the last command
         self._model: Vector = (0.0, 0.0, 0.0)  # m/s, the predicted velocity
-        self._predicted, self._measured = _Changes(), _Changes()
+        self._predicted = _Changes()
+        self._measured = _Changes()
         self._quiet: int = _COMPARED * self._window  # ticks from one vertical motion to the next
         self._excites = 0  # ticks until then
         self._fits = 0  # consecutive windows in which a delay has fitted
@@ -76,7 +77,8 @@ class ResponseMonitor:
         `resumed` is the tick at which the last order to move took effect.
         """
         if resumed != self._resumed:
-            self.delay, self._resumed = 0.0, resumed
+            self.delay = 0.0
+            self._resumed = resumed
         before, self._heading = self._heading, math.nan if pose is None else pose.heading
         if pose is None or not self._applies:
             return
@@ -88,7 +90,10 @@ class ResponseMonitor:
         if self.delay and self._probes.listen(seen[2] * self._period if self._flies else turned):
             self.delay = 0.0
         if self.delay or math.isnan(before):
-            self._model, self._predicted, self._measured, self._fits = seen, _Changes(), _Changes(), 0
+            self._model = seen
+            self._predicted = _Changes()
+            self._measured = _Changes()
+            self._fits = 0
             return
         (u, v, w), (x, y, z) = self._model, self._asked
         share = self._period / (self._period + self._lag + norm(x - u, y - v, z - w) / self._braking)
@@ -181,19 +186,28 @@ class _Changes:
     def __init__(self) -> None:
         self.changes: list[Vector] = [(0.0, 0.0, 0.0)] * (_COMPARED + _LONGEST)  # newest first
         self._mean: Vector | None = None  # of the last window
-        self._x = self._y = self._z = 0.0
+        self._x = 0.0
+        self._y = 0.0
+        self._z = 0.0
         self._count = 0
 
     def add(self, velocity: Vector, window: int) -> bool:
         """Add one tick's velocity, and return whether that has completed a `window` of ticks."""
         x, y, z = self._x + velocity[0] / window, self._y + velocity[1] / window, self._z + velocity[2] / window
-        self._x, self._y, self._z, self._count = x, y, z, self._count + 1
+        self._x = x
+        self._y = y
+        self._z = z
+        self._count = self._count + 1
         if self._count < window:
             return False
         u, v, w = self._mean or (x, y, z)
         self.changes.pop()
         self.changes.insert(0, (x - u, y - v, z - w))
-        self._mean, self._x, self._y, self._z, self._count = (x, y, z), 0.0, 0.0, 0.0, 0
+        self._mean = (x, y, z)
+        self._x = 0.0
+        self._y = 0.0
+        self._z = 0.0
+        self._count = 0
         return True
 
     def misfit(self, other: _Changes, delay: int) -> float:

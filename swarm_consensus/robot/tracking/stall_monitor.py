@@ -39,10 +39,14 @@ class _Axis:
     """Compares the command on one axis, forward or yaw, with the measured motion."""
 
     def __init__(self, least: float, patience: float, period: float) -> None:
-        self._least, self._patience, self._period = least, patience, period
+        self._least = least
+        self._patience = patience
+        self._period = period
         self._weight = min(period / _SMOOTHING_S, 1.0)
         self._rate = 0.0  # smoothed measured velocity
-        self._time = self._asked = self._moved = 0.0  # since the velocity last followed the command
+        self._time = 0.0  # since the velocity last followed the command
+        self._asked = 0.0
+        self._moved = 0.0
 
     def stalls(self, command: float, rate: float, step: float) -> bool:
         """Update with one period's command, measured velocity and change of pose."""
@@ -50,7 +54,9 @@ class _Axis:
             self._rate += self._weight * (rate - self._rate)
         follows = self._rate * command > _FOLLOWS * command * command
         if follows or abs(command) < self._least or command * self._asked < 0.0 or self._time >= self._patience:
-            self._time = self._asked = self._moved = 0.0
+            self._time = 0.0
+            self._asked = 0.0
+            self._moved = 0.0
             return False
         self._time += self._period
         self._asked += command * self._period
@@ -62,8 +68,10 @@ class _Commanded:
     """The displacement that was commanded since the vehicle was at (x, y), m."""
 
     def __init__(self, x: float, y: float) -> None:
-        self.x, self.y = x, y
-        self.u = self.v = 0.0
+        self.x = x
+        self.y = y
+        self.u = 0.0
+        self.v = 0.0
 
     def add(self, u: float, v: float) -> None:
         self.u += u
@@ -94,7 +102,8 @@ class StallMonitor:
         self._change: float = vehicle.braking * config.period  # m/s
         self._pose: VehiclePose | None = None  # of the last tick
         self._trace: deque[tuple[float, float]] = deque(maxlen=round(patience * config.rate))  # recent positions, m
-        self._speed = self._turn = 0.0  # the last command, m/s and rad/s
+        self._speed = 0.0  # m/s, of the last command
+        self._turn = 0.0  # rad/s
         self._leg = _Commanded(0.0, 0.0)
         self._pulled: _Commanded | None = None  # since the last correction
         self._place = (0.0, 0.0)  # m, where it stalled
@@ -112,7 +121,8 @@ class StallMonitor:
         speed = spatial(command.linear)[0]
         if speed * self._speed < 0.0 and abs(self._speed) > self._change:
             speed = self._speed - math.copysign(self._change, self._speed)
-        self._speed, self._turn = speed, command.yaw_rate
+        self._speed = speed
+        self._turn = command.yaw_rate
 
     def update(self, pose: VehiclePose | None) -> None:
         """Compare the motion since the last tick with the command; None if the pose is unknown or not under control."""
@@ -123,7 +133,8 @@ class StallMonitor:
         x, y, _ = pose.position
         self._trace.append((x, y))
         if before is None:
-            self._leg, self._pulled = _Commanded(x, y), None
+            self._leg = _Commanded(x, y)
+            self._pulled = None
             return
         cosine, sine = math.cos(pose.heading), math.sin(pose.heading)
         step = (x - before.position[0]) * cosine + (y - before.position[1]) * sine
@@ -136,10 +147,13 @@ class StallMonitor:
             stalls = sticks = math.hypot(x - self._trace[0][0], y - self._trace[0][1]) < _AWAY
         is_pulled = step * asked < 0.0 and abs(step) > max(self._pull, _STRAIGHT * size)
         if not is_pulled and size > self._pull + abs(asked):  # a jump in another direction
-            self._leg, self._pulled = _Commanded(x, y), None
+            self._leg = _Commanded(x, y)
+            self._pulled = None
         slips = self._slips(x, y, asked * cosine, asked * sine, is_pulled)
         if stalls or sticks or slips:
-            self.blocked, self._waits, self._place = True, self._pause, (x, y)
+            self.blocked = True
+            self._waits = self._pause
+            self._place = (x, y)
             self._clear = _LEG if slips else self._pull
         elif self.blocked and math.hypot(x - self._place[0], y - self._place[1]) > self._clear:
             self.blocked = False
@@ -151,9 +165,11 @@ class StallMonitor:
         if pulled is not None:
             pulled.add(u, v)
         if is_pulled:
-            self._leg, self._pulled = _Commanded(x, y), _Commanded(x, y)
+            self._leg = _Commanded(x, y)
+            self._pulled = _Commanded(x, y)
             return pulled is not None and pulled.is_longer(self._pull) and pulled.falls_short(x, y, 2.0 * _FOLLOWS)
         if not leg.is_longer(self._length):
             return False
-        self._leg, self._pulled = _Commanded(x, y), None
+        self._leg = _Commanded(x, y)
+        self._pulled = None
         return leg.falls_short(x, y, _FOLLOWS)

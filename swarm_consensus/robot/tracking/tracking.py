@@ -72,7 +72,8 @@ class TwistCheck:
         # A repetition is skipped, and so is a second pose with the stamp of one tick: no time lies between the stamps.
         is_new = last is None or not (pose.position == last.position or 0 < pose.odometry.tick == last.odometry.tick)
         if is_new or waited >= DEADMAN_S:
-            self._last, self._tick = pose, tick
+            self._last = pose
+            self._tick = tick
             if last is not None and 0.0 < waited <= 2.0 * DEADMAN_S:
                 stamped = (pose.odometry.tick - last.odometry.tick) * self._period  # some drivers never stamp
                 self._add(last, pose, stamped if stamped > 0.0 else waited)
@@ -88,13 +89,12 @@ class TwistCheck:
             lag = _SMOOTHING_S
             self._velocity = ((lag * u + x) / (lag + time), (lag * v + y) / (lag + time), (lag * w + z) / (lag + time))
         (u, v, w), (a, b, c) = pose.velocity, self._error
-        self._error, self._time = (
-            (a + x - u * time, b + y - v * time, c + z - w * time * self._climbs),
-            self._time + time,
-        )
+        self._error = (a + x - u * time, b + y - v * time, c + z - w * time * self._climbs)
+        self._time = self._time + time
         if self._time >= _WINDOW_S:
             self._judge()
-            self._error, self._time = (0.0, 0.0, 0.0), 0.0
+            self._error = (0.0, 0.0, 0.0)
+            self._time = 0.0
 
     def _judge(self) -> None:
         (x, y, z), (a, b, c), (u, v, w) = self._error, self._total, self._velocity
@@ -102,7 +102,8 @@ class TwistCheck:
         agrees = size <= _AGREES * speed * self._time
         if agrees or x * a + y * b + z * c < 0.0:
             a = b = c = self._largest = 0.0
-        self._total, self._largest = (a + x, b + y, c + z), max(self._largest, size)
+        self._total = (a + x, b + y, c + z)
+        self._largest = max(self._largest, size)
         if norm(a + x, b + y, c + z) - self._largest > self._bound:
             self._doubt = _TRUST_S
         elif agrees and speed > _AGREES * self._speed:
@@ -146,7 +147,8 @@ class Gaze:
     def glance(self, direction: float, heading: float) -> bool:
         """Turn a robot at rest until a direction, rad, is well inside its field of view; return whether it is."""
         off = _wrapped(direction - heading - self._mount)
-        self._target, self._turn = None, min(max(self._gain * off, -self._rate), self._rate)
+        self._target = None
+        self._turn = min(max(self._gain * off, -self._rate), self._rate)
         return abs(off) < self._inside
 
     def face(self, direction: float, heading: float) -> None:
@@ -176,11 +178,15 @@ class VehicleTracking(SetpointFollower):
     """
 
     def __init__(self, config: AgentConfig, shield: Shield) -> None:
-        self._config, self._shield, self._perception = config, shield, shield.filter.perception
+        self._config = config
+        self._shield = shield
+        self._perception = shield.filter.perception
         self._period: float = config.period
         self._speed: float = config.roster[config.index].speed
-        self.body, self.stall = Body(config, shield), StallMonitor(config)
-        self.gaze, self._twist = Gaze(config.vehicle, config.period), TwistCheck(config)
+        self.body = Body(config, shield)
+        self.stall = StallMonitor(config)
+        self.gaze = Gaze(config.vehicle, config.period)
+        self._twist = TwistCheck(config)
         self.pose: VehiclePose | None = None
         self.blind = ""
         self._has_set_out = False
@@ -197,7 +203,8 @@ class VehicleTracking(SetpointFollower):
         if pose is not None:  # the first setpoint is the stopping point; a drone may be falling or flown fast
             fault = twist_fault(pose, traits, math.inf if started or traits.flies else 2.0 * self._config.vehicle.speed)
         was_wrong = self._twist.is_wrong
-        self.pose, self.passes = None if fault or pose is None else self._twist.checked(pose, given.tick), None
+        self.pose = None if fault or pose is None else self._twist.checked(pose, given.tick)
+        self.passes = None
         if self._twist.is_wrong != was_wrong:
             self.body.response.forget()
         self.is_stale = self.pose is None and not fault

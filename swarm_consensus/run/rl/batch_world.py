@@ -59,7 +59,8 @@ class BatchPeers(PeerTable):
         self.is_plain: bool = self.walls is None and not has_cylinders
 
     def new_links(self, start: frozenset[int]) -> LinkMaintenance:
-        return LinkMaintenance(replace(self.config, start_links=start), self.places.used(self.max_length), self._widest)
+        longest = self.places.used(self.margins.max_length)
+        return LinkMaintenance(replace(self.config, start_links=start), longest, self.links.wall_margin)
 
     def load(self, robot: BatchRobot, tick: i64, is_due: bool) -> None:
         """Fill the table with what a robot has received, and update its links if the end of an epoch `is_due`."""
@@ -74,7 +75,7 @@ class BatchPeers(PeerTable):
                     self.links.topology.note_links(sender, state.tick - 1, state.advertised[0], state.advertised[1])
         self.here.move(robot.setpoint[0], robot.setpoint[1], robot.setpoint[2])
         self.here.u, self.here.v, self.here.w = robot.tail[0], robot.tail[1], robot.tail[2]
-        if not self._is_noted:
+        if not self.census.is_current:
             self._note_known()
         self.places.measure(tick)
         if is_due:

@@ -32,7 +32,8 @@ class ScanMemory:
         self._thin: dict[tuple[int, int], tuple[float, float, float, float]] = {}  # x, y, error, m; expiry, s
 
     def clear(self) -> None:
-        self._views, self._thin = [], {}
+        self._views = []
+        self._thin = {}
 
     def make_room(self, view: ScanView, horizon: float) -> bool:
         """Forget the views beyond the `horizon`, m, and return whether this one adds a new place or direction."""

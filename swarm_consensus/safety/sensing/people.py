@@ -64,7 +64,8 @@ class PeopleLimit:
         self._least_age: float = 1.0 / min([model.rate for model in vehicle.scanners]) + config.period
         self._tail: Vector = (0.0, 0.0, 0.0)  # m/s
         self.shared = SharedViews(config, people.walking_speed)
-        self.speed = self.pace = 0.0
+        self.speed = 0.0
+        self.pace = 0.0
         self.slows = True  # `speed` is below the robot's own limit
 
     def distance(self, age: float) -> float:

@@ -122,7 +122,8 @@ class Perception:
 
     def forget(self) -> None:
         """Discard all scans, because the odometry that placed them has jumped or the vehicle was out of control."""
-        self._views, self._is_traced = {}, False
+        self._views = {}
+        self._is_traced = False
         self._memory.clear()
         if self.people is not None:
             self.people.shared.own = None

@@ -63,7 +63,9 @@ class Sectors:
         rays = [_ray(number) for number in range(COUNT)]
         self.east: vec[float] = vec[float]([x for x, _ in rays])
         self.north: vec[float] = vec[float]([y for _, y in rays])
-        self.x = self.y = self.horizon = 0.0
+        self.x = 0.0
+        self.y = 0.0
+        self.horizon = 0.0
         self.open_range: vec[float] = vec[float]([0.0] * COUNT)
         self.free: vec[float] = vec[float]([0.0] * COUNT)
         self._limit: vec[float] = vec[float]([0.0] * COUNT)  # m; a newer view has ruled out anything beyond
@@ -76,7 +78,9 @@ class Sectors:
 
     def begin(self, tail: tuple[float, float], head: tuple[float, float], clearance: float, horizon: float) -> None:
         """Start from the space within `clearance` of a segment, centred on its `tail`, up to `horizon`; all in m."""
-        self.x, self.y, self.horizon = tail[0], tail[1], horizon
+        self.x = tail[0]
+        self.y = tail[1]
+        self.horizon = horizon
         u, v = head[0] - tail[0], head[1] - tail[1]
         length, open_range = math.sqrt(u * u + v * v), self.open_range
         for ray in range(i64(COUNT)):

@@ -65,7 +65,9 @@ class SharedViews:
     """One robot's newest full view, and those of its teammates. People walk at up to `walk`, m/s."""
 
     def __init__(self, config: SafetyConfig, walk: float) -> None:
-        self._vehicle, self._period, self._walk = config.vehicle, config.period, walk
+        self._vehicle = config.vehicle
+        self._period = config.period
+        self._walk = walk
         self._heard: dict[int, ViewNote] = {}
         self._entries: shapely.Geometry | None = None  # cache: the edges across which a person may come
         self.own: tuple[ScanView, ViewNote] | None = None
@@ -78,7 +80,8 @@ class SharedViews:
         (x, y, _), half = view.position, 0.5 * scan.time_increment * len(scan.ranges)
         if (ranges := _ranges(_corners(view) - complex(x, y))) is not None:
             error = float(clearance - vehicle.radius + self._walk * abs(half))
-            self.own, self._entries = (view, ViewNote(view.time + half, x, y, error, ranges)), None
+            self.own = (view, ViewNote(view.time + half, x, y, error, ranges))
+            self._entries = None
             self._heard = {robot: each for robot, each in self._heard.items() if abs(each.time - view.time) <= _OLDEST}
 
     def note(self, nearest: float) -> tuple[Raw, ...]:

@@ -151,7 +151,9 @@ class ScanView:
 
     def _add(self, beam: i64, beam_range: float, kind: i64) -> None:
         x, y = self._point(beam, beam_range)
-        self.xs, self.ys, self.kinds = append(self.xs, x), append(self.ys, y), append(self.kinds, kind)
+        self.xs = append(self.xs, x)
+        self.ys = append(self.ys, y)
+        self.kinds = append(self.kinds, kind)
 
     def _point(self, beam: i64, beam_range: float) -> tuple[float, float]:
         number = float(beam)

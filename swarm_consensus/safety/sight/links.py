@@ -24,7 +24,9 @@ class Attenuation:
     """The length of one robot's links through walls. Ranges are those of the radio, between two vehicles, m."""
 
     def __init__(self, config: SafetyConfig, peers: Any) -> None:  # a `PeerTable`, which imports this module
-        self._config, self._peers, self.speed = config, peers, config.roster[config.index].speed
+        self._config = config
+        self._peers = peers
+        self.speed = config.roster[config.index].speed
         self.step = self.speed * config.period  # m
 
     def is_within(self, robot: int, radio_range: float) -> bool:
@@ -51,7 +53,9 @@ class MappedSight(Sight):
 
     def __init__(self, config: SafetyConfig, peers: Any) -> None:
         super().__init__(config.blocking)
-        self._config, self._peers, self._through = config, peers, Attenuation(config, peers)
+        self._config = config
+        self._peers = peers
+        self._through = Attenuation(config, peers)
 
     def keep(self, into: Constraints, gain: float, labels: Sequence[Limit]) -> None:
         """Add the constraints of all maintained links. `labels` is by robot index."""

@@ -20,12 +20,19 @@ class Pairs:
     def __init__(
         self, pieces: Pieces, own: Array, others: Array, rho: Array, margin: Array, piece: NDArray[np.intp]
     ) -> None:
-        self.own, self.others, self.rho, self.margin = np.broadcast_to(own, others.shape), others, rho, margin
-        self.corners, self.cone, self.width = pieces.corners[piece], pieces.cone[piece], pieces.width[piece]
+        self.own = np.broadcast_to(own, others.shape)
+        self.others = others
+        self.rho = rho
+        self.margin = margin
+        self.corners = pieces.corners[piece]
+        self.cone = pieces.cone[piece]
+        self.width = pieces.width[piece]
         self.floor = pieces.heights[piece] + margin  # (p,) m, above which both ends pass over the wall
-        self.at, self.to = self.own[:, :2], others[:, :2]
+        self.at = self.own[:, :2]
+        self.to = others[:, :2]
         # (p, 2) m, from the piece to the robot's segment, and to its setpoint
-        self.offset_to_segment = self.straight = nearest(self.at, self.corners)
+        self.straight = nearest(self.at, self.corners)
+        self.offset_to_segment = self.straight
         self.away = length(self.offset_to_segment)
         self._separate()
         self._lift()
@@ -47,12 +54,14 @@ class Pairs:
         slack = np.where(self.plain, self.away - self.margin, np.take_along_axis(slacks, best, axis=1)[:, 0])
         self.slack = np.where(length(far) >= apart, slack, -np.inf)  # (p,) m, negative: no such line
         # m, from the setpoint to that line, and to the inflated wall
-        self.slacks, self.beside = self.slack, self.away - self.margin
+        self.slacks = self.slack
+        self.beside = self.away - self.margin
 
     def _lift(self) -> None:
         """Set ``drop``, (p,) m: the allowed descent, negative unless both ends are certainly above the wall."""
         # m above `floor`: the lowest point of the segment, and the setpoint
-        self.above = self.height = self.own[:, 2] - self.floor
+        self.height = self.own[:, 2] - self.floor
+        self.above = self.height
         self.drop = np.where(self.others[:, 2] - self.rho >= self.floor, self.above, -np.inf)
 
     def limits(self, link: NDArray[np.intp], step: float, gain: float, dims: int) -> tuple[Limits, NDArray[np.intp]]:

@@ -34,7 +34,8 @@ class TrailPairs(Pairs):
         piece: NDArray[np.intp],
         tails: tuple[Array, Array],
     ) -> None:
-        self._tail, self._tails = np.broadcast_to(tails[0], others.shape), tails[1]
+        self._tail = np.broadcast_to(tails[0], others.shape)
+        self._tails = tails[1]
         super().__init__(pieces, own, others, rho, margin, piece)
 
     def _separate(self) -> None:
@@ -63,7 +64,8 @@ class TrailPairs(Pairs):
         self.normal = normals[rows, best]
         sure = (upper >= lower) & (length(far[0]) >= apart) & (length(far[1]) >= apart)
         self.slack = np.where(sure, least[rows, best], -np.inf)
-        self.slacks, self.beside = slacks[0][rows, best], slacks[0][:, 0]
+        self.slacks = slacks[0][rows, best]
+        self.beside = slacks[0][:, 0]
 
     def _lift(self) -> None:
         super()._lift()

@@ -36,9 +36,9 @@ a returned fix is trusted at once:
   new: telemetry.has_fix
   origin: reverts 7c6069b8
 a drone in failsafe hovers for ever:
-  file: robot/sortie/control.py
-  old: must_land = must_land or self._failsafe > _FAILSAFE_S * self._rate
-  new: pass
+  file: robot/sortie/fault_timers.py
+  old: 'if self._failsafe_ticks > _FAILSAFE_S * self._config.rate:'
+  new: 'if False:'
   origin: reverts dfb32c5e
 an echo has four reports at most:
   file: safety/lease.py

@@ -534,8 +534,12 @@ an order to arm lasts for two minutes:
   guarantee: S10
 a drone arms at its boot:
   file: robot/sortie/life_cycle.py
-  old: self.motors, self.hold = "disarmed", inputs.unfit or inputs.blocked
-  new: self.motors, self.hold = "disarmed" if inputs.located else "armed", inputs.unfit or inputs.blocked
+  old: |-
+    self.motors = "disarmed"
+            self.hold = inputs.unfit or
+  new: |-
+    self.motors = "disarmed" if inputs.located else "armed"
+            self.hold = inputs.unfit or
   origin: test/support/experiments/sorties.py
   guarantee: S10
 a robot stays below a descending drone:
@@ -762,14 +766,14 @@ a minority is a quorum:
   origin: test/worlds/test_partitions.py
   guarantee: partitions
 the region of a lost robot rests on dropped links:
-  file: safety/peer_table.py
-  old: knows_links = self._epochs[robot] >= (last - 1) // self._max_age
-  new: knows_links = True
+  file: safety/advertisements.py
+  old: ' if self._epochs[robot] >= epoch else 0'
+  new: ''
   origin: test/worlds/test_presumed_dead.py
   guarantee: S2
 the region of a lost robot ignores its lease:
-  file: safety/peer_table.py
-  old: lease = 2 * self._max_age if links & self.lease.witnesses(robot, 0) else self._lost_after
+  file: safety/lost_robots.py
+  old: lease = 2 * self._max_age if links & self._lease.witnesses(robot, 0) else self._lost_after
   new: lease = 2 * self._max_age
   origin: test/worlds/test_presumed_dead.py
   guarantee: S2

@@ -59,9 +59,9 @@ random 1.08:
 random 1.09:
   file: safety/walls.py
   old: |2
-                self.offset, self._foot = (0.0, 0.0, 0.0), (x, y, 0.0)
+                self.offset = (0.0, 0.0, 0.0)
   new: |2
-                self.offset, self._foot = (0.0, 1.0, 0.0), (x, y, 0.0)
+                self.offset = (0.0, 1.0, 0.0)
   origin: drawn with seed 1
 random 1.10:
   file: safety/sensing/shared_views.py

@@ -30,8 +30,8 @@ unacknowledged travel is not limited:
   origin: docs/specification/guarantees.md
   guarantee: S2
 a drone without a radio travels any distance:
-  file: safety/shield.py
-  old: share = min(share, self._spare / (across * (self._period + silence)))
+  file: safety/blind_landing.py
+  old: share = min(share, self.spare / (across * self._ahead))
   new: pass
   origin: docs/specification/guarantees.md
   guarantee: S10
@@ -66,7 +66,7 @@ the altitude band has no ceiling:
   origin: docs/specification/guarantees.md
   guarantee: S2
 a position error is ignored:
-  file: safety/peer_table.py
+  file: safety/margins.py
   old: horizontal, vertical = config.roster[robot].localisation
   new: horizontal, vertical = 0.0, 0.0
   origin: docs/specification/guarantees.md
@@ -217,7 +217,9 @@ one liar too few is trimmed:
   guarantee: S8
 an order from before the landing arms a drone:
   file: robot/sortie/life_cycle.py
-  old: self._spent, self._flown = tick, True
+  old: |-
+    self._spent = tick
+                self._flown = True
   new: self._flown = True
   origin: docs/specification/guarantees.md
   guarantee: S10
@@ -325,8 +327,8 @@ an old state outlasts a shutdown:
   guarantee: S13
 one grant counts as that of a quorum:
   file: safety/travel.py
-  old: 'lease.is_granted(self._by_quorum + 1):'
-  new: 'sorted(lease.granted)[-2] > self._by_quorum:'
+  old: 'if lease.is_granted(middle):'
+  new: 'if sorted(lease.granted)[-2] >= middle:'
   origin: docs/specification/guarantees.md
   guarantee: S2
 a placement is not checked:
