@@ -8,6 +8,7 @@ import pytest
 from safety.lone_shield import NORTH, SOUTH, LoneShield
 from small_world import small_world
 
+import swarm_consensus as sc
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.weaker import weaker
 from swarm_consensus.run.experiment import parse_values
@@ -89,3 +90,36 @@ def test_rover_leaves_the_space_below_a_lost_drone_only_before_that_may_have_lan
     robot.run(waited, heard=[2])
     assert robot.peers.is_stationary(1)
     assert (robot.run(5, SOUTH, heard=[2]) > 0.0) == escapes
+
+
+@pytest.mark.parametrize(
+    ("vehicle", "fly_over", "warns"),
+    [("crazyflie", True, True), ("crazyflie", False, False), ("multirotor", True, False)],
+)
+def test_check_warns_of_obstacles_on_which_a_drone_could_land(vehicle, fly_over, warns):
+    shed = {"polygon_m": [[-6, -6], [-4, -6], [-4, -4], [-6, -4]], "fly_over": fly_over}
+    notes = weaker(parse_values(world([3, 0, 4], vehicle, obstacles=[shed])))
+    assert any(note.startswith("drones may fly over obstacles[0], and land there") for note in notes) == warns
+
+
+def test_rover_never_moves_without_its_lease():
+    robot = LoneShield()
+    robot.run(1)
+    robot.run(2 * robot.config.lost_after, heard=())
+    robot.shield.land(False, 0.0, True)
+    robot.shield.blind_landing.spare = 1.0
+    assert robot.run(10, SOUTH, heard=()) == 0.0
+
+
+@pytest.mark.slow
+def test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it():
+    radio = {"range_m": 60, "partitions": [{"from_s": 28, "until_s": 999, "groups": [["low"]]}]}
+    mission = {"behaviour": "go_to", "goals_m": {"low": [0, 0, 4], "high": [0, 0, 7]}}
+    keys = {"sortie": {"boot_s": 1}, "control": {"land_after_s": 6}, "duration_s": 90}
+    run = sc.Simulation(world([4, 0, 7], "copter_450", radio=radio, mission=mission, **keys))
+    while run.state.time < 28:
+        run.step()
+    assert math.dist(*run.state.positions[:, :2]) < 0.5
+    while run.state.positions[0, 2] > 0.3:
+        run.step()
+    assert run.state.positions[1, 2] > 5.0

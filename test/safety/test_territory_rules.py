@@ -96,3 +96,15 @@ def test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns():
     robot.territories.apply(0)
     robot.run(80, SOUTH, heard=(2,))
     assert robot.peers.margins.max_length[1] - 0.3 < 4.0 - robot.shield.setpoint[1] <= robot.peers.margins.max_length[1]
+
+
+@pytest.mark.parametrize(("lack", "moves"), [(0.02, True), (0.2, False)])
+def test_holder_that_is_placed_too_near_its_border_retreats_or_stands(lack, moves):
+    robot = holder()
+    clearance = footprint(robot.config.roster[0])
+    robot.shield.reset((2.0 - clearance + lack, 0.0, robot.shield.setpoint[2]), None, None)
+    assert (robot.run(10, SOUTH) > 0.1) == moves
+    if moves:
+        assert 2.0 - robot.shield.setpoint[0] >= clearance
+    else:
+        assert robot.shield.base_case.hold.text.startswith("too close to the border of own's territory: move it 0.2")

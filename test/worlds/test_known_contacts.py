@@ -185,3 +185,46 @@ def test_link_that_was_taut_before_an_outage_forms_again(seed):
     assert math.dist(*run.state.positions) > 5.3
     assert run.run().held
     assert [each.held for each in run.state.status] == [("b",), ("a",)]
+
+
+def test_robot_that_restarts_beside_a_failed_one_stands_until_that_is_switched_on(seed):
+    crash = shifted(seed, 4, 1)
+    run = simulation(
+        seed,
+        bounds_m=[[-8, -4], [8, 4]],
+        radio={"range_m": 30},
+        control={"rate_hz": 10},
+        robots=robots("rover", a=[-3, 0], b=[0, 0], c=[6, 3], d=[6, -3]),
+        mission={"behaviour": "go_to", "goals_m": {"a": [-0.9, 0], "b": [0, 0], "c": [6, 3], "d": [6, -3]}},
+        faults=[
+            {"robot": "b", "crash_s": crash, "restart_s": crash + 20},
+            {"robot": "a", "crash_s": crash + 7, "restart_s": crash + 8},
+        ],
+        duration_s=crash + 28,
+    )
+    while run.state.time < crash + 19:
+        run.step()
+    assert run.state.status[0].reason is Reason.NO_CLEARANCE
+    assert run.state.status[0].text.endswith("m away, or switch b on")
+    assert run.run().held
+    assert run.state.status[0].reason is Reason.ARRIVED
+
+
+def test_all_radios_fail_while_three_drones_and_a_rover_cross(seed):
+    cut = round(Random(seed).uniform(15, 27), 2)
+    goals = {"a": [10, 0, 3], "b": [-5, -8.7, 6], "c": [-5, 8.7, 9], "r": [0, -5]}
+    run = simulation(
+        seed,
+        bounds_m=[[-15, -15], [15, 15]],
+        altitude_m=[1.5, 12],
+        radio={"range_m": 80, "partitions": outage(cut, *goals)},
+        sortie={},
+        control={"land_after_s": 8},
+        robots=[*robots("copter_450", a=[-10, 0, 3], b=[5, 8.7, 6], c=[5, -8.7, 9]), *robots("jackal", r=[0, 5])],
+        mission={"behaviour": "go_to", "goals_m": goals},
+        duration_s=120,
+    )
+    while not run.done and (run.state.time < cut or not has_landed(run.state, [0, 1, 2])):
+        run.step()
+    assert has_landed(run.state, [0, 1, 2])
+    assert run.verdict().metrics["contacts"] == 0

@@ -37,9 +37,9 @@ class NearZoneStore:
 
     @property
     def advice(self) -> str:
-        """What a person must do if the robot cannot leave an unknown zone; '' if there is none."""
+        """What may block the robot in an unknown zone, and what a person must then do; '' if there is none."""
         radius = self._perception.unknown_zone
-        return f"it may not see what is within {radius:.1f} m: clear that space, then order resume" if radius else ""
+        return f"what it cannot see within {radius:.1f} m: clear that space, then order resume" if radius else ""
 
     def update(self, tick: int, is_advised: bool, resume_at: int) -> None:
         """`is_advised`: the last status could show the `advice`. Only a `resume` after that confirms the zones."""

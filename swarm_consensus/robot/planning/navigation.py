@@ -317,7 +317,9 @@ class PathPlanner:
 
     def beside(self, context: TickContext) -> Aside:
         """Return the function that passes walls on the same side as the linked robots."""
-        return straight if context.neighbours.link_state.network is None else partial(self.in_company, context)
+        if context.neighbours.link_state.network is None:
+            return straight
+        return lambda ahead, goal: self.in_company(context, ahead, goal)  # a `partial` would hand out the context
 
     def in_company(self, context: TickContext, ahead: Array, goal: Array) -> Array:
         """Return the waypoint that keeps this robot on its neighbours' side of walls; alone it would take `ahead`."""

@@ -105,7 +105,7 @@ class Landing:
             below = site.below(context.neighbours)
             is_clear = is_open and not below
             self.is_forced = self.is_forced or (not is_clear and site.stalled >= SIDESTEP_S)
-            wait: float = LANDING_PATIENCE_S if is_clear else LAST_RESORT_S
+            wait = float(LANDING_PATIENCE_S if is_clear else LAST_RESORT_S)
             if is_open and cut_off:  # it would not learn that the robot below has left; a lower drone lands first
                 is_second = any(self._config.roster[robot].lands for robot in below)
                 wait = min(wait, LANDING_PATIENCE_S + (here.z / _SLOWEST if is_second else 0.0))

@@ -18,8 +18,10 @@ FLEETS = (  # the vehicles to draw from, the first of which is always there, and
     (("copter_450", "jackal"), 0.0),
     (("copter_450", "copter_450", "jackal"), 2.5),
 )
+_WEIGHTS = (3, 3, 1, 3, 2, 1)  # a simulated autopilot takes several times as long as a rover
 _ALTITUDES_M = (3.0, 6.5, 10.0)  # far enough apart for one drone to pass above another
 _RATE = 10
+_TIMEOUTS = ({"max_age_s": 1.0, "lost_after_s": 5.0}, *[{"max_age_s": 0.5, "lost_after_s": 2.5}] * 3)  # short runs
 
 
 @dataclass
@@ -34,14 +36,18 @@ class Crossing:
         return [each["name"] for each in self.world["robots"]]
 
     @property
+    def lost_after(self) -> float:
+        return self.world["control"]["lost_after_s"]
+
+    @property
     def starts_anywhere(self) -> bool:
         return self.world["control"].get("starts") == "anywhere"
 
 
 def draw_crossing(rng: Random) -> Crossing:
     """Robots start on a circle. Most shuttle through its middle, and the others stop near the middle."""
-    kinds, error = rng.choice(FLEETS)
-    vehicles = [kinds[0], *[rng.choice(kinds) for _ in range(rng.choice([2, 2, 2, 3, 4]))]]
+    (kinds, error), *_ = rng.choices(FLEETS, _WEIGHTS)
+    vehicles = [kinds[0], *[rng.choice(kinds) for _ in range(rng.choice([2, 2, 2, 2, 3, 3, 4]))]]
     unit = 2.0 * (max(presets()[each].radius + presets()[each].reach for each in vehicles) + error)
     radius = unit * rng.uniform(1.7, 2.2) + 2.0
     robots, routes = [], {}
@@ -61,7 +67,7 @@ def draw_crossing(rng: Random) -> Crossing:
         "vehicles": {f"my_{each}": _vehicle(each, error) for each in vehicles},
         "robots": robots,
         "radio": {"range_m": round(6.0 * radius + 20.0), "loss": rng.choice([0.0, 0.05, 0.3])},
-        "control": {"rate_hz": _RATE, "margin_m": 0.3, "land_after_s": 8},
+        "control": {"rate_hz": _RATE, "margin_m": 0.3, "land_after_s": 6} | rng.choice(_TIMEOUTS),
         "mission": {"behaviour": "go_to", "routes_m": routes, "repeat": True},
         "expect": {"contacts": 0},
     }
@@ -70,7 +76,7 @@ def draw_crossing(rng: Random) -> Crossing:
         world["sortie"] = {"boot_s": 1} | ({"gnss_error_m": [0.4 * error, 0.9 * error]} if error else {})
     _add_site(rng, world, unit, radius)
     fragile = [each["name"] for each in robots if each["vehicle"] == "my_multirotor"]
-    return Crossing(world, unit, fragile, 14.0 if has_autopilot else 4.0)
+    return Crossing(world, unit, fragile, 12.0 if has_autopilot else 3.0)
 
 
 def _add_site(rng: Random, world: dict[str, Any], unit: float, radius: float) -> None:

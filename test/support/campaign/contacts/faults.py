@@ -14,7 +14,6 @@ from campaign.contacts.crossings import Crossing
 from campaign.draft import UnsuitableDrawError, between, pick
 
 FOR_EVER = 9999.0  # s
-_LOST_S = 5.0  # the default of lost_after_s
 
 
 @dataclass(frozen=True)
@@ -28,8 +27,8 @@ class Encounter:
 
 def _end(rng: Random, begin: float) -> float:
     """Draw the end of a fault. The lengths lie on both sides of each timeout, and a third never end."""
-    length = rng.choice([0.5, 2.0, 6.0, 12.0, FOR_EVER, FOR_EVER]) * rng.uniform(0.8, 1.2)
-    return round(min(begin + length, FOR_EVER), 2)
+    length = rng.choice([0.5, 2.0, 4.0, 9.0]) * rng.uniform(0.8, 1.2)
+    return FOR_EVER if rng.random() < 1 / 3 else round(begin + length, 2)
 
 
 def _partition(crossing: Crossing, begin: float, end: float, groups: list[list[str]]) -> None:
@@ -64,7 +63,7 @@ def node_fails(crossing: Crossing, at: Encounter, rng: Random) -> None:
 def all_who_know_restart(crossing: Crossing, at: Encounter, rng: Random) -> None:
     """One robot fails while a second is cut off, and all others restart before the second returns."""
     away = pick(rng, [name for name in crossing.names if name != at.first])
-    _partition(crossing, between(rng, 1.0, max(at.time - _LOST_S, 1.0)), round(at.time + 3.0, 2), [[away]])
+    _partition(crossing, between(rng, 1.0, max(at.time - crossing.lost_after, 1.0)), round(at.time + 3.0, 2), [[away]])
     _fault(crossing, at.first, crash_s=at.time)
     for name in crossing.names:
         if name not in (at.first, away):
@@ -76,7 +75,7 @@ def robot_is_parked(crossing: Crossing, at: Encounter, rng: Random) -> None:
     area = np.array(pick(rng, crossing.world.get("parking_m", [])))
     name = pick(rng, [each["name"] for each in crossing.world["robots"] if len(each["position_m"]) == 2])
     place = [between(rng, low, high) for low, high in zip(area.min(axis=0), area.max(axis=0), strict=True)]
-    placed = round(at.time + _LOST_S + rng.uniform(2.0, 6.0), 2)
+    placed = round(at.time + crossing.lost_after + rng.uniform(2.1, 5.0), 2)
     times = {"shutdown_s": at.time, "removed_s": round(at.time + 4.5, 2), "placed_s": placed}
     _fault(crossing, name, **times, position_m=[float(each) for each in place], restart_s=_end(rng, placed))
 
@@ -97,7 +96,7 @@ def all_are_carried(crossing: Crossing, at: Encounter, rng: Random) -> None:
 def halt(crossing: Crossing, at: Encounter, rng: Random) -> None:
     """An operator halts the robots, so that they cannot give way, and resumes later."""
     order = {"operator": "ada", "heard_by": crossing.names}
-    times = {"halt": round(at.time + rng.uniform(0.0, 4.0), 2), "resume": round(at.time + rng.uniform(10.0, 35.0), 2)}
+    times = {"halt": round(at.time + rng.uniform(0.0, 4.0), 2), "resume": round(at.time + rng.uniform(6.0, 25.0), 2)}
     crossing.world |= {
         "agreement": {},
         "security": {"seal": "group"},

@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from copy import deepcopy
 from random import Random
+from typing import Any
 
 import numpy as np
+from scipy.sparse.csgraph import connected_components
 
 from campaign.cases import Case
 from campaign.contacts.crossings import Crossing, draw_crossing
@@ -14,10 +16,11 @@ from campaign.contacts.faults import FAULTS, Encounter, halt, last_change
 from campaign.draft import UnsuitableDrawError
 from campaign.interventions import late_ticks
 from campaign.judge import JAM, Finding
+from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import judge
-from swarm_consensus.robot.messages import Status
+from swarm_consensus.robot.messages import Status, TickOutput
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop, infrequent_collection
 from swarm_consensus.run.options import Options
@@ -26,9 +29,8 @@ from swarm_consensus.simulation.engine import Engine
 
 OUTSIDE = "contact outside the assumptions"  # counted, and fails no run
 _DUTIES = ("A6", "A11")  # the assumptions that a drawn world can break by itself
-_PROBE_S = 16.0
-_SETTLE_S = 15.0  # from the last fault until robots must move again
-_WATCH_S = 15.0
+_PROBE_S = 10.0
+_WATCH_S = 11.0  # in which robots must move again
 _LANDING_S = 45.0  # in addition, for a blind landing
 _MOVED_M = 0.3
 _ATTEMPTS = 200
@@ -46,7 +48,9 @@ def aimed_case(seed: int) -> Case:
         try:
             for fault in [*rng.sample(FAULTS, rng.choice([1, 1, 2])), *[halt] * (rng.random() < 0.1)]:
                 fault(hit, rng.choice(encounters), rng)
-            duration = last_change(hit.world)[0] + _SETTLE_S + _WATCH_S + _LANDING_S * ("sortie" in hit.world)
+            duration = (
+                last_change(hit.world)[0] + _settling(hit.world) + _WATCH_S + _LANDING_S * ("sortie" in hit.world)
+            )
             is_late = rng.random() < 0.25
             case = Case(hit.world | {"duration_s": round(duration, 1)}, seed, frozenset(["late_ticks"] * is_late))
             if case.scenario:
@@ -91,26 +95,62 @@ def _encounters(crossing: Crossing, probe: Engine, rng: Random) -> list[Encounte
 def run(case: Case) -> list[Finding]:
     """Return the first contact, or else the robots that stand although all faults have ended."""
     engine = _engine(case)
-    monitor = Monitor(engine.scenario, engine.robots, engine.world.substeps)
-    engine.observers.append(monitor)
-    calm, all_end = last_change(case.world)
-    overruns = late_ticks(engine, case.seed, calm + 3.0) if case.interventions else None
+    statuses, travel = _simulate(case, engine)
+    if engine.world.contacts:
+        return [_contact(case)]
+    if not last_change(case.world)[1] or not _is_connected(engine):  # work resumes only if the network allows it
+        return []
+    return list(_standing(engine, travel, statuses))
+
+
+def _simulate(case: Case, engine: Engine) -> tuple[list[Status | None], Array]:
+    """Return the last statuses, and how far each robot has got since it should have resumed its work, m."""
+    calm = last_change(case.world)[0]
+    settled = calm + _settling(case.world)
+    overruns = late_ticks(engine, case.seed, calm + 1.0) if case.interventions else None
     loop, track, outputs = TickLoop(engine, overruns=overruns), [], []
     with infrequent_collection():
         while not (engine.done or engine.world.contacts):
             outputs = loop.step()
-            if engine.time >= calm + _SETTLE_S:
-                track.append(engine.truth.position.copy())
-    if engine.world.contacts:
-        breaches = judge(monitor, engine.world.contacts, 0, {}).breaches
-        kind = OUTSIDE if any(each.assumption in _DUTIES for each in breaches) else "contact"
-        return [Finding(kind, "; ".join(map(str, [engine.world.contacts[0], *breaches])))]
-    if not all_end or monitor.series.parts.last > 1:  # work resumes only if the network allows it
-        return []
-    return list(_standing(engine, np.ptp(track, axis=0).max(axis=1), [each and each.status for each in outputs]))
+            if engine.time <= settled:
+                track.clear()
+            track.append(engine.truth.position.copy())
+            if engine.time >= settled + _WATCH_S and not _may_land(engine, outputs):
+                break
+    return [each and each.status for each in outputs], np.ptp(track, axis=0).max(axis=1)
 
 
-def _standing(engine: Engine, travel: np.ndarray, statuses: list[Status | None]) -> Iterator[Finding]:
+def _settling(world: dict[str, Any]) -> float:
+    """Return the time from the last fault until robots must move again, s. A robot that rejoins waits for a lease."""
+    return 2.0 * world["control"]["lost_after_s"] + 1.0
+
+
+def _contact(case: Case) -> Finding:
+    """Repeat a run with the monitor of the verdict, which is too slow for every run."""
+    engine = _engine(case)
+    monitor = Monitor(engine.scenario, engine.robots, engine.world.substeps)
+    engine.observers.append(monitor)
+    _simulate(case, engine)
+    breaches = judge(monitor, engine.world.contacts, 0, {}).breaches
+    kind = OUTSIDE if any(each.assumption in _DUTIES for each in breaches) else "contact"
+    return Finding(kind, "; ".join(map(str, [engine.world.contacts[0], *breaches])))
+
+
+def _is_connected(engine: Engine) -> bool:
+    places = engine.truth.position
+    in_range = np.linalg.norm(places[:, None] - places, axis=-1) < engine.scenario.radio.range_m
+    return connected_components(in_range)[0] == 1
+
+
+def _may_land(engine: Engine, outputs: list[TickOutput | None]) -> bool:
+    """Return whether a drone is in the air and does not follow its mission."""
+    return any(
+        altitude > 0.5 and (output is None or output.status.reason not in _TRAFFIC)
+        for altitude, output in zip(engine.truth.position[:, 2], outputs, strict=True)
+    )
+
+
+def _standing(engine: Engine, travel: Array, statuses: list[Status | None]) -> Iterator[Finding]:
     """Each shuttling robot must move, unless some robot's status asks for a person and the world gives it cause."""
     scenario = engine.scenario
     has_cause = scenario.sortie is not None or any(fault.position_m for fault in scenario.faults)

@@ -1,0 +1,113 @@
+"""A search for contacts and standstills, with faults at the moments at which robots are closest.
+
+``python bench/campaigns/contacts.py [RUNS] [--first SEED]`` runs 100 seeds by default. Each has 3 to 5 robots that
+cross at close range, with kinematic physics: rovers, drones with simulated autopilots at different altitudes, and
+position errors of up to 2.5 m. A run without faults finds the closest moments. A second run has one or two faults
+there, of which a third never end: radios or nodes fail, robots restart or are carried, and ticks are late.
+
+A run fails on a contact, unless the verdict shows a breach of A6 or A11. If all faults end, it also fails if a robot
+then stands for 11 s beyond twice ``lost_after_s``, without a status that asks for a person. A robot that stands in
+traffic counts as a *jam*.
+
+``--without MUTANT ...`` tests the search itself. It applies each mutant of test/mutants/changes to a copy of the
+checkout, and reports the first seed that fails there. ``--write SEED`` writes the world of one seed.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from collections import Counter
+from pathlib import Path
+
+import _support
+import campaign
+from campaign import shrinking
+from campaign.contacts.search import OUTSIDE, aimed_case, failures, run
+from campaign.judge import JAM
+from experiments.campaign import carried_on, options
+from experiments.records import Tally, fingerprint, read
+from joblib import delayed
+from mutants import catalogue
+from source_mutants import applied, copy_checkout
+
+import swarm_consensus
+
+COUNTED = {"Failed": "failed", "Contacts outside the assumptions": OUTSIDE, "Ended in a jam": JAM}
+
+
+def tallied(code: str, seed: int) -> Tally:
+    """Run one seed."""
+    began, findings = time.process_time(), run(aimed_case(seed))
+    failed = [f"seed {seed}: {each}" for each in failures(findings)]
+    counts = {each.kind: 1 for each in findings} | {"failed": int(bool(failed))}
+    return Tally(code, seed, seed + 1, time.process_time() - began, counts, failed)
+
+
+def search(seeds: range, chosen: argparse.Namespace) -> bool:
+    """Run the remaining seeds, print the counts and the failures, and return whether there are any."""
+    folders = [Path(package.__file__).parent for package in (campaign, swarm_consensus)]
+    code = fingerprint(path for folder in folders for path in sorted(folder.rglob("*.py")))
+    tallies = [each for each in read(chosen.record, Tally) if each.code == code and each.first in seeds]
+    due = sorted(set(seeds) - {each.first for each in tallies})
+    for tally in carried_on((delayed(tallied)(code, seed) for seed in due), chosen):
+        tallies.append(tally)
+        if tally.violations and chosen.exit_first:
+            print(tally.violations[0])
+            return True
+    counts = sum((Counter(each.counts) for each in tallies), Counter[str]())
+    row = {"Runs": len(tallies)} | {heading: counts[name] for heading, name in COUNTED.items()}
+    print(*[line for each in tallies for line in each.violations], row, sep="\n")
+    _support.store(row)
+    return bool(counts["failed"])
+
+
+def first_failure(name: str, chosen: argparse.Namespace) -> str:
+    """Return the first failure that the search finds with a mutant, or ''."""
+    with tempfile.TemporaryDirectory() as folder:
+        copy = Path(folder)
+        copy_checkout(copy)
+        limits = [str(chosen.runs), f"--first={chosen.first}", f"--jobs={chosen.jobs}", "--exit-first"]
+        command = [sys.executable, "bench/campaigns/contacts.py", *limits]
+        with applied(catalogue.read_mutants()[name], copy):
+            environment = {**os.environ, "PYTHONPATH": folder}
+            output = subprocess.run(command, cwd=copy, env=environment, capture_output=True, text=True, check=False)
+    if output.returncode and not output.stdout.startswith("seed"):
+        sys.exit(output.stderr)
+    return output.stdout.splitlines()[0] if output.returncode else ""
+
+
+def main() -> None:
+    """Exit status 1 if a run fails, or if none fails with a mutant."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("runs", nargs="?", type=int, default=100, help="number of runs (100)")
+    parser.add_argument("--first", type=int, default=0, help="seed of the first run (0)")
+    parser.add_argument("--exit-first", action="store_true", help="end at the first run that fails")
+    parser.add_argument("--without", nargs="+", default=[], metavar="MUTANT", help="switch off these rules in turn")
+    parser.add_argument("--write", type=int, metavar="SEED", help="write this seed's world to runs/")
+    options(parser)
+    chosen = parser.parse_args()
+    if chosen.runs < 1:
+        parser.error(f"runs is {chosen.runs}, must be at least 1")
+    if min(chosen.first, chosen.write or 0) < 0:
+        parser.error(f"a seed is {min(chosen.first, chosen.write or 0)}, must be at least 0")
+    if unknown := [name for name in chosen.without if name not in catalogue.read_mutants()]:
+        parser.error(f"there is no mutant '{unknown[0]}' in test/mutants/changes")
+    if chosen.write is not None:
+        print(shrinking.saved(aimed_case(chosen.write), Path(f"runs/contacts_{chosen.write}.yaml")))
+    elif chosen.without:
+        found = []
+        for name in chosen.without:
+            found.append(first_failure(name, chosen))
+            print(f"{name}: {found[-1] or 'nothing found'}", flush=True)
+        sys.exit(not all(found))
+    else:
+        sys.exit(search(range(chosen.first, chosen.first + chosen.runs), chosen))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,24 @@
+"""Faults at the moments at which robots are closest cause no contact, and no standstill that outlasts them."""
+
+from __future__ import annotations
+
+import pytest
+from campaign.contacts.faults import FOR_EVER, last_change
+from campaign.contacts.search import aimed_case, failures, run
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(8)
+@pytest.mark.parametrize("seed", range(100))
+def test_aimed_faults_cause_no_contact_and_no_standstill(seed: int) -> None:
+    found = failures(run(aimed_case(seed)))
+    assert not found, f"{found[0]}; write the world: python bench/campaigns/contacts.py --write {seed}"
+
+
+@pytest.mark.parametrize(
+    ("fault", "until", "expected"),
+    [({"restart_s": 9}, 7, (9, True)), ({}, 7, (7, False)), ({"restart_s": 9}, FOR_EVER, (9, False))],
+)
+def test_faults_have_ended_only_if_each_has_an_end(fault, until, expected) -> None:
+    world = {"faults": [{"crash_s": 5} | fault], "radio": {"partitions": [{"from_s": 2, "until_s": until}]}}
+    assert last_change(world) == expected
