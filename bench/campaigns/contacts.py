@@ -2,7 +2,7 @@
 
 ``python bench/campaigns/contacts.py [RUNS] [--first SEED]`` runs 100 seeds by default. Each has 3 to 5 robots that
 cross at close range, with kinematic physics: rovers, drones with simulated autopilots at different altitudes, and
-position errors of up to 2.5 m. A run without faults finds the closest moments. A second run has one or two faults
+position errors of up to 2.5 m. A run without faults finds the closest moments. Four seeds each add one or two faults
 there, of which a third never end: radios or nodes fail, robots restart or are carried, and ticks are late.
 
 A run fails on a contact, unless the verdict shows a breach of A6 or A11. If all faults end, it also fails if a robot
@@ -27,7 +27,7 @@ from pathlib import Path
 import _support
 import campaign
 from campaign import shrinking
-from campaign.contacts.search import OUTSIDE, aimed_case, failures, run
+from campaign.contacts.search import OUTSIDE, PER_CROSSING, aimed_case, failures, run
 from campaign.judge import JAM
 from experiments.campaign import carried_on, options
 from experiments.records import Tally, fingerprint, read
@@ -40,12 +40,14 @@ import swarm_consensus
 COUNTED = {"Failed": "failed", "Contacts outside the assumptions": OUTSIDE, "Ended in a jam": JAM}
 
 
-def tallied(code: str, seed: int) -> Tally:
-    """Run one seed."""
-    began, findings = time.process_time(), run(aimed_case(seed))
-    failed = [f"seed {seed}: {each}" for each in failures(findings)]
-    counts = {each.kind: 1 for each in findings} | {"failed": int(bool(failed))}
-    return Tally(code, seed, seed + 1, time.process_time() - began, counts, failed)
+def tallied(code: str, seeds: range) -> Tally:
+    """Run the seeds of one crossing."""
+    began, counts, failed = time.process_time(), Counter[str](), []
+    for seed in seeds:
+        findings = run(aimed_case(seed))
+        failed += [f"seed {seed}: {each}" for each in failures(findings)]
+        counts.update({"failed" if failures([each]) else each.kind for each in findings})
+    return Tally(code, seeds.start, seeds.stop, time.process_time() - began, dict(counts), failed)
 
 
 def search(seeds: range, chosen: argparse.Namespace) -> bool:
@@ -53,14 +55,17 @@ def search(seeds: range, chosen: argparse.Namespace) -> bool:
     folders = [Path(package.__file__).parent for package in (campaign, swarm_consensus)]
     code = fingerprint(path for folder in folders for path in sorted(folder.rglob("*.py")))
     tallies = [each for each in read(chosen.record, Tally) if each.code == code and each.first in seeds]
-    due = sorted(set(seeds) - {each.first for each in tallies})
-    for tally in carried_on((delayed(tallied)(code, seed) for seed in due), chosen):
+    done = {each.first for each in tallies}
+    due = [seeds[index : index + PER_CROSSING] for index in range(0, len(seeds), PER_CROSSING)]
+    for tally in carried_on((delayed(tallied)(code, part) for part in due if part.start not in done), chosen):
         tallies.append(tally)
         if tally.violations and chosen.exit_first:
             print(tally.violations[0])
             return True
     counts = sum((Counter(each.counts) for each in tallies), Counter[str]())
-    row = {"Runs": len(tallies)} | {heading: counts[name] for heading, name in COUNTED.items()}
+    row = {"Runs": sum(each.last - each.first for each in tallies)} | {
+        heading: counts[name] for heading, name in COUNTED.items()
+    }
     print(*[line for each in tallies for line in each.violations], row, sep="\n")
     _support.store(row)
     return bool(counts["failed"])

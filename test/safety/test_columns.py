@@ -114,12 +114,12 @@ def test_rover_never_moves_without_its_lease():
 @pytest.mark.slow
 def test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it():
     radio = {"range_m": 60, "partitions": [{"from_s": 28, "until_s": 999, "groups": [["low"]]}]}
-    mission = {"behaviour": "go_to", "goals_m": {"low": [0, 0, 4], "high": [0, 0, 7]}}
+    mission = {"behaviour": "go_to", "goals_m": {"low": [0, 0, 4], "high": [0, 0, 10]}}
     keys = {"sortie": {"boot_s": 1}, "control": {"land_after_s": 6}, "duration_s": 90}
-    run = sc.Simulation(world([4, 0, 7], "copter_450", radio=radio, mission=mission, **keys))
+    run = sc.Simulation(world([4, 0, 10], "copter_450", radio=radio, mission=mission, **keys))
     while run.state.time < 28:
         run.step()
     assert math.dist(*run.state.positions[:, :2]) < 0.5
     while run.state.positions[0, 2] > 0.3:
         run.step()
-    assert run.state.positions[1, 2] > 5.0
+    assert run.state.positions[1, 2] > 8.0

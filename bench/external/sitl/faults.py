@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 
 from sitl.lockstep import Field
-from sitl.programs import Sitl, site
+from sitl.programs import CONTACT, Sitl, site
 from sitl.steps import Start, airborne, arrive, boot, land, take_off
 from swarm_consensus.robot.messages import Fix, LifeState
 
@@ -262,6 +262,23 @@ def partition(start: Start, kind: Kind) -> Field:
     return field
 
 
+def outage(start: Start, kind: Kind, after_s: float) -> Field:
+    """All radios fail for good, some time after three drones at different altitudes and a rover begin to cross."""
+    spots, goals = [(-16, 0, 4), (8, 14, 8), (8, -14, 12)], [(16, 0), (-8, -14), (-8, 14)]
+    described = world(kind, spots, goals, **PLAIN)
+    described["robots"].append({"name": "rover", "vehicle": "jackal", "position_m": [0, 7]})
+    described["mission"]["goals_m"]["rover"] = [0, -7]
+    field = airborne(start(kind, described))
+    gaps: list[float] = []
+    field.each_tick = lambda: gaps.append(np.linalg.norm((at := field.truth().position)[:3] - at[3], axis=1).min())
+    field.run(after_s)
+    field.cut(0, 1, 2, 3)
+    field.judge.expect(field.run(170, field.judge.landed), "not all landed")
+    field.judge.note("from_rover_m", min(gaps))
+    field.judge.expect(min(gaps) >= CONTACT, "contact with the rover")
+    return field
+
+
 def polygon_fence(start: Start, kind: Kind, east: float = 10.0) -> Field:
     """The autopilot holds a polygon fence that ends at x = `east`. The goal lies at x = 25 m, inside ``bounds_m``."""
     field = start(kind, one(kind, (25, 0)), [kind.with_fence])
@@ -352,6 +369,7 @@ CASES: dict[str, Callable[..., Field]] = {
     "pair_swap": pair_swap,
     "restarts": restarts,
     "partition": partition,
+    **{f"outage_{after}": partial(outage, after_s=after) for after in (4, 7, 10)},
     "polygon_fence": polygon_fence,
     "wide_fence": partial(polygon_fence, east=70.0),
     "slow_link": serial,

@@ -8,6 +8,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
+from dataclasses import astuple
 from pathlib import Path
 from typing import Any
 
@@ -35,6 +36,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.syntax.text import write
 from swarm_consensus.simulation.engine import Engine
+from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.world import Contact, Truth
 from swarm_consensus.systems.operators.orders import packet_of
 from swarm_consensus.systems.operators.roles import sign
@@ -97,7 +99,7 @@ class Field:
     kind
         The autopilot class.
     world
-        The content of the world file.
+        The content of the world file. Its rovers follow the drones in the roster, and have kinematic physics.
     parameters
         Parameter overrides for each autopilot.
     misplaced
@@ -128,9 +130,11 @@ class Field:
         self.scenario = load(self._file)
         self._robots = place(self.scenario, np.random.default_rng(0))
         self.names = [robot.name for robot in self._robots]
-        self.pads = [each.position[:2] + (misplaced[i] if misplaced else 0) for i, each in enumerate(self._robots)]
+        drones = [robot for robot in self._robots if robot.model.dims == 3]
+        self._rovers = KinematicWorld(self.scenario, rovers) if (rovers := self._robots[len(drones) :]) else None
+        self.pads = [each.position[:2] + (misplaced[i] if misplaced else 0) for i, each in enumerate(drones)]
         self.programs: list[Any] = []
-        for i, name in enumerate(self.names):
+        for i, name in enumerate(self.names[: len(drones)]):
             spot = (*self.pads[i], grounds[i] if grounds else 0.0)
             self.programs.append(kind(FIRST + i, spot, folder / name, parameters[i] if parameters else {}, True, baud))
             stack.callback(self.programs[i].close)
@@ -141,7 +145,7 @@ class Field:
         self.each_tick: Callable[[], None] = lambda: None
         self.external: dict[int, Callable[[], ExternalInput]] = {}  # a user's program, by drone
         self.track: list[Array] = []  # m, the true positions at each tick
-        self.drivers: list[Driver | None] = [None] * len(self.names)
+        self.drivers: list[Driver | None] = [None] * len(drones)
         self.status: list[Status | None] = [None] * len(self.names)
         self.seen: list[Seen | None] = [None] * len(self.names)
         self.now = 0.0  # s since power-on
@@ -155,7 +159,7 @@ class Field:
         self._reports = [WAITING] * len(self.names)
         self._orders: list[tuple[int, bytes]] = []  # first tick, and packet
         self._said = [""] * len(self.names)
-        for i in range(len(self.names)):
+        for i in range(len(drones)):
             self.start_driver(i)
             stack.callback(self.stop_driver, i)
 
@@ -242,12 +246,16 @@ class Field:
         due = range(0, REPEATS * REPORT_TICKS, REPORT_TICKS)
         packets = tuple(packet for first, packet in self._orders if tick - first in due)
         outputs = []
-        for i, (told, driver) in enumerate(zip(inputs, self.drivers, strict=True)):
+        for i, (told, driver) in enumerate(zip(inputs, self.drivers, strict=False)):
             outputs.append(None if told is None else self._agents[i].tick(self._sense(i, told, packets)))
             self.status[i] = outputs[i] and outputs[i].status
             if driver is not None:
                 driver.steer(self.now, outputs[i], tick % REPORT_TICKS == 0)
             self._narrate(i, always=tick % 40 == 0)
+        for i in range(len(self.drivers), len(inputs)):
+            inputs[i].frames += () if i in self._simulation.radio_cut else packets
+            outputs.append(self._agents[i].tick(inputs[i]))
+            self.status[i] = outputs[i].status
         self._simulation.finish(outputs)
         self.track.append(self._truths[-1][1])
 
@@ -300,10 +308,13 @@ class Field:
     def truth(self) -> Truth:
         states = np.zeros((len(self.programs), 13))
         states[:, :3], states[:, 6] = [program.position for program in self.programs], 1.0
-        return Truth.of(states)
+        rovers = [] if self._rovers is None else [np.hstack(astuple(self._rovers.truth()))]
+        return Truth.of(np.vstack([states, *rovers]))
 
-    def step(self, _: Array) -> Array:
-        """Advance the autopilots by one tick. The drivers have already sent the commands."""
+    def step(self, commands: Array) -> Array:
+        """Advance by one tick. The drivers have already sent the drones' commands."""
+        if self._rovers is not None:
+            self._rovers.step(commands[len(self.programs) :])
         step = self.programs[0].step
         for _ in range(round(1.0 / self.scenario.control.rate_hz / step)):
             self.now = round(self.now + step, 6)

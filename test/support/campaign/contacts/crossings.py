@@ -47,7 +47,7 @@ class Crossing:
 def draw_crossing(rng: Random) -> Crossing:
     """Robots start on a circle. Most shuttle through its middle, and the others stop near the middle."""
     (kinds, error), *_ = rng.choices(FLEETS, _WEIGHTS)
-    vehicles = [kinds[0], *[rng.choice(kinds) for _ in range(rng.choice([2, 2, 2, 2, 3, 3, 4]))]]
+    vehicles = [kinds[0], *[rng.choice(kinds) for _ in range(rng.choice([2] * 6 + [3, 3, 4]))]]
     unit = 2.0 * (max(presets()[each].radius + presets()[each].reach for each in vehicles) + error)
     radius = unit * rng.uniform(1.7, 2.2) + 2.0
     robots, routes = [], {}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from copy import deepcopy
+from functools import lru_cache
 from random import Random
 from typing import Any
 
@@ -29,6 +30,7 @@ from swarm_consensus.simulation.engine import Engine
 
 OUTSIDE = "contact outside the assumptions"  # counted, and fails no run
 _DUTIES = ("A6", "A11")  # the assumptions that a drawn world can break by itself
+PER_CROSSING = 4  # consecutive seeds that hit the same crossing
 _PROBE_S = 10.0
 _WATCH_S = 11.0  # in which robots must move again
 _LANDING_S = 45.0  # in addition, for a blind landing
@@ -40,19 +42,18 @@ _TRAFFIC = {Reason.NONE, Reason.BLOCKED, Reason.WAITING, Reason.GIVING_WAY}
 
 def aimed_case(seed: int) -> Case:
     """Draw a crossing, and add one or two faults at its closest moments."""
-    rng = Random(f"{seed} contacts")
-    crossing, probe = _valid_crossing(rng, seed)
-    encounters = _encounters(crossing, probe, rng)
+    rng, first = Random(f"{seed} faults"), seed - seed % PER_CROSSING
+    crossing, closest = _probed_crossing(first)
     for _ in range(_ATTEMPTS):
         hit = deepcopy(crossing)
         try:
             for fault in [*rng.sample(FAULTS, rng.choice([1, 1, 2])), *[halt] * (rng.random() < 0.1)]:
-                fault(hit, rng.choice(encounters), rng)
+                fault(hit, _aimed(closest, rng), rng)
             duration = (
                 last_change(hit.world)[0] + _settling(hit.world) + _WATCH_S + _LANDING_S * ("sortie" in hit.world)
             )
             is_late = rng.random() < 0.25
-            case = Case(hit.world | {"duration_s": round(duration, 1)}, seed, frozenset(["late_ticks"] * is_late))
+            case = Case(hit.world | {"duration_s": round(duration, 1)}, first, frozenset(["late_ticks"] * is_late))
             if case.scenario:
                 return case
         except (UnsuitableDrawError, InputError):
@@ -60,13 +61,16 @@ def aimed_case(seed: int) -> Case:
     raise AssertionError(f"seed {seed} finds no valid faults")
 
 
-def _valid_crossing(rng: Random, seed: int) -> tuple[Crossing, Engine]:
+@lru_cache(maxsize=1)
+def _probed_crossing(seed: int) -> tuple[Crossing, list[Encounter]]:
+    rng = Random(f"{seed} crossing")
     for _ in range(_ATTEMPTS):
         crossing = draw_crossing(rng)
         try:
-            return crossing, _engine(Case(crossing.world | {"duration_s": crossing.begins + _PROBE_S}, seed))
+            probe = _engine(Case(crossing.world | {"duration_s": crossing.begins + _PROBE_S}, seed))
         except InputError:
             continue
+        return crossing, _encounters(crossing, probe)
     raise AssertionError(f"seed {seed} finds no valid crossing")
 
 
@@ -74,7 +78,7 @@ def _engine(case: Case) -> Engine:
     return make_engine(Options(case.scenario, seed=case.seed), case.scenario)
 
 
-def _encounters(crossing: Crossing, probe: Engine, rng: Random) -> list[Encounter]:
+def _encounters(crossing: Crossing, probe: Engine) -> list[Encounter]:
     """Run the crossing, and return the moments of the three pairs that come closest in the plane."""
     loop, closest = TickLoop(probe), {}
     while not probe.done:
@@ -83,13 +87,15 @@ def _encounters(crossing: Crossing, probe: Engine, rng: Random) -> list[Encounte
         distances = np.linalg.norm(places[:, None] - places, axis=-1)
         for pair in zip(*np.triu_indices(len(places), 1), strict=True) if probe.time >= crossing.begins else ():
             closest[pair] = min(closest.get(pair, (np.inf, 0.0)), (float(distances[pair]), probe.time))
-    found = []
-    for pair in sorted(closest, key=closest.__getitem__)[:3]:
-        first, second = rng.sample([crossing.names[each] for each in pair], 2)
-        found.append(
-            Encounter(round(closest[pair][1] - rng.choice([0.0, 0.5, 1.0, 2.0]) * rng.random(), 2), first, second)
-        )
-    return [found[0], *found]  # the closest pair is drawn most often
+    pairs = sorted(closest, key=closest.__getitem__)[:3]
+    return [Encounter(closest[pair][1], *[crossing.names[each] for each in pair]) for pair in pairs]
+
+
+def _aimed(closest: list[Encounter], rng: Random) -> Encounter:
+    """Draw one of the encounters, most often the closest, with its robots in any order and up to 2 s earlier."""
+    found = rng.choice([closest[0], *closest])
+    time = found.time - rng.choice([0.0, 0.5, 1.0, 2.0]) * rng.random()
+    return Encounter(round(time, 2), *rng.sample([found.first, found.second], 2))
 
 
 def run(case: Case) -> list[Finding]:
@@ -105,7 +111,8 @@ def run(case: Case) -> list[Finding]:
 
 def _simulate(case: Case, engine: Engine) -> tuple[list[Status | None], Array]:
     """Return the last statuses, and how far each robot has got since it should have resumed its work, m."""
-    calm = last_change(case.world)[0]
+    calm, all_end = last_change(case.world)
+    shuttles = [len(route) > 1 for route in case.world["mission"]["routes_m"].values()]
     settled = calm + _settling(case.world)
     overruns = late_ticks(engine, case.seed, calm + 1.0) if case.interventions else None
     loop, track, outputs = TickLoop(engine, overruns=overruns), [], []
@@ -115,9 +122,14 @@ def _simulate(case: Case, engine: Engine) -> tuple[list[Status | None], Array]:
             if engine.time <= settled:
                 track.clear()
             track.append(engine.truth.position.copy())
-            if engine.time >= settled + _WATCH_S and not _may_land(engine, outputs):
+            has_resumed = all_end and (_extent(track)[shuttles] >= _MOVED_M).all()
+            if (has_resumed or engine.time >= settled + _WATCH_S) and not _may_land(engine, outputs):
                 break
-    return [each and each.status for each in outputs], np.ptp(track, axis=0).max(axis=1)
+    return [each and each.status for each in outputs], _extent(track)
+
+
+def _extent(track: list[Array]) -> Array:
+    return np.ptp(track, axis=0).max(axis=1)
 
 
 def _settling(world: dict[str, Any]) -> float:
