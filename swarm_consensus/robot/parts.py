@@ -40,8 +40,10 @@ class Parts:
         self.admission = admission_for(config, disk, self._grow)
         self.names: tuple[str, ...] = config.names
         clearance, fleet = wall_clearance(config), self.admission.fleet
-        orders, geofence = self.orders, self.geofence = ActiveOrders(config.task), Geofence(config, clearance)
-        planner, systems = self.planner, self.systems = PathPlanner(config, clearance), Components()
+        orders = self.orders = ActiveOrders(config.task)
+        geofence = self.geofence = Geofence(config, clearance)
+        planner = self.planner = PathPlanner(config, clearance)
+        systems = self.systems = Components()
         self.neighbours = Neighbours(config, 0, planner.map, fleet if config.anywhere else None)
         stored, save = load_territories(config, disk), partial(save_territories, config, disk)
         territories = Territories(config, self.neighbours, stored, save)

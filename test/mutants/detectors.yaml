@@ -52,16 +52,19 @@ a minority is a quorum: test/safety/test_shield_rules.py::test_a_robot_that_rece
 a newcomer shrinks the region of a lost robot: test/safety/test_base_case.py::test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_travel
 a parcel that many have relayed does not yield: test/network/test_mesh.py::test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped[8-new]
 a patrol does not plan around one lost robot: test/worlds/test_dead_in_the_way.py::test_a_patrol_in_the_open_plans_around_a_single_failed_robot
+a placement ignores borders: test/safety/test_territory_rules.py::test_holder_that_is_placed_too_near_its_border_retreats_or_stands[0.02-True]
 a placement ignores position errors: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_another_stands_and_says_how_far_to_move_it[vague-1.0]
 a placement is not checked: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_a_wall_stands[rover-0.0]
 a position error is ignored: test/safety/test_shield_rules.py::test_a_position_error_widens_the_separation
 a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
 a proposed value is not validated: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[forges+forges]
+a remembered scan has no margin across its beams: test/safety/sensing/test_declared_limits.py::test_remembered_scan_allows_for_an_error_across_its_beams
 a removal counts at once: test/robot/test_membership_ledger.py::test_a_removed_member_counts_until_a_quorum_has_acknowledged_the_removal
 a repeated command runs again: test/agreement/test_sessions.py::test_a_command_that_comes_again_is_answered_but_not_done_again
 a report counts from the start of its author: test/safety/test_restarted_witness.py::test_restarted_robot_doubts_an_old_sign_of_life_unless_its_disk_confirms_it[True]
 a report counts from the start of its reader: test/safety/test_restarted_witness.py::test_report_from_before_the_own_earlier_grants_had_expired_does_not_count
 a report with doubt locates a robot: test/safety/test_restarted_witness.py::test_robot_passes_a_lost_one_only_on_a_quorum_without_doubt[in doubt]
+a restart presumes the near zone free: test/robot/test_near_zone_store.py::test_restarted_robot_stays_before_what_it_cannot_see_until_a_person_confirms_that_it_is_gone
 a restarted robot has no doubt: test/safety/test_restarted_witness.py::test_sign_of_life_from_before_the_stored_one_is_doubted
 a return place constrains nothing: test/safety/test_territory_rules.py::test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns
 a returned fix is trusted at once: test/vehicles/test_error_bound.py::test_report_between_a_returned_fix_and_the_next_tick_keeps_the_drone_stopped
@@ -69,6 +72,7 @@ a returning voter campaigns: test/systems/shared_log/test_fleet_log.py::test_for
 a robot admits itself: test/robot/test_membership_ledger.py::test_a_robot_that_returns_is_a_member_only_once_it_is_admitted
 a robot does not wait after its lease has lapsed: test/safety/test_shield_rules.py::test_a_robot_whose_lease_has_lapsed_waits_until_the_reports_of_its_silence_have_expired
 a robot forgets that it left: test/robot/test_membership.py::test_a_robot_that_has_left_restarts_as_a_joiner
+a robot goes on before its mark is durable: test/robot/test_near_zone_store.py::test_nothing_enters_the_zone_before_the_mark_is_durable
 a robot grants one that its disk calls silent: test/safety/test_restarted_witness.py::test_robot_that_returns_gets_no_grant_while_the_disk_may_say_that_it_is_silent[slow]
 a robot moves before it is admitted: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason1]
 a robot moves on a link without an echo: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[1-6]
@@ -76,11 +80,14 @@ a robot moves without a lease: test/safety/test_shield_rules.py::test_a_robot_th
 a robot starts without a confirmed view: test/robot/test_roll_call.py::test_robots_that_leave_their_start_all_know_each_other
 a robot stays below a descending drone: test/worlds/test_landings.py::test_the_column_below_a_failsafe_landing_is_cleared[-failures0]
 a robot that is behind keeps asking for reads: test/systems/shared_log/test_reads_while_behind.py::test_reads_that_cannot_be_served_are_asked_for_rarely[500-6]
+a robot without a link stays where it is: test/worlds/test_known_contacts.py::test_link_that_was_taut_before_an_outage_forms_again[0]
+a rover may land blind: test/safety/test_columns.py::test_rover_never_moves_without_its_lease
 a rover that starts alone reverses: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 a running robot ignores a placement beside it: test/safety/test_base_case.py::test_running_robot_stands_if_another_appears_closer_than_its_tracking_error_explains[1.5-True]
 a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
 a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
 a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
+a system gets the live parts: test/robot/test_read_only.py::test_system_reaches_no_writable_part_of_the_shield
 a task holder acts without a lease: test/systems/tasks/test_task_actions.py::test_the_lease_of_a_task_ends_by_the_holders_own_clock
 a task update needs no token: test/systems/tasks/test_task_board.py::test_former_holder_cannot_finish_a_task_even_if_it_holds_it_again
 a territory dates from its claim: test/safety/test_territory_rules.py::test_a_claim_is_held_only_once_it_is_granted_and_dates_from_then
@@ -102,6 +109,7 @@ another log is reported at once: test/agreement/test_log_identity.py::test_no_me
 any chunk of a bundle is accepted: test/network/test_gossip.py::test_a_wrong_length_index_or_proof_is_reported_as_forgery[change2]
 any copy is recovered: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
 any link with a witness is released: test/safety/test_topology_control.py::test_ends_that_disagree_about_walls_stay_connected_only_if_they_advertise_their_marks[True]
+any resume confirms the near zone: test/robot/test_near_zone_store.py::test_resume_that_ends_a_halt_confirms_nothing
 both robots of a pair win the tie: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_is_named_and_refused[UPDATE log SET data = x'93010161' WHERE place = 2-entry 2]
 each vote counts twice: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
@@ -226,6 +234,7 @@ the shield ignores a stop: test/safety/test_shield.py::test_a_stop_overrules_the
 the shield ignores an announced stop: test/safety/test_shield.py::test_an_announced_stop_is_kept_and_cannot_be_shortened
 the shield ignores stale neighbours: test/safety/test_shield.py::test_stale_data_stops_the_setpoint_although_the_caller_names_no_stop
 the tokens of a new owner begin anew: test/systems/squads/test_parts.py::test_acquired_dock_starts_empty_with_higher_tokens_and_a_job_resumes
+the upper drone does not wait for the lower: test/safety/test_columns.py::test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it
 the view of a teammate is not shrunk: test/robot/test_shared_views.py::test_an_old_view_frees_nothing
 the wall margin shrinks at once: test/safety/test_wall_margin.py::test_a_measured_error_widens_the_margin_until_it_has_decayed
 the work of a round can be taken: test/systems/tasks/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task1-waiting]

@@ -48,12 +48,14 @@ def test_reported_error_widens_the_bound_only_while_it_lasts():
     chain = Chain()
     for reported, expected in (((0.8, 0.2), (2.0, 1.0)), ((4.0, 2.0), (5.0, 2.5)), ((0.0, 0.0), (2.0, 1.0))):
         known = chain.run(4, VehicleState(LifeState.IN_SWARM, Fix.GOOD, *reported))
-        assert (known.wide[0], known.high[0]) == pytest.approx(expected)
+        assert (known.margins.wide[0], known.margins.high[0]) == pytest.approx(expected)
 
 
 def test_a_drone_without_a_position_is_a_growing_column():
     known = Chain().run(42, VehicleState(LifeState.FAILSAFE, Fix.LOST))
-    assert known.wide[0] == pytest.approx(2.0 + 5.0 * 2.0, abs=0.11)  # 5 m/s for 40 ticks; relaying takes two more
+    assert known.margins.wide[0] == pytest.approx(
+        2.0 + 5.0 * 2.0, abs=0.11
+    )  # 5 m/s for 40 ticks; relaying takes two more
     assert known.descends(0)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 
+import numpy as np
 import pytest
 from safety.lone_shield import NORTH, SOUTH, LoneShield
 from small_world import small_world
@@ -113,13 +114,33 @@ def test_rover_never_moves_without_its_lease():
 
 @pytest.mark.slow
 def test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it():
-    radio = {"range_m": 60, "partitions": [{"from_s": 28, "until_s": 999, "groups": [["low"]]}]}
-    mission = {"behaviour": "go_to", "goals_m": {"low": [0, 0, 4], "high": [0, 0, 10]}}
+    radio = {"range_m": 60, "partitions": [{"from_s": 28, "until_s": 999, "groups": [["low"], ["high"]]}]}
+    mission = {"behaviour": "go_to", "goals_m": {"low": [0, 0, 4], "high": [0, 0, 10], "rover": [-6, 0]}}
     keys = {"sortie": {"boot_s": 1}, "control": {"land_after_s": 6}, "duration_s": 90}
-    run = sc.Simulation(world([4, 0, 10], "copter_450", radio=radio, mission=mission, **keys))
+    described = world([4, 0, 10], "copter_450", radio=radio, mission=mission, **keys)
+    described["robots"].append({"name": "rover", "vehicle": "rover", "position_m": [-6, 0]})
+    run = sc.Simulation(described)
     while run.state.time < 28:
         run.step()
-    assert math.dist(*run.state.positions[:, :2]) < 0.5
+    assert math.dist(*run.state.positions[:2, :2]) < 0.5
     while run.state.positions[0, 2] > 0.3:
         run.step()
     assert run.state.positions[1, 2] > 8.0
+
+
+@pytest.mark.slow
+def test_four_drones_with_plain_gps_form_a_roundabout():
+    starts = [[16, 0], [0, 16], [-16, 0], [0, -16]]
+    goals = -np.array(starts)
+    described = small_world(
+        bounds_m=[[-30, -30], [30, 30]],
+        vehicles={"gps": {"kind": "multirotor", "like": "copter_450", "localisation_m": [2.5, 0.7]}},
+        robots=[{"name": f"d{i}", "vehicle": "gps", "position_m": [*at, 5]} for i, at in enumerate(starts)],
+        mission={"behaviour": "go_to", "goals_m": {f"d{i}": goal for i, goal in enumerate(goals.tolist())}},
+        duration_s=25,  # twice the time of the straight way, and the start
+        **SKY,
+    )
+    run = sc.Simulation(described)
+    while not run.done and np.abs(run.state.positions[:, :2] - goals).max() > 1.0:
+        run.step()
+    assert not run.done

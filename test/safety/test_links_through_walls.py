@@ -85,8 +85,8 @@ def excess(seed: int) -> tuple[float, int]:
             tails[i] = pursued(tails[i], heads[i], vehicle.lag, vehicle.braking, period) if tail else heads[i]
         ends = np.stack((heads, tails))[..., :2]
         gaps = shapely.distance(shapely.MultiPoint(ends.reshape(-1, 2)).convex_hull, walls)
-        count = int((gaps < tables[0].sight[1] - 1e-6).sum())
-        longest = (*RANGES, 0.0)[min(count, 3)] - (RANGES[0] - tables[0].max_length[1])
+        count = int((gaps < tables[0].margins.sight[1] - 1e-6).sum())
+        longest = (*RANGES, 0.0)[min(count, 3)] - (RANGES[0] - tables[0].margins.max_length[1])
         length = float(np.linalg.norm(ends[:, None, 0] - ends[None, :, 1], axis=-1).max())
         most, crossed = max(most, length - longest), max(crossed, count)
     return most, crossed

@@ -214,7 +214,7 @@ def test_the_core_imports_nothing_that_proposes():
     allowed = ("safety", "arrays", "errors", "network.frame", "network.decoded_frame")
     core, beyond, _ = audited_core.groups().values()
     files = list((PACKAGE / "safety").rglob("*.py"))
-    assert set(files) <= {*core, *beyond}
+    assert {path for path in files if path.name != "__init__.py"} <= {*core, *beyond}
     nodes = [node for path in files for node in ast.walk(ast.parse(path.read_text()))]
     names = [node.module for node in nodes if isinstance(node, ast.ImportFrom)]
     names += [alias.name for node in nodes if isinstance(node, ast.Import) for alias in node.names]

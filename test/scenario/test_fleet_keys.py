@@ -65,6 +65,13 @@ def fault(**keys: Any) -> dict[str, Any]:
         (FILE | {"parking_m": [SQUARE]}, "parking_m is given, but control.starts is 'file'"),
         ({"parking_m": [SQUARE[:2]]}, "parking_m[0] has 2 corners, must have at least 3"),
         ({"parking_m": [[[x + 20, y] for x, y in SQUARE]]}, "parking_m[0] is outside the geofence"),
+        (
+            {
+                "parking_m": [[[3, 3], [3.1, 3], [3.1, 4], [3, 4]]],
+                "obstacles": [{"polygon_m": [[3.1, 2], [4, 2], [4, 5], [3.1, 5]]}],
+            },
+            "parking_m[0] has no place that is 0.36 m from all obstacles",
+        ),
         (FILE | {"notices": [AWAY]}, "notices is given, but control.starts is 'file'"),
         ({"notices": [AWAY | {"robot": "x"}]}, "notices[0].robot is 'x', there is no such robot"),
         ({"notices": [AWAY | {"heard_by": ["x"]}]}, "notices[0].heard_by has 'x', there is no such robot or group"),

@@ -387,3 +387,56 @@ the gate passes any speed:
   new: return 1.0
   origin: docs/specification/guarantees.md
   guarantee: shield
+a restart presumes the near zone free:
+  file: robot/admission/near_zone_store.py
+  old: perception.presume_zones(is_free=False)
+  new: pass
+  origin: docs/specification/guarantees.md
+  guarantee: S11
+a robot goes on before its mark is durable:
+  file: robot/admission/near_zone_store.py
+  old: perception.stop(_STORING)
+  new: pass
+  origin: docs/specification/guarantees.md
+  guarantee: S11
+any resume confirms the near zone:
+  file: robot/admission/near_zone_store.py
+  old: tick if is_advised else None
+  new: tick
+  origin: docs/specification/guarantees.md
+  guarantee: S11
+a remembered scan has no margin across its beams:
+  file: safety/sensing/perception.py
+  old: 'if wide is scan:'
+  new: 'if False:'
+  origin: docs/specification/guarantees.md
+  guarantee: S11
+a placement ignores borders:
+  file: safety/base_case.py
+  old: |2
+            self._check_borders()
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: S14
+a rover may land blind:
+  file: safety/blind_landing.py
+  old: ' and self._flies'
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: motion lease
+the upper drone does not wait for the lower:
+  file: robot/sortie/landing.py
+  old: here.z / _SLOWEST if is_second else 0.0
+  new: '0.0'
+  origin: docs/specification/guarantees.md
+a robot without a link stays where it is:
+  file: robot/peers/neighbours.py
+  old: unlinked or self._out_of_reach()
+  new: unlinked
+  origin: docs/specification/guarantees.md
+a system gets the live parts:
+  file: robot/plugins/guarded_component.py
+  old: context_for_user(robot))
+  new: robot)
+  origin: docs/specification/guarantees.md
+  guarantee: shield

@@ -145,3 +145,19 @@ def test_zone_within_the_clearance_is_doubted_where_a_tracking_error_takes_it_be
     assert NearZone(model, 0.5, 0.33).doubtful(scan_of([], model), seen, 0.5) == []
     doubtful = NearZone(model, 0.5, 0.33).doubtful(scan_of([], model, at=(0.15, 0.0)), seen, 0.5)
     assert (doubtful[0], doubtful[180]) == (False, True)  # behind and ahead
+
+
+class Shifted(ScannedSetpoint):
+    """Shows everything 9 cm too far north."""
+
+    def scans(self, discs, heading=0.0):
+        return super().scans(np.reshape(discs, (-1, 3)) + np.array([0.0, 0.09, 0.0]), heading)
+
+
+def test_remembered_scan_allows_for_an_error_across_its_beams():
+    robot, post = Shifted(CAMERA | {"error_m": 0.1}), [2.0, 0.7, 0.1]
+    look_to_both_sides(robot)
+    robot.drive((1.0, 0.0), post, 40)
+    robot.drive((0.0, 1.0), post, 60)  # the post is outside the field of view
+    assert robot.own.y > 0.05
+    assert robot.distance(post) >= CLEARANCE - ROUNDING

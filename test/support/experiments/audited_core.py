@@ -11,7 +11,8 @@ from pathlib import Path
 import swarm_consensus
 
 PACKAGE = Path(swarm_consensus.__file__).parent
-NODE = "ros/robot/robot_node"  # it sends the commands
+# the node, and the two files on which a guarantee rests although only proposers import them
+ROOTS = ("ros/robot/robot_node", "robot/tracking/pass_through", "robot/planning/geofence")
 SHIELD = "safety/shield"
 FOLLOWED = ("safety/", "robot/", "network/", "arrays", "receipts")  # imports elsewhere lead to no motion
 PROPOSERS = ("robot/guidance/", "robot/planning/", "robot/plugins/", "robot/status")  # they only request or report
@@ -41,6 +42,6 @@ def _imports(path: Path) -> list[str]:
 def groups() -> dict[str, list[Path]]:
     """Return the shield's files for S1 and S2, its other files, and those that give it its inputs and obey it."""
     core = imported_from(SHIELD, ("network/", "arrays", *[f"safety/{each}" for each in BEYOND_S2]))
-    rest = [path for path in imported_from(NODE, PROPOSERS) if path not in core]
+    rest = sorted({path for root in ROOTS for path in imported_from(root, PROPOSERS)} - {*core})
     beyond = [path for path in rest if path.is_relative_to(PACKAGE / "safety")]
     return {"S1 and S2": core, "line of sight, S11 to S14": beyond, "around": sorted({*rest} - {*beyond})}

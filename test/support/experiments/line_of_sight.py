@@ -105,7 +105,7 @@ class Judge:
             for j in one.links.maintained if one else ():
                 if one and i < j and (other := tables[j]) and other.links.holds[i]:
                     hull = shapely.MultiPoint([*one.here.points, *other.here.points]).convex_hull
-                    self._spare = min(self._spare, hull.distance(self._walls) - float(one.sight[j]))
+                    self._spare = min(self._spare, hull.distance(self._walls) - float(one.margins.sight[j]))
 
     def outcome(self, arrived: bool = False) -> Outcome:
         held = all(each.held for each in self.simulation.verdict().expectations)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -44,7 +45,7 @@ class Table:
     ) -> None:
         self._places, self._news = np.array([[*place, 0.0] for place in places]), news
         self.rho = np.array(rho)
-        self.lost, self.absent = lost, ()
+        self.lost, self.silent = lost, SimpleNamespace(absent=())
 
     def positions(self, robots: range) -> np.ndarray:
         return self._places[list(robots)]
