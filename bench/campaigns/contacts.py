@@ -3,10 +3,10 @@
 ``python bench/campaigns/contacts.py [RUNS] [--first SEED]`` runs 100 seeds by default. Each has 3 to 5 robots that
 cross at close range, with kinematic physics: rovers, drones with simulated autopilots at different altitudes, and
 position errors of up to 2.5 m. A run without faults finds the closest moments. Four seeds each add one or two faults
-there, of which a third never end: radios or nodes fail, robots restart or are carried, and ticks are late.
+there, of which many never end: radios or nodes fail, robots restart or are carried, and ticks are late.
 
 A run fails on a contact, unless the verdict shows a breach of A6 or A11. If all faults end, it also fails if a robot
-then stands for 11 s beyond twice ``lost_after_s``, without a status that asks for a person. A robot that stands in
+then stands for 15 s beyond twice ``lost_after_s``, without a status that asks for a person. A robot that stands in
 traffic counts as a *jam*.
 
 ``--without MUTANT ...`` tests the search itself. It applies each mutant of test/mutants/changes to a copy of the

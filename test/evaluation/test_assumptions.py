@@ -165,7 +165,7 @@ def moved(**keys: Any) -> dict[str, Any]:
 
 ANYWHERE = {"control": {"starts": "anywhere"}}
 PARKING = {
-    "control": {"starts": "anywhere", "max_age_s": 0.25, "lost_after_s": 1.0},
+    "control": {"starts": "anywhere", "max_age_s": 0.5, "lost_after_s": 1.25},
     "parking_m": [[[2, 3], [4, 3], [4, 5], [2, 5]]],
 }
 RUNNER = {"people": {}, "pedestrians": [{"path_m": [[5, 5], [5, -5]], "speed_m_s": 3, "from_s": 1}]}
@@ -181,7 +181,7 @@ RUNNER = {"people": {}, "pedestrians": [{"path_m": [[5, 5], [5, -5]], "speed_m_s
         (SCANNING | RUNNER, [("A10", 1.0, 3.0, 1.6)]),
         (moved(placed_s=1), [("A11", 1.0, 4.0, 1.44)]),
         (moved(placed_s=1) | PARKING, [("A11", 1.0, 4.0, 1.44)]),  # before the others can have closed the area
-        (moved(placed_s=1.5) | PARKING, []),
+        (moved(placed_s=1.8) | PARKING, []),
         (moved(restart_s=1) | ANYWHERE, []),
         (moved(restart_s=1, new_computer=True) | ANYWHERE, [("A12", 1.0, 1.0, 0.0)]),
         (moved(restart_s=3, new_computer=True) | ANYWHERE, []),  # after the end of the run

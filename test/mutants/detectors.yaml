@@ -116,6 +116,7 @@ each vote counts twice: test/agreement/test_byzantine.py::test_what_one_honest_m
 elections never time out apart: test/agreement/test_raft_rules.py::test_no_campaign_before_the_election_timeout
 entries of another log are accepted: test/agreement/test_log_identity.py::test_a_lone_old_log_is_set_aside_whole_and_its_member_joins
 every link through walls counts as short: test/safety/test_shield_rules.py::test_a_link_that_is_too_long_to_pass_a_wall_keeps_its_line_of_sight
+every world has stacked flight: test/safety/test_columns.py::test_drone_passes_above_a_rover_only_with_stacked_flight[False]
 frames with unknown territories are used: test/safety/test_territories.py::test_an_invalid_territory_is_not_stored_and_its_senders_frames_do_not_count[invalid0]
 freshness counts from the last request: test/systems/operators/test_authority.py::test_correct_gate_passes_the_scripted_scenario
 joiners vote: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it

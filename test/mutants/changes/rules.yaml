@@ -371,8 +371,8 @@ a drone limits its travel by the distance in space:
   guarantee: S2
 parking areas stay open for a robot with a state:
   file: robot/admission/membership.py
-  old: neighbours.parking_closed = bool(carried) and not may_leave
-  new: neighbours.parking_closed = bool(parked)
+  old: '{*parked, *[robot for robot in silent if not is_scanned(config, robot)]}'
+  new: parked
   origin: docs/specification/guarantees.md
   guarantee: S13
 the gate passes a late command:
@@ -440,3 +440,9 @@ a system gets the live parts:
   new: robot)
   origin: docs/specification/guarantees.md
   guarantee: shield
+every world has stacked flight:
+  file: scenario/stacking.py
+  old: return bool(_stacked_places(scenario)) if chosen is None else chosen
+  new: return True
+  origin: docs/specification/guarantees.md
+  guarantee: S10

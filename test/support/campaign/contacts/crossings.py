@@ -19,7 +19,7 @@ FLEETS = (  # the vehicles to draw from, the first of which is always there, and
     (("copter_450", "copter_450", "jackal"), 2.5),
 )
 _WEIGHTS = (3, 3, 1, 3, 2, 1)  # a simulated autopilot takes several times as long as a rover
-_ALTITUDES_M = (3.0, 6.5, 10.0)  # far enough apart for one drone to pass above another
+_ALTITUDES_M = (4.0, 8.0)  # far enough apart for one drone to pass above another
 _RATE = 10
 _TIMEOUTS = ({"max_age_s": 1.0, "lost_after_s": 5.0}, *[{"max_age_s": 0.5, "lost_after_s": 2.5}] * 3)  # short runs
 
@@ -30,6 +30,7 @@ class Crossing:
     unit: float  # m, the largest minimum separation
     fragile: list[str]  # drones without an autopilot, which would fall without their node
     begins: float  # s, by which all robots are under way
+    is_tethered: bool  # the robots pull at their links, so the critical moments are those of the greatest distance
 
     @property
     def names(self) -> list[str]:
@@ -45,7 +46,7 @@ class Crossing:
 
 
 def draw_crossing(rng: Random) -> Crossing:
-    """Robots start on a circle. Most shuttle through its middle, and the others stop near the middle."""
+    """Robots start on a circle. They shuttle through its middle, but the second may stop on the way of the first."""
     (kinds, error), *_ = rng.choices(FLEETS, _WEIGHTS)
     vehicles = [kinds[0], *[rng.choice(kinds) for _ in range(rng.choice([2] * 6 + [3, 3, 4]))]]
     unit = 2.0 * (max(presets()[each].radius + presets()[each].reach for each in vehicles) + error)
@@ -55,15 +56,17 @@ def draw_crossing(rng: Random) -> Crossing:
         name, angle = f"r{index}", math.tau * (index + rng.uniform(-0.1, 0.1)) / len(vehicles)
         altitude = [rng.choice(_ALTITUDES_M)] if presets()[vehicle].dims == 3 else []
         start, stops = _polar(radius, angle), index == 1 and rng.random() < 0.5
-        end = _polar(rng.uniform(0.0, 0.3) * unit if stops else -radius, angle + rng.uniform(-0.2, 0.2))
-        sensors = {"sensors": {"drift_std_m": round(0.25 * error, 2)}} if error and not altitude else {}
+        end = _polar(-radius, angle + rng.uniform(-0.2, 0.2))
+        if stops:
+            end = [round(0.5 * (a + b), 2) for a, b in zip(*[place[:2] for place in routes["r0"]], strict=True)]
+        sensors = {"sensors": {"drift_std_m": round(0.3 * error, 2)}} if error and not altitude else {}
         robots.append({"name": name, "vehicle": f"my_{vehicle}", "position_m": start + altitude} | sensors)
         routes[name] = [end + altitude] if stops else [end + altitude, start + altitude]
     world = {
         "file_version": 1,
         "name": "contacts",
         "bounds_m": rectangle(0.0, 0.0, radius + 1.5 * unit, radius + 1.5 * unit)[::2],
-        "altitude_m": [1.0, 13.0],
+        "altitude_m": [1.0, 11.0],
         "vehicles": {f"my_{each}": _vehicle(each, error) for each in vehicles},
         "robots": robots,
         "radio": {"range_m": round(6.0 * radius + 20.0), "loss": rng.choice([0.0, 0.05, 0.3])},
@@ -75,25 +78,34 @@ def draw_crossing(rng: Random) -> Crossing:
     if has_autopilot:
         world["sortie"] = {"boot_s": 1} | ({"gnss_error_m": [0.4 * error, 0.9 * error]} if error else {})
     _add_site(rng, world, unit, radius)
+    is_tethered = not (has_autopilot or error) and rng.random() < 0.2
+    if is_tethered:
+        _tether(world, unit, radius)
     fragile = [each["name"] for each in robots if each["vehicle"] == "my_multirotor"]
-    return Crossing(world, unit, fragile, 12.0 if has_autopilot else 3.0)
+    return Crossing(world, unit, fragile, 14.0 if has_autopilot else 3.0, is_tethered)
 
 
 def _add_site(rng: Random, world: dict[str, Any], unit: float, radius: float) -> None:
-    """Draw the start-up protocol, a parking area on the robots' ways, a wall, and a radio that holds them back."""
-    if rng.random() < 0.5:
+    """Draw the start-up protocol, a parking area on the first robot's way, and a wall."""
+    if rng.random() < 0.6:
         world["control"]["starts"] = "anywhere"
-        if rng.random() < 0.6:
-            x, y = _polar(-0.6 * radius, rng.uniform(-0.1, 0.1))
-            world["parking_m"] = [rectangle(x, y, 0.3 * unit, 0.3 * unit)]
-    if rng.random() < 0.3:
+        if rng.random() < 0.5:
+            far, near = world["mission"]["routes_m"]["r0"]
+            x, y = [0.8 * a + 0.2 * b for a, b in zip(far[:2], near[:2], strict=True)]
+            world["parking_m"] = [rectangle(x, y, 0.2 * unit, 0.2 * unit)]
+    if rng.random() < 0.5:
         wall = rectangle(0.0, radius + 1.2 * unit, radius, 0.2 * unit)
         world["obstacles"] = [{"polygon_m": wall, "height_m": 2.0, "fly_over": False}]
-    if "sortie" not in world and rng.random() < 0.3:
-        world["radio"]["range_m"] = round(2.0 * radius + unit, 1)
-        first = world["mission"]["routes_m"]["r0"]
-        world["mission"]["routes_m"]["r0"] = [_polar(4.0 * radius, 0.0), first[0]]
-        world["bounds_m"][1][0] += round(4.0 * radius, 2)
+
+
+def _tether(world: dict[str, Any], unit: float, radius: float) -> None:
+    """Send all robots outwards instead, farther than a short radio range lets them go."""
+    world["radio"]["range_m"] = round(2.0 * radius + unit, 1)
+    world["bounds_m"] = rectangle(0.0, 0.0, 4.0 * radius, 4.0 * radius)[::2]
+    world.pop("obstacles", None)
+    for robot in world["robots"]:
+        x, y, *altitude = robot["position_m"]
+        world["mission"]["routes_m"][robot["name"]] = [[3.0 * x, 3.0 * y, *altitude], robot["position_m"]]
 
 
 def _polar(radius: float, angle: float) -> list[float]:

@@ -25,10 +25,10 @@ class Encounter:
     second: str
 
 
-def _end(rng: Random, begin: float) -> float:
-    """Draw the end of a fault. The lengths lie on both sides of each timeout, and a third never end."""
+def _end(rng: Random, begin: float, lasting: float = 1 / 3) -> float:
+    """Draw the end of a fault. The lengths lie on both sides of each timeout, and the share `lasting` never ends."""
     length = rng.choice([0.5, 2.0, 4.0, 9.0]) * rng.uniform(0.8, 1.2)
-    return FOR_EVER if rng.random() < 1 / 3 else round(begin + length, 2)
+    return FOR_EVER if rng.random() < lasting else round(begin + length, 2)
 
 
 def _partition(crossing: Crossing, begin: float, end: float, groups: list[list[str]]) -> None:
@@ -43,7 +43,8 @@ def _fault(crossing: Crossing, robot: str, **keys: Any) -> None:
 
 
 def all_radios_fail(crossing: Crossing, at: Encounter, rng: Random) -> None:
-    _partition(crossing, at.time, _end(rng, at.time), [[name] for name in crossing.names])
+    end = _end(rng, at.time, 0.8 if "sortie" in crossing.world else 0.2)  # rovers only stand, but drones land
+    _partition(crossing, at.time, end, [[name] for name in crossing.names])
 
 
 def robots_are_cut_off(crossing: Crossing, at: Encounter, rng: Random) -> None:
@@ -73,11 +74,11 @@ def all_who_know_restart(crossing: Crossing, at: Encounter, rng: Random) -> None
 def robot_is_parked(crossing: Crossing, at: Encounter, rng: Random) -> None:
     """A robot shuts down, and is carried to the parking area while the others run."""
     area = np.array(pick(rng, crossing.world.get("parking_m", [])))
-    name = pick(rng, [each["name"] for each in crossing.world["robots"] if len(each["position_m"]) == 2])
+    name = pick(rng, [each["name"] for each in crossing.world["robots"][1:] if len(each["position_m"]) == 2])
     place = [between(rng, low, high) for low, high in zip(area.min(axis=0), area.max(axis=0), strict=True)]
     placed = round(at.time + crossing.lost_after + rng.uniform(2.1, 5.0), 2)
     times = {"shutdown_s": at.time, "removed_s": round(at.time + 4.5, 2), "placed_s": placed}
-    _fault(crossing, name, **times, position_m=[float(each) for each in place], restart_s=_end(rng, placed))
+    _fault(crossing, name, **times, position_m=[float(each) for each in place], restart_s=_end(rng, placed, 0.7))
 
 
 def all_are_carried(crossing: Crossing, at: Encounter, rng: Random) -> None:
@@ -85,8 +86,8 @@ def all_are_carried(crossing: Crossing, at: Encounter, rng: Random) -> None:
     if not crossing.starts_anywhere or "sortie" in crossing.world:
         raise UnsuitableDrawError
     walls = crossing.world.get("obstacles", [])
-    y = walls[0]["polygon_m"][0][1] - between(rng, 0.5, 0.5 + 0.5 * crossing.unit) if walls else 0.0
-    spacing = 0.9 + crossing.unit * rng.random() ** 3
+    y = walls[0]["polygon_m"][0][1] - 0.5 - crossing.unit * rng.random() ** 3 if walls else 0.0
+    spacing = 0.8 + 1.5 * crossing.unit * rng.random() ** 4
     for index, name in enumerate(rng.sample(crossing.names, len(crossing.names))):
         place = {"position_m": [round(spacing * (index - 1), 2), round(y, 2)], "heading_rad": between(rng, -3.1, 3.1)}
         times = {"crash_s": at.time, "removed_s": round(at.time + 2.0, 2), "placed_s": round(at.time + 3.0, 2)}
@@ -115,12 +116,12 @@ def last_change(world: dict[str, Any]) -> tuple[float, bool]:
 
 
 Fault = Callable[[Crossing, Encounter, Random], None]
-FAULTS: tuple[Fault, ...] = (
-    all_radios_fail,
+FAULTS: tuple[Fault, ...] = (  # those that need a special site are drawn more often
+    *[all_radios_fail] * 2,
     robots_are_cut_off,
     radio_fails_one_way,
     node_fails,
     all_who_know_restart,
-    robot_is_parked,
-    all_are_carried,
+    *[robot_is_parked] * 3,
+    *[all_are_carried] * 3,
 )

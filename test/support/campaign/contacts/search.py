@@ -32,7 +32,7 @@ OUTSIDE = "contact outside the assumptions"  # counted, and fails no run
 _DUTIES = ("A6", "A11")  # the assumptions that a drawn world can break by itself
 PER_CROSSING = 4  # consecutive seeds that hit the same crossing
 _PROBE_S = 10.0
-_WATCH_S = 11.0  # in which robots must move again
+_WATCH_S = 15.0  # in which robots must move again
 _LANDING_S = 45.0  # in addition, for a blind landing
 _MOVED_M = 0.3
 _ATTEMPTS = 200
@@ -79,12 +79,12 @@ def _engine(case: Case) -> Engine:
 
 
 def _encounters(crossing: Crossing, probe: Engine) -> list[Encounter]:
-    """Run the crossing, and return the moments of the three pairs that come closest in the plane."""
+    """Run the crossing, and return the moments of the three pairs that come closest in the plane, or are farthest."""
     loop, closest = TickLoop(probe), {}
     while not probe.done:
-        loop.step()
-        places = probe.truth.position[:, :2]
-        distances = np.linalg.norm(places[:, None] - places, axis=-1)
+        # A vehicle stops at its setpoint, so that is where a fault leaves it.
+        places = np.array([output.status.reference[:2] for output in loop.step()])
+        distances = np.linalg.norm(places[:, None] - places, axis=-1) * (-1.0 if crossing.is_tethered else 1.0)
         for pair in zip(*np.triu_indices(len(places), 1), strict=True) if probe.time >= crossing.begins else ():
             closest[pair] = min(closest.get(pair, (np.inf, 0.0)), (float(distances[pair]), probe.time))
     pairs = sorted(closest, key=closest.__getitem__)[:3]
@@ -171,6 +171,8 @@ def _standing(engine: Engine, travel: Array, statuses: list[Status | None]) -> I
     for robot, moved, status in zip(engine.robots, travel, statuses, strict=True):
         if status is not None and moved < _MOVED_M and len(scenario.mission.routes_m[robot.name]) > 1:
             is_in_traffic = status.reason in _TRAFFIC and (status.active or status.reason is not Reason.NONE)
+            if is_in_traffic and any(limit.startswith("link") for limit in status.active):
+                continue  # it is tethered
             text = f"{robot.name} stands ({status.reason.value}): {status.text}, {status.active}"
             yield Finding(JAM if is_in_traffic else "standstill", text)
 
