@@ -82,11 +82,15 @@ class BaseCase:
     def _is_crowded(self) -> bool:
         """Return whether another robot was placed closer than its standing vehicle can explain."""
         peers = self._peers
-        for robot in peers.heard:
-            is_near = peers.places.gap[robot] < peers.margins.apart[robot] + peers.margins.high[robot]
-            if is_near and self._counts(robot) and peers.slack(robot) < -self._config.roster[robot].reach:
+        gap, apart, high = peers.places.gap, peers.margins.apart, peers.margins.high
+        for robot in range(peers.places.count):
+            if gap[robot] < apart[robot] + high[robot] and self._is_too_close(int(robot)):
                 return True
         return False
+
+    def _is_too_close(self, robot: int) -> bool:
+        peers, reach = self._peers, self._config.roster[robot].reach
+        return peers.newest(robot) >= 0 and self._counts(robot) and bool(peers.slack(robot) < -reach)
 
     def _counts(self, robot: int) -> bool:
         """A robot may leave a vehicle that is out of control or misplaced. In a territory, the border protects it."""

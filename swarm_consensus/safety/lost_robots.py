@@ -54,12 +54,15 @@ class LostRobots:
     def find(self, tick: i64) -> list[int]:
         """Return the robots that are gone, or have been silent for too long."""
         oldest, boot = tick - self._lost_after, self._liveness.boot
-        silent, absent, departed = [], self.absent, self.departed
-        for robot, last in enumerate(self._lease.last):
-            is_gone = (absent and robot in absent) or (departed and robot in departed) or self.is_covered(robot)
-            if is_gone or max(last, boot) < oldest:
-                silent.append(robot)
+        silent, last = [], self._lease.last
+        may_be_gone = len(self.absent) + len(self.departed) + len(self.accounted) > 0
+        for robot in range(self._places.count):
+            if max(last[robot], boot) < oldest or (may_be_gone and self._is_gone(int(robot))):
+                silent.append(int(robot))
         return silent
+
+    def _is_gone(self, robot: int) -> bool:
+        return robot in self.absent or robot in self.departed or self.is_covered(robot)
 
     def is_covered(self, robot: int) -> bool:
         """Return whether a territory or an operator's word stands in for a robot's state."""

@@ -74,9 +74,10 @@ class Odometer:
     def speed_limit(self, tick: i64, places: KnownPlaces, lease: Lease, contact: vec[float]) -> float:
         """Return the speed that keeps the invariant with every robot, m/s. `contact` is S by robot index, m."""
         allowed, is_followed = math.inf, False
+        self._by_quorum = max(self._by_quorum, tick - self._window)
         robot: i64 = 0
         while robot < len(lease.granted):
-            granted = max(lease.granted[robot], self._by_quorum, tick - self._window)
+            granted = max(lease.granted[robot], self._by_quorum)
             near, least = places.gap[robot] - places.rho[robot], contact[robot]
             most = self._stride * float(tick - granted)
             if robot != self._own and most + self._longest > _BETA * max(near - most, least):
@@ -95,7 +96,6 @@ class Odometer:
 
     def _follow_quorum(self, tick: i64, lease: Lease) -> None:
         """Find the newest tick that a quorum has granted, by bisection."""
-        self._by_quorum = max(self._by_quorum, tick - self._window)
         refused: i64 = tick + 1
         while self._by_quorum + 1 < refused:
             middle = (self._by_quorum + refused) // 2
