@@ -68,9 +68,7 @@ class PeerTable:
         self._measure()
         self.walls = _sight(config, self) if config.blocking else None
         self.sensed: Any = None  # a `SensedSight`, if the robot `senses_walls`
-        widest = (
-            float(self.margins.sight.max()) + _PEEK
-        )  # the largest margin of all pairs, so that all robots use the same one
+        widest = float(self.margins.sight.max()) + _PEEK  # of all pairs, so that all robots use the same margin
         self.links = LinkMaintenance(config, self.places.used(self.margins.max_length), widest)
         self._note_known()
 
@@ -102,13 +100,13 @@ class PeerTable:
 
     def forget(self, robot: int, tick: int) -> None:
         """Drop what is known of a robot until this tick, also if others still relay it."""
-        self.silent.floors[robot] = max(
-            self.silent.floors[robot], tick + 2
-        )  # a frame carries the state of the next tick
+        floors = self.silent.floors
+        floors[robot] = max(floors[robot], tick + 2)  # a frame carries the state of the next tick
         self.places.forget(robot)
         self.silent.absent.pop(robot, None)
         self.census.heard_bits &= ~(1 << robot)
-        self.adrift, self.margins.extra_errors[robot] = tuple([each for each in self.adrift if each != robot]), 0.0
+        self.adrift = tuple([each for each in self.adrift if each != robot])
+        self.margins.extra_errors[robot] = 0.0
         self._measure()
 
     def note_return(self, robot: int, started: int) -> None:
@@ -128,11 +126,10 @@ class PeerTable:
     def readmit(self, robot: int, tick: int, ends: tuple[Anchor, Anchor] | None) -> None:
         """Require a state of a robot from this tick or later; `ends` are its segment then, mm, if it is recent."""
         self.silent.accounted.discard(robot)
-        self.silent.floors[robot] = (
-            tick if self.silent.floors[robot] >= FOR_EVER else max(self.silent.floors[robot], tick)
-        )
+        floors = self.silent.floors
+        floors[robot] = tick if floors[robot] >= FOR_EVER else max(floors[robot], tick)
         self.census.is_current = False
-        if ends is not None and self.newest(robot) < tick == self.silent.floors[robot]:
+        if ends is not None and self.newest(robot) < tick == floors[robot]:
             (x, y, z), (u, v, w) = ends
             self.places.trail(robot, 0.001 * u, 0.001 * v, 0.001 * w)
             self._place(robot, tick, 0.001 * x, 0.001 * y, 0.001 * z, ROUNDING)
@@ -258,14 +255,8 @@ class PeerTable:
     def gap(self, robot: int) -> Gap:
         """Return the distances to a robot. They are valid until the next call."""
         other = self.places.span(robot).other
-        return Gap(
-            self.here,
-            other,
-            self.margins.wide[robot],
-            self.margins.high[robot],
-            self.descends(robot),
-            self.keeps_column(robot),
-        )
+        wide, high = self.margins.wide[robot], self.margins.high[robot]
+        return Gap(self.here, other, wide, high, self.descends(robot), self.keeps_column(robot))
 
     def note_advertisement(self, advertisement: LinkClaim) -> None:
         """Read a new relayed link advertisement.

@@ -115,9 +115,9 @@ def test_rover_never_moves_without_its_lease():
 @pytest.mark.slow
 def test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it():
     radio = {"range_m": 60, "partitions": [{"from_s": 28, "until_s": 999, "groups": [["low"], ["high"]]}]}
-    mission = {"behaviour": "go_to", "goals_m": {"low": [0, 0, 4], "high": [0, 0, 10], "rover": [-6, 0]}}
+    mission = {"behaviour": "go_to", "goals_m": {"low": [0, 0, 6], "high": [0, 0, 11], "rover": [-6, 0]}}
     keys = {"sortie": {"boot_s": 1}, "control": {"land_after_s": 6}, "duration_s": 90}
-    described = world([4, 0, 10], "copter_450", radio=radio, mission=mission, **keys)
+    described = world([4, 0, 11], "copter_450", radio=radio, mission=mission, **keys)
     described["robots"].append({"name": "rover", "vehicle": "rover", "position_m": [-6, 0]})
     run = sc.Simulation(described)
     while run.state.time < 28:
@@ -125,7 +125,7 @@ def test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it():
     assert math.dist(*run.state.positions[:2, :2]) < 0.5
     while run.state.positions[0, 2] > 0.3:
         run.step()
-    assert run.state.positions[1, 2] > 8.0
+    assert run.state.positions[1, 2] > 10.7
 
 
 @pytest.mark.slow

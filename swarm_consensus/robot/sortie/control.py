@@ -213,7 +213,8 @@ class SortieControl:
         self._pad.is_left = self._pad.is_left or life.active or life.state is LifeState.IN_SWARM
         if self._flies and (vehicle in (LifeState.PREFLIGHT, LifeState.READY) or life.state is LifeState.LANDED):
             self.orders.note_ground(tick, self._pad.is_left)
-            self._pad.is_left = self._pad.was_left = False
+            self._pad.is_left = False
+            self._pad.was_left = False
         active_orders.motors = life.motors
         active_orders.descends = life.descent is not Descent.NONE and (
             vehicle is not None or active_orders.descent is not Descent.NONE or self._arming.sinks
@@ -250,7 +251,8 @@ class SortieControl:
         self.is_left_behind = False
         if self.life.motors == "armed":
             here = context.neighbours.here
-            self._pad.place, self._pad.ground = (here.x, here.y), min(here.z, here.w, self._config.vehicle.height)
+            self._pad.place = (here.x, here.y)
+            self._pad.ground = min(here.z, here.w, self._config.vehicle.height)
         if context.tick % self._config.rate == 0 or inputs.blocked is not self._no_clearance:
             self._no_clearance = self._clearance(context)
         inputs.blocked = unsafe or self._no_clearance

@@ -86,9 +86,7 @@ class LocalOrders:
         elif order == "halt":
             record.halted_at = tick
             if active_orders.arming_at is not None and active_orders.arming_at >= tick:
-                active_orders.arming_at = (
-                    tick - 1 if active_orders.disarmed else tick
-                )  # within one tick the later order counts
+                active_orders.arming_at = tick - 1 if active_orders.disarmed else tick  # the later order counts
         else:
             record.halted_at = None
             if order == "resume":

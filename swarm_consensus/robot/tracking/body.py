@@ -236,17 +236,13 @@ class Body:
                 self._follow(tick, pose, control, resumed)
             elif self.away:  # nothing is known of its motion
                 self._shield.reset(self._shield.setpoint, self._shield.tail, STILL)
-        claim, margin = (
-            self.recovery.claim,
-            self._stray.extra_error,
-        )  # odometry jumps do not widen the margin from walls
+        claim = self.recovery.claim
+        margin = self._stray.extra_error  # odometry jumps do not widen the margin from walls
         if control.horizontal or control.vertical or claim or not started or peers.margins.bounds.reports:
             peers.report_bounds(tick + 1, control.horizontal, control.vertical, not started, claim)
         if self.adrift != adrift:
             peers.links.suspend(self.adrift)
-        peers.widen(
-            margin if self.recovery.active else self.extra_error
-        )  # the setpoint may enter the margin for the jump
+        peers.widen(margin if self.recovery.active else self.extra_error)  # the setpoint may enter a jump's margin
         self._shield.filter.widen(margin, control.horizontal)
 
     def _occupy(self, pose: VehiclePose | None, top: float, state: LifeState) -> None:

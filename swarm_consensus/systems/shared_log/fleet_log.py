@@ -127,7 +127,10 @@ class FleetLog(LogNode):
         self._led = tick if self._led is None else self._led
         waited = tick - self._led
         if self.leads or any(isinstance(each, Append | Chunk) and each.term == state.term for each in received):
-            self._led, self._offers, self._waits, self._is_new = tick, {}, "", False
+            self._led = tick
+            self._offers = {}
+            self._waits = ""
+            self._is_new = False
         elif waited >= _QUIET * settings.election_ticks:
             self._look_for_voters(replica, waited)
         elif self._is_new and waited < settings.election_ticks and state.log.last and state.may_lead():
@@ -171,7 +174,7 @@ class FleetLog(LogNode):
         who = ", ".join(map(name, awaited))
         if awaited and all(robot in offers for robot in awaited):
             return f"too few voters have the log: switch {name(min(awaited))} off, and 'swarm fleet away --force'"
-        return who and f"waiting for {who}: switch on, or 'swarm fleet away --force'"
+        return f"waiting for {who}: switch on, or 'swarm fleet away --force'" if who else ""
 
     def standing(self, names: Sequence[str]) -> LogStatus | None:
         status = super().standing(names)

@@ -155,9 +155,10 @@ class Shifted(ScannedSetpoint):
 
 
 def test_remembered_scan_allows_for_an_error_across_its_beams():
-    robot, post = Shifted(CAMERA | {"error_m": 0.1}), [2.0, 0.7, 0.1]
+    robot, post = Shifted(CAMERA | {"error_m": 0.1, "beams": 300}), [1.0, 0.1, 0.05]
     look_to_both_sides(robot)
-    robot.drive((1.0, 0.0), post, 40)
-    robot.drive((0.0, 1.0), post, 60)  # the post is outside the field of view
-    assert robot.own.y > 0.05
-    assert robot.distance(post) >= CLEARANCE - ROUNDING
+    robot.drive((0.0, 0.0), post, 2)
+    for _ in range(20):
+        robot.drive((1.0, 0.0), post, 2, math.pi)  # backwards, so that it slides past the remembered post
+        assert robot.distance(post) >= CLEARANCE - ROUNDING
+    assert robot.own.x > 1.0
