@@ -45,6 +45,10 @@ class Known:
     left_out: bool = False
 
     @property
+    def census(self) -> Known:
+        return self
+
+    @property
     def heard_bits(self) -> int:
         return bits_of(self.heard)
 
