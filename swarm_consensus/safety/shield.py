@@ -232,10 +232,8 @@ class Shield:
             name = config.roster[robot].name
             return Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}", name)
         if peers.silent.doubted is not None:
-            name, away = (
-                config.roster[peers.silent.doubted].name,
-                ", or run 'swarm fleet away'" if config.anywhere else "",
-            )
+            name = config.roster[peers.silent.doubted].name
+            away = ", or run 'swarm fleet away'" if config.anywhere else ""
             text = f"waiting for {name}: a restart has left its position in doubt; switch it on{away}"
             return Hold(Reason.WAITING_FOR_ROBOT, text, name, (name,))
         return None if liveness.quorate(tick) else _REJOINING

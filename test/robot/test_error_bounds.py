@@ -53,9 +53,8 @@ def test_reported_error_widens_the_bound_only_while_it_lasts():
 
 def test_a_drone_without_a_position_is_a_growing_column():
     known = Chain().run(42, VehicleState(LifeState.FAILSAFE, Fix.LOST))
-    assert known.margins.wide[0] == pytest.approx(
-        2.0 + 5.0 * 2.0, abs=0.11
-    )  # 5 m/s for 40 ticks; relaying takes two more
+    drift = 5.0 * 2.0  # 5 m/s for 40 ticks; relaying takes two more
+    assert known.margins.wide[0] == pytest.approx(2.0 + drift, abs=0.11)
     assert known.descends(0)
 
 

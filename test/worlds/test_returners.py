@@ -42,7 +42,7 @@ def contacts(verdict: Verdict) -> int:
     return next(int(each.value) for each in verdict.expectations if each.name == "contacts")
 
 
-@pytest.mark.release
+@pytest.mark.slow
 def test_restarted_robot_goes_around_a_failed_robot() -> None:
     verdict = ran(0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
@@ -54,8 +54,9 @@ def test_restarted_robot_collides_if_it_knows_only_the_live_robots(monkeypatch: 
 
     def living_only(self: Any) -> None:
         note(self)
-        self._placed = self._known
-        self.unknown = tuple(robot for robot in self.unknown if robot not in self.lost)
+        census = self.census
+        census.heard, census.placed = census.running, tuple(census.running)
+        census.unknown = tuple(robot for robot in census.unknown if robot not in self.lost)
 
     monkeypatch.setattr(Neighbours, "_note_known", living_only)
     is_news = StateRelay._is_news

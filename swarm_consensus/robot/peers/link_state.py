@@ -97,6 +97,7 @@ class LinkState:
         self._relay = RelaySchedule(own)
         self._is_served: vec[bool] = vec[bool]([True] * ROWS)  # whether every neighbour has had each
         self._epoch: i64 = 0  # the present one
+        self._lost: Sequence[int] = ()  # their last advertisements tell a newcomer how far they may have moved
         self.network: Network | None = None  # the known graph, if advertisements carry anchors
 
     def grow(self) -> None:
@@ -163,7 +164,8 @@ class LinkState:
         """Return whether a neighbour that asks for a robot's advertisement is likely to lack the one known here."""
         if robot >= self._count or self.epochs[robot] == _UNHEARD:
             return False
-        return self.epochs[robot] >= self._epoch or (not self._is_served[robot] and self._relay.age(robot) < _LATE)
+        is_late = not self._is_served[robot] and self._relay.age(robot) < _LATE
+        return self.epochs[robot] >= self._epoch or is_late or robot in self._lost
 
     def look(self, tick: int, maintained: bytes, dead: Sequence[int], anchor: Anchor = (0, 0, 0)) -> None:
         """Update the estimate if it is due.
@@ -171,6 +173,7 @@ class LinkState:
         `maintained` is the bitmap of this robot's maintained links and `anchor` its anchor; `dead` are the lost robots.
         """
         self._epoch = tick // self._length
+        self._lost = dead
         if tick < self._due:
             return
         self._due = tick + 1 + (self._phase - tick - 1) % self._every

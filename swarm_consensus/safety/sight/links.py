@@ -81,8 +81,6 @@ class MappedSight(Sight):
     def _links(self, robots: list[int], extra: float) -> tuple[Any, Any, Any, Any, Any]:
         """Return the arguments of `in_way`."""
         places, (setpoint, tail) = self._peers.places, self._peers.here.points
-        rho, margin = (
-            np.array([places.rho_running[robot] for robot in robots]),
-            self._peers.margins.sight[robots] + extra,
-        )
+        rho = np.array([places.rho_running[robot] for robot in robots])
+        margin = self._peers.margins.sight[robots] + extra
         return setpoint, places.points(robots), rho, margin, (tail, places.tails()[robots]) if places.trailing else None

@@ -446,3 +446,8 @@ every world has stacked flight:
   new: return True
   origin: docs/specification/guarantees.md
   guarantee: S10
+a newcomer gets no advertisement of a lost robot:
+  file: robot/peers/link_state.py
+  old: ' or robot in self._lost'
+  new: ''
+  origin: docs/specification/guarantees.md
