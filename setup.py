@@ -57,6 +57,7 @@ COMPILED = (
     "motion/planning/overflight.py",
     "motion/planning/path_planner.py",
     "motion/potential.py",
+    "motion/progress.py",
     "network/decoded_frame.py",
     "network/inbox.py",
     "robot/active_orders.py",
@@ -139,7 +140,7 @@ COMPILED = (
     "systems/right_of_way/plan_field.py",
     "systems/right_of_way/priorities.py",
     "systems/right_of_way/trajectory.py",
-    "systems/right_of_way/trip.py",
+    "systems/right_of_way/ranking.py",
 )
 BUILD = {"0": "none", "full": "full"}.get(os.environ.get("SWARM_COMPILED", ""), "default")
 # Optimisation of the inner loops, and of the other modules. Those mostly call CPython and gain little from it.

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.robot.messages import Descent, Motors
 from swarm_consensus.safety.reasons import Hold
@@ -20,6 +21,14 @@ class Area:
     index: int  # increases with each order
     corners: Sequence[tuple[float, float]]  # m
     altitude: tuple[float, float] | None = None  # m, lowest and highest; None: unchanged
+
+
+@dataclass(frozen=True, slots=True)
+class TripGoal:
+    """The goal that a trip gives the mission's behaviour, as in `Task`."""
+
+    position: Array  # (3,) m
+    stay: float | None  # s
 
 
 class ActiveOrders:

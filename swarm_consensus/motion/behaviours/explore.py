@@ -17,13 +17,14 @@ import numpy as np
 from msgspec import Raw
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, inner
+from swarm_consensus.arrays import Array, inner, spatial
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.mapping_team import SiteExplorer
 from swarm_consensus.motion.behaviours.common.survey import SIGHT, TRACKING_MARGIN, AreaSurvey, unexplored_at
 from swarm_consensus.motion.potential import attraction
+from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.safety.obstacles import Prism, blocking_walls
 
 GAIN = 1.0  # 1/s
@@ -54,7 +55,7 @@ class Explore:
         self._index, self._base = briefing.index, briefing.task.base
         self._next_waypoint, self._guidance = briefing.way, briefing.guidance
         spread = briefing.index * 0.618034 % 1.0  # golden ratio: consecutive indices differ most
-        self._patience = PATIENCE * (1.0 + 0.5 * spread) / briefing.period
+        self._patience, self._period = PATIENCE * (1.0 + 0.5 * spread), briefing.period  # s
         self._sense_ticks, self._plan, self._note_ticks = (
             max(1, round(s / briefing.period)) for s in (SENSE_PERIOD_S, PLAN_PERIOD_S, NOTE_PERIOD_S)
         )
@@ -63,7 +64,7 @@ class Explore:
         self._target: int | None = None  # cell
         self._place: Array | None = None  # (2,) m, current destination
         self._left = 0.0  # m, to the target when it was chosen
-        self._progress = 0  # tick of the last progress
+        self._watch = ProgressWatch(0.1 * briefing.speed * PATIENCE)
         self._unreachable = ""
         self._lost: tuple[Prism, ...] = ()  # lost robots already passed to the survey
 
@@ -101,15 +102,16 @@ class Explore:
 
     def _give_up(self, situation: Situation) -> None:
         """Abandon the target and its surroundings if the robot has made no progress for too long."""
-        moving = float(situation.velocity @ situation.velocity) > (0.2 * situation.speed) ** 2
-        if moving or self._target is None:
-            self._progress = situation.tick
-        elif situation.tick - self._progress > self._patience:
+        self._watch.elapse(self._period)
+        if self._target is None:
+            self._watch.restart()
+        elif not self._watch.move(spatial(situation.position)) and self._watch.idle > self._patience:
             away = self._survey.centres - self._survey.centres[self._target]
             near = inner(away, away) <= AROUND**2
             self._shunned[near] = situation.tick + self._avoid[near]
             self._avoid[near] *= 2
-            self._progress, self._target = situation.tick, None
+            self._target = None
+            self._watch.restart()
 
     def _choose(self, situation: Situation) -> None:
         """Select the next frontier cell, or else the base."""

@@ -20,6 +20,7 @@ from swarm_consensus.arrays import Array, length
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.potential import attraction
+from swarm_consensus.motion.progress import ProgressWatch
 
 GAIN = 1.5  # multiples of the speed limit at the distance `NEAR`, so the robot does not slow down for a point
 NEAR = 0.4  # m, setpoint distance at which a point is visited
@@ -110,7 +111,7 @@ class Patrol:
         self._index, self._period, self._speed = briefing.index, briefing.period, briefing.speed
         self._task, self._stays = briefing.task, briefing.task.base == briefing.index
         spread = 1.0 + 0.5 * (briefing.index * 0.618034 % 1.0)  # golden ratio: consecutive indices differ most
-        self._patience = round(PATIENCE * spread / briefing.period)
+        self._patience = PATIENCE * spread  # s
         self._note_ticks, self._forget = (max(1, round(s / briefing.period)) for s in (NOTE_PERIOD_S, FORGET))
         self._visited: NDArray[np.int64] = np.zeros(len(self._points), dtype=np.int64)  # tick
         self._tried = self._visited.copy()  # tick at which this robot last abandoned each point
@@ -121,8 +122,7 @@ class Patrol:
         self._clearance = briefing.clearance
         self._skipped = 0  # points before the target; the detour's length is unknown, so the robot does not slow down
         self._target: int | None = None
-        self._nearest = np.inf  # m, closest approach to the target
-        self._since = 0  # tick of the last progress
+        self._watch = ProgressWatch(PROGRESS)
         self._last = 0  # tick of the last call
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
@@ -179,22 +179,22 @@ class Patrol:
     def _update_target(self, situation: Situation) -> int:
         """Return the target, selecting a new one if it was visited, is blocked, or has a nearer robot."""
         here, tick = situation.position, situation.tick
-        if tick - self._last > self._patience:
+        elapsed, self._last = (tick - self._last) * self._period, tick
+        if elapsed > self._patience:
             self._target = None  # the patrol was interrupted
-        self._last = tick
         rivals = np.full(len(self._points), np.inf) if self._on_loop else self._rivals(situation)
         if self._target is not None:
             left = self._left(here, self._target)
-            if left < self._nearest - PROGRESS:
-                self._nearest, self._since = left, tick
-            waits = self._visited[self._target] < tick and tick - self._since <= self._patience
+            self._watch.elapse(elapsed)
+            self._watch.approach(left)
+            waits = self._visited[self._target] < tick and self._watch.idle <= self._patience
             if waits and left <= rivals[self._target] + PROGRESS:
                 return self._target
-            if tick - self._since > self._patience:
+            if self._watch.idle > self._patience:
                 self._tried[self._target] = tick
         self._on_loop = self._loop.suits(situation)
         self._target = self._next_on_loop(situation) if self._on_loop else self._choose(here, rivals, tick)
-        self._nearest, self._since = np.inf, tick
+        self._watch.restart()
         return self._target
 
     def _next_on_loop(self, situation: Situation) -> int:

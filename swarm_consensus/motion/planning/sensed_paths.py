@@ -22,6 +22,7 @@ from swarm_consensus.motion.planning.budget import Budget, BudgetSpent
 from swarm_consensus.motion.planning.detour import Detour
 from swarm_consensus.motion.planning.lattice import NOTHING, Lattice, distances
 from swarm_consensus.motion.planning.path_planner import GRAZE, ShortestPaths
+from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.safety.obstacles import Prism
 
 _REVIEW: Final = 0.19  # s between the reviews of a detour
@@ -43,7 +44,8 @@ class SensedPaths:
         self._detours: list[Detour] = []  # least recently used first
         self._here = 0j  # m
         self._aim: complex | None = None  # the last waypoint of one of this robot's detours
-        self._progress = (0.0, 0j)  # when and where it last moved, or was free to
+        self._watch = ProgressWatch(_PROGRESS)
+        self._watched = 0.0  # s, when the watch was last updated
         self._dead: Sequence[Prism] = ()
         self._stuck = NOTHING  # places that it could not pass although the map is free
         self._keys: list[Key] = list(site.obstacles)
@@ -91,10 +93,12 @@ class SensedPaths:
     def _note_stuck(self, is_held: bool) -> bool:
         """Close the way ahead of a robot that cannot follow its detour, and return whether `_stuck` has changed."""
         now, here, aim, self._aim = self._site.now, self._here, self._aim, None
-        if not is_held or aim is None or aim == here or abs(here - self._progress[1]) > _PROGRESS:
-            self._progress = now, here
-        elif now - self._progress[0] > _STUCK:
-            self._progress = now, here
+        self._watch.elapse(now - self._watched)
+        self._watched = now
+        if not is_held or aim is None or aim == here:
+            self._watch.restart()
+        elif not self._watch.move((here.real, here.imag, 0.0)) and self._watch.idle > _STUCK:
+            self._watch.restart()
             ahead = here + self._site.clearance * (aim - here) / abs(aim - here)
             self._stuck = Obstacles(np.append(self._stuck.points, ahead), np.append(self._stuck.trusted, now + DOUBT))
             return True

@@ -22,7 +22,7 @@ from swarm_consensus.motion.behaviours.loading import asked, made, regrown, topi
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.walls import unmapped_range
 from swarm_consensus.plugins import PluginError
-from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.active_orders import ActiveOrders, TripGoal
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.yield_requests import HOME, KEPT, YieldRequests
 from swarm_consensus.robot.planning.geofence import Geofence
@@ -57,8 +57,18 @@ class BehaviourArbiter:
         self._speed = config.roster[config.index].speed
         self.reconfigure()
         self.calls = requests
+        self._trip_goal: TripGoal | None = None  # of the last tick
         self._held_up = -config.rate  # last tick at which links blocked an override
         self.override: Override | None = None  # the one that this tick's preferred velocity follows unchanged
+
+    def follow_trip(self) -> None:
+        """Make the goal of the first system's trip that of the task, for as long as the trip lasts."""
+        goal, orders, before = self._components.trip_goal(), self._active_orders, self._trip_goal
+        self._trip_goal = goal
+        if goal is not None and orders.task.goal is not goal.position:
+            orders.change(dataclasses.replace(orders.task, goal=goal.position, stay=goal.stay), orders.area)
+        elif goal is None and before is not None and orders.task.goal is before.position:
+            orders.change(dataclasses.replace(orders.task, goal=None, stay=None), orders.area)
 
     def reconfigure(self) -> None:
         """Reconfigure for the task and the geofence that are in force."""
@@ -85,9 +95,9 @@ class BehaviourArbiter:
             task = dataclasses.replace(task, altitude=level(orders.altitude))
         if task.goal is None or (orders.altitude is None and not orders.has_goal):
             return task
-        x, y, z = task.goal.tolist()
-        z, floor = z if orders.has_goal else task.altitude, self._planner.floor_at(x, y)
-        goal = np.array([x, y, level(max(z, floor) if floor <= level(floor) else z)])
+        goal = task.goal.copy()
+        goal[2] = goal[2] if orders.has_goal else task.altitude
+        goal[2] = self._planner.above_walls(goal, level)
         return dataclasses.replace(task, goal=goal)
 
     def grow(self) -> None:

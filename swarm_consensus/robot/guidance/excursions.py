@@ -15,6 +15,7 @@ import shapely
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.excursion import PACE, SPARE_S, ExcursionPhase, ExcursionPlan, round_trip
+from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.network.frame import unpack_ids
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.admission.interface import Admission
@@ -74,7 +75,7 @@ class ExcursionControl:
         self._since = 0  # tick of the last change of phase
         self._retry = 0  # tick from which it may claim again
         self._watched: tuple[int, float, int] | None = None  # tick, distance to the goal, m, and ticks held by links
-        self._best = (math.inf, 0)  # m, the shortest way back so far, and the tick at which it was found
+        self._way_back = ProgressWatch(_THERE)
         self._held_since = 0  # tick
         self._aside: tuple[float, float] | None = None  # m, instead of a return place that is near a lost robot
         self._partners: list[int] = []  # to which it had links when it left
@@ -88,6 +89,7 @@ class ExcursionControl:
             return
         self.hold = None
         self.goal = None
+        self._way_back.elapse(self._config.period)
         own = territories.own
         stored = territories.table.entries.get(self._config.index)
         self._mind_borders(now)
@@ -108,14 +110,14 @@ class ExcursionControl:
             territories.release()
         if self._orders.descends and self._sortie.homeward is None:  # a landing ranks above the way back
             self.goal = None
-        self._sortie.awaits_territory = self.hold is _CLAIMING or (self.goal is not None and not self._is_stuck(now))
+        self._sortie.awaits_territory = self.hold is _CLAIMING or (self.goal is not None and not self._is_stuck)
 
     def _enter(self, phase: ExcursionPhase, tick: int) -> None:
         if phase is not self._excursion.phase:
             self._excursion.phase = phase
             self._since = tick
             self._watched = None
-            self._best = (math.inf, tick)
+            self._way_back.restart()
             self._excursion.is_held_back, self._excursion.time_left, self._aside = False, math.inf, None
 
     def _mind_borders(self, now: TickContext) -> None:
@@ -298,7 +300,7 @@ class ExcursionControl:
                 self._planner.guidance.way(now.reference[:2], np.array((x, y)))
             way = self._planner.distance(now.reference, np.array((x, y, z)))
             excursion.time_left = (own.due - now.tick) / self._rate - way / (PACE * self._speed) - SPARE_S
-            self._best = (way, now.tick) if way < self._best[0] - _THERE else self._best
+            self._way_back.approach(way)
         if excursion.phase is ExcursionPhase.APART and (
             excursion.plan is None or excursion.time_left <= 0 or must_return
         ):
@@ -306,7 +308,7 @@ class ExcursionControl:
             self._enter(ExcursionPhase.RETURNING, now.tick)
         if excursion.phase is ExcursionPhase.RETURNING:
             self.goal = np.array((*(self._aside or (x, y)), z))
-            is_there = math.dist(now.here.numbers[:2], self.goal[:2]) < _THERE or self._is_stuck(now)
+            is_there = math.dist(now.here.numbers[:2], self.goal[:2]) < _THERE or self._is_stuck
             if (
                 is_there
                 and not self._territories.release()
@@ -332,5 +334,6 @@ class ExcursionControl:
             self._enter(ExcursionPhase.TOGETHER, now.tick)
             self._stay_together(now)
 
-    def _is_stuck(self, now: TickContext) -> bool:
-        return now.tick - self._best[1] > _STUCK_S * self._rate
+    @property
+    def _is_stuck(self) -> bool:
+        return self._way_back.idle > _STUCK_S

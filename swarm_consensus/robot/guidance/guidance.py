@@ -80,8 +80,9 @@ class MotionGuidance:
         self.decision = TickDecision()
 
     def follow_orders(self, fleet: Ledger) -> None:
-        """Switch to a new task, geofence or fleet."""
+        """Switch to a new task, trip, geofence or fleet."""
         self.deadlock.follow(self._config, fleet)
+        self.arbiter.follow_trip()
         if self._orders.take_change():
             self._geofence.order(self._orders.area)
             self.arbiter.reconfigure()

@@ -9,7 +9,7 @@ blocks them.
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
@@ -223,6 +223,12 @@ class PathPlanner:
             if shapely.Polygon(wall.polygon).distance(point) < self.clearance:
                 floor = max(floor, float(wall.height) + self.clearance + GRAIN)
         return floor
+
+    def above_walls(self, goal: Array, level: Callable[[float], float]) -> float:
+        """Return the altitude of a goal, (3,) m, raised above a wall under it if the band allows; `level` clips to it."""
+        x, y, z = goal.tolist()
+        floor = self.floor_at(x, y)
+        return level(max(z, floor) if floor <= level(floor) else z)
 
     def _changes(self, fence: Array) -> tuple[Array, tuple[Prism, ...]]:
         """Return the world's fence, and what an ordered geofence closes of it as walls, so that the map is reused."""

@@ -7,6 +7,7 @@ from typing import Final
 
 from swarm_consensus.arrays import Vector, norm, spatial
 from swarm_consensus.motion.behaviour import PreferredVelocity
+from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Reason
@@ -25,9 +26,8 @@ class ProgressMonitor:
         self._idle = _IDLE * speed
         turning: float = math.pi / config.vehicle.yaw_rate if config.vehicle.dims == 2 else 0.0  # s, on the spot
         self._patience: float = BLOCKED_S + 2.0 * config.vehicle.lag + turning
-        self._place: Vector = (math.inf, 0.0, 0.0)  # m, where the setpoint last made progress
-        self._wanted: Vector = (0.0, 0.0, 0.0)  # m, integral of the preferred velocity since then
-        self._time = 0.0  # s for which it has wanted to move since then
+        self._watch = ProgressWatch(self._step)
+        self._wanted: Vector = (0.0, 0.0, 0.0)  # m, integral of the preferred velocity since the last progress
         self._limit: Limit | None = None  # the constraint that was last active since then
         self._arrived = False
         self._unreachable = ""
@@ -39,17 +39,16 @@ class ProgressMonitor:
         self._arrived = bool(preferred.arrived) if self.at_goal is None else self.at_goal
         self._waits_for = preferred.waits_for
         self._unreachable = preferred.unreachable
-        (u, v, w), (x, y, z) = spatial(preferred.velocity), self._place
-        is_idle = self._arrived or (self._waits_for is None and norm(u, v, w) < self._idle)
-        if is_idle or norm(here[0] - x, here[1] - y, here[2] - z) > self._step:
-            self._place = here
+        u, v, w = spatial(preferred.velocity)
+        if self._arrived or (self._waits_for is None and norm(u, v, w) < self._idle):
+            self._watch.restart()
+        if self._watch.move(here):
             self._wanted = (0.0, 0.0, 0.0)
-            self._time = 0.0
             self._limit = None
         elif self._waits_for is None:
             (x, y, z), period = self._wanted, self._period
             self._wanted = (x + period * u, y + period * v, z + period * w)
-            self._time = self._time + period
+            self._watch.elapse(period)
             if active:
                 self._limit = _foremost(active)
 
@@ -65,7 +64,7 @@ class ProgressMonitor:
         if self._arrived:
             return Reason.UNREACHABLE if self._unreachable else Reason.ARRIVED, self._unreachable
         x, y, z = self._wanted
-        if self._time >= self._patience and norm(x, y, z) > 2.0 * self._step:
+        if self._watch.idle >= self._patience and norm(x, y, z) > 2.0 * self._step:
             return Reason.BLOCKED, "" if self._limit is None else blocker((self._limit,), self._config.names)
         return Reason.NONE, ""
 

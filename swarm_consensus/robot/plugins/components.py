@@ -13,6 +13,7 @@ from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import Demultiplexer
+from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.plugins.component import Override, Priority, Subscriber, Switch, SystemComponent
 from swarm_consensus.robot.tick_context import TickContext
@@ -28,6 +29,7 @@ class Components:
 
     def __init__(self) -> None:
         self._all: list[SystemComponent] = []
+        self._travellers: list[SystemComponent] = []  # those that have trips
         self.take_commands = False
         self._kinds: Demultiplexer | None = None  # None: no component handles packets other than frames
 
@@ -39,6 +41,7 @@ class Components:
                 self._all.append(part)
         for part in self._all:
             part.complete()
+        self._travellers = [part for part in self._all if type(part).trip_goal is not SystemComponent.trip_goal]
         self.take_commands = any(part.takes_commands for part in self._all)
         packet_handlers = {kind: taker for part in self._all for kind, taker in part.packet_handlers().items()}
         self._kinds = Demultiplexer(packet_handlers) if packet_handlers else None
@@ -71,6 +74,13 @@ class Components:
     def act(self, position: Vector | None) -> None:
         for part in self._all:
             part.act(None if position is None else np.array(position))
+
+    def trip_goal(self) -> TripGoal | None:
+        for part in self._travellers:
+            goal = part.trip_goal()
+            if goal is not None:
+                return goal
+        return None
 
     def observe(self, context: TickContext) -> None:
         for part in self._all:

@@ -9,6 +9,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
@@ -33,19 +34,22 @@ class LandingSite:
         self._walls = shapely.STRtree([shapely.Polygon(wall.polygon) for wall in config.obstacles])
         self._preferred = (0.0, 0.0)  # m
         self.spot = (0.0, 0.0)
-        self._best = math.inf
+        self._watch = ProgressWatch(_PROGRESS)
         self._changes = 0
         self._occupied = 0  # s for which the preferred spot has been occupied
-        self.stalled = 0  # s without progress
+
+    @property
+    def stalled(self) -> float:
+        """The time without progress, s."""
+        return self._watch.idle
 
     def aim(self, x: float, y: float) -> None:
         """Begin a landing with a preferred spot, m."""
         self._preferred = (x, y)
         self.spot = (x, y)
-        self._best = math.inf
+        self._watch.restart()
         self._changes = 0
         self._occupied = 0
-        self.stalled = 0
 
     def review(self, neighbours: Neighbours, here: Array, settled: bool, returns: bool = False) -> None:
         """Choose another spot if this one is occupied, and measure progress. Call this once per second.
@@ -65,15 +69,11 @@ class LandingSite:
             spot = self._preferred
         spot = spot or self._nearest_free(neighbours, others, here) or self.spot
         if spot != self.spot and self._changes < _CHANGES:
-            self._best = math.inf
+            self._watch.restart()
             self._changes = self._changes + 1
         self.spot = spot
-        left = self.way_to(here, spot) + float(here[2])
-        if left < self._best - _PROGRESS:
-            self._best = left
-            self.stalled = 0
-        else:
-            self.stalled += 1
+        self._watch.elapse(1.0)
+        self._watch.approach(self.way_to(here, spot) + float(here[2]))
 
     def way_to(self, here: Array, place: tuple[float, float]) -> float:
         """Return the length of the path around the obstacles to a point, m."""

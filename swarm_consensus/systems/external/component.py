@@ -15,6 +15,7 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import saturate
+from swarm_consensus.robot.guidance.trip import Outcome, Trip
 from swarm_consensus.robot.messages import STOP, ExternalInput, Goal, VelocityCommand
 from swarm_consensus.robot.plugins.component import Override, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -23,7 +24,7 @@ from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.systems.charging.component import ChargingComponent
-from swarm_consensus.systems.external.goals import REPLACED, GoalProgress, GoalState, GoalTrip, unreachable
+from swarm_consensus.systems.external.goals import REPLACED, GoalProgress, GoalState, trip_to, unreachable
 from swarm_consensus.systems.external.status import ExternalStatus
 
 _NO_INPUT = Hold(Reason.NO_INPUT, "waiting for input")
@@ -97,7 +98,7 @@ class ExternalControl(SystemComponent):
         self._command: VelocityCommand | None = None  # None: stale
         self._commanded = self._used = -math.inf  # ticks of the last command, and of the last input in force
         self._plan: UserPlan | None = None
-        self._trip: GoalTrip | None = None
+        self._trip: Trip | None = None
         self._arrived = False  # at its last goal
         self.progress: GoalProgress | None = None  # towards the last goal
 
@@ -151,15 +152,30 @@ class ExternalControl(SystemComponent):
             if reason := self.refusal(received.goal):
                 self.progress.state, self.progress.reason = GoalState.ABORTED, reason
             else:
-                self._trip = GoalTrip(self.progress, context, self._robot, self._settings.patience)
+                patience = self._settings.patience * self._robot.config.period
+                self._trip = trip_to(received.goal, context.reference, self._robot, patience)
         if received.command is not None:
             self._command, self._commanded = _usable(received.command), context.tick
             self._arrived = self._arrived and self._command is STOP
 
     def _end_trip(self, state: GoalState, reason: str = "") -> None:
-        if self._trip is not None:
-            self._trip.end(state, reason)
+        if self._trip is not None and self.progress is not None:
+            self.progress.state, self.progress.reason = state, reason
         self._trip = None
+
+    def _travel(self, trip: Trip, context: TickContext, situation: Situation) -> Override | None:
+        """Return how to move; None once the trip has ended."""
+        trip.update(context)
+        assert self.progress is not None
+        self.progress.remaining = trip.remaining
+        if trip.outcome is Outcome.UNDER_WAY:
+            return trip.steer(situation)
+        self._arrived = trip.outcome is Outcome.ARRIVED
+        if self._arrived:
+            self._end_trip(GoalState.SUCCEEDED)
+        else:
+            self._end_trip(GoalState.ABORTED, ": ".join(filter(None, ("no progress", trip.blocker))))
+        return None
 
     def prefer(self, situation: Situation) -> Override | None:
         context = self._context
@@ -172,11 +188,8 @@ class ExternalControl(SystemComponent):
                 self._trip.restart()
             if context.tick - self._commanded >= self._settings.timeout + self._settings.release:
                 return None
-        elif self._trip is not None:
-            override = self._trip.override(context, situation)
-            if override is not None:
-                return override
-            self._arrived, self._trip = self._trip.progress.state is GoalState.SUCCEEDED, None
+        elif self._trip is not None and (override := self._travel(self._trip, context, situation)) is not None:
+            return override
         robot = self._robot
         has_mission = robot.active_orders.task.behaviour != "external" or robot.components.aim() is not None
         if has_mission and context.tick - self._used >= self._settings.release:
@@ -205,7 +218,7 @@ class ExternalControl(SystemComponent):
         if self._plan is not None and self._context is not None and self._follows_plan:
             return self._plan.rest(self._context.reference)
         trip = None if self._must_charge else self._trip
-        return None if self._command is not None or trip is None or trip.turns else trip.place[None, :2]
+        return None if self._command is not None or trip is None or trip.is_there else trip.target[None, :2]
 
     def status(self) -> Mapping[str, Any]:
         source = "command" if self._command is not None else "goal" if self._trip is not None else "none"

@@ -1,4 +1,4 @@
-"""Navigation to one goal: the shortest path, then a turn on the spot."""
+"""The goals of the user's program: their states, and which ones a robot accepts."""
 
 from __future__ import annotations
 
@@ -8,26 +8,15 @@ from enum import Enum
 
 import numpy as np
 import shapely
-from msgspec.structs import replace
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, straight
-from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.planning.passage import passage_width
-from swarm_consensus.robot.messages import Goal, VelocityCommand
-from swarm_consensus.robot.planning.lazy_situation import whole
-from swarm_consensus.robot.plugins.component import Override
+from swarm_consensus.robot.guidance.trip import Destination, Trip
+from swarm_consensus.robot.messages import Goal
 from swarm_consensus.robot.plugins.robot_context import RobotContext
-from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.robot.tracking.following import VehiclePose
-from swarm_consensus.systems.routes.leg import ProgressWatch
 
 TOLERANCE = 0.25  # m, from the goal to the nearest point that the robot can reach; Nav2's default
-HEADING_TOLERANCE = 0.05  # rad
 REPLACED = "a newer goal has replaced it"
-_THERE = 0.03  # m, from the setpoint to its target
-_SETTLES_S = 3.0  # s without progress after which a robot within the tolerance has arrived
-_TURN_GAIN = 2.0  # 1/s
 
 
 class GoalState(str, Enum):
@@ -75,54 +64,6 @@ def _place(goal: Goal, position: Array, robot: RobotContext) -> Array:
     return place
 
 
-class GoalTrip:
-    """The trip to an accepted goal. It is aborted after `patience` ticks without progress."""
-
-    def __init__(self, progress: GoalProgress, context: TickContext, robot: RobotContext, patience: int) -> None:
-        self.progress, self._robot, self._patience = progress, robot, patience
-        self.place = _place(progress.goal, context.reference, robot)[: robot.config.vehicle.dims]
-        self.restart()
-
-    def restart(self) -> None:
-        """Forget the progress so far, because the robot is taken elsewhere."""
-        self.turns = False  # it has reached the position
-        self._watch = ProgressWatch(self._robot)
-
-    def override(self, context: TickContext, situation: Situation) -> Override | None:
-        """Return how to move; None once the trip has ended."""
-        assert context.odometry is not None
-        robot, pose, here = self._robot, VehiclePose(context.odometry), situation.position
-        target = self.place.copy()  # of the setpoint, which may be ahead of the vehicle's centre
-        target[:2] += robot.config.vehicle.offset * np.array((math.cos(pose.heading), math.sin(pose.heading)))
-        off = math.dist(pose.position[: len(here)], self.place)
-        is_near = off <= TOLERANCE + robot.config.vehicle.offset
-        settles = is_near and self._watch.idle > _SETTLES_S * robot.config.rate
-        if not self.turns and (settles or (is_near and math.dist(here, target) <= _THERE)):
-            self.turns = True
-            self._watch.restart()
-        if self._watch.idle > self._patience:
-            self.end(GoalState.ABORTED, ": ".join(filter(None, ("no progress", self._watch.blocker))))
-            return None
-        if self.turns:
-            self.progress.remaining = off
-            return self._turn(context, pose, len(here))
-        if context.tick % robot.config.rate == 0 or not self.progress.remaining:
-            length = robot.planner.guidance.distance(here, self.place)
-            self.progress.remaining = length if math.isfinite(length) else off
-        self._watch.update(context, max(self.progress.remaining, off))
-        way = replace(whole(situation), waypoint=robot.planner.ahead, beside=straight)
-        return Override(replace(go_to(way, target if is_near else self.place), arrived=False))
-
-    def end(self, state: GoalState, reason: str = "") -> None:
-        self.progress.state, self.progress.reason = state, reason
-
-    def _turn(self, context: TickContext, pose: VehiclePose, dims: int) -> Override | None:
-        vehicle, heading = self._robot.config.vehicle, self.progress.goal.heading
-        error = 0.0 if heading is None else math.remainder(heading - pose.heading, math.tau)
-        if abs(error) <= HEADING_TOLERANCE:
-            self.end(GoalState.SUCCEEDED)
-            return None
-        self._watch.update(context, abs(error))
-        rate = math.copysign(min(min(_TURN_GAIN, vehicle.gain) * abs(error), 0.5 * vehicle.yaw_rate), error)
-        still = PreferredVelocity(np.zeros(dims), arrived=False, keeps_course=True)
-        return Override(still, command=VelocityCommand(np.zeros(3), rate), yields=False)
+def trip_to(goal: Goal, position: Array, robot: RobotContext, patience: float) -> Trip:
+    """Return the trip from `position`, (3,) m, to an accepted goal. It is blocked after `patience` s without progress."""
+    return Trip(robot, Destination(_place(goal, position, robot), goal.heading), patience=patience)

@@ -13,7 +13,7 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours import SHIPPED, load_solvers, shipped
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import ORDER, PacketHandler
-from swarm_consensus.robot.active_orders import Area
+from swarm_consensus.robot.active_orders import Area, TripGoal
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -140,6 +140,9 @@ class OperatorsComponent(SystemComponent):
         entry = territories.table.latest.get(names.index(release.robot)) if release.robot in names else None
         if entry is not None and entry.tick <= tick:
             territories.revoke(entry.robot, release.claim)
+
+    def trip_goal(self) -> TripGoal | None:
+        return self._goal.goal
 
     def observe(self, context: TickContext) -> None:
         self._present = context.neighbours.liveness.present

@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import math
 from contextlib import suppress
-from dataclasses import replace
 
 import msgspec
 import numpy as np
@@ -26,6 +25,8 @@ from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
+from swarm_consensus.robot.active_orders import TripGoal
+from swarm_consensus.robot.guidance.trip import Destination, Trip
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.order_syntax import ON_ROUTE, args_of, waypoints
@@ -34,13 +35,11 @@ from swarm_consensus.systems.operators.roles import StandingOrder
 FILE = "route"  # of `_Progress`
 VERSION = 1  # of that file
 TOPIC = "waypoint"  # of the note with a route's log index and the number of waypoints passed
-THERE = 0.3  # m, within which a point is reached
 BESIDE = 0.5  # m beyond their separation, within which two robots are next to each other
-STEP = 0.1  # m by which a robot must get nearer to count as making progress
 SETTLED_S = 1.5  # s without progress after which a robot in a crowd has arrived
 HELD_S = 5.0  # s without progress after which a link to a robot ahead makes it skip a waypoint
 DENSE = 0.5  # k robots in hexagonal packing fill this share of sqrt(k) spacings; beside walls, up to all of it
-EVERY_S = 0.2  # s between two checks
+EVERY_S = 0.2  # s between two looks at a crowd
 
 
 class _Progress(msgspec.Struct, array_like=True, frozen=True):
@@ -51,16 +50,16 @@ class _Progress(msgspec.Struct, array_like=True, frozen=True):
 
 
 class OrderedGoal:
-    """Sets the goal in a robot's active orders. If it `resumes`, a route continues where the robot left it."""
+    """The trips of the `goto` or `route` in force. If it `resumes`, a route continues where the robot left it."""
 
     def __init__(self, robot: RobotContext, resumes: bool) -> None:
         self._robot, self._orders, self._rate = robot, robot.active_orders, robot.config.rate
         self._every = max(round(EVERY_S * self._rate), 1)
-        self._points: list[Array] = []  # (3,) m each, those that are left; empty: this class has nothing to do
+        self._points: list[Array] = []  # (3,) m each, those that are left; empty: the behaviour tells the arrival
+        self._trip: Trip | None = None  # to the first of them, or else to the end
         self._progress: _Progress | None = None  # of the last route
         self._is_route = self._settled = False
         self._ahead: set[int] = set()  # robots that have passed the next waypoint
-        self._nearest, self._since = math.inf, 0  # least distance to the next point, m, and the tick of that
         with suppress(*UNREADABLE):
             stored = msgspec.msgpack.decode(robot.disk.load(FILE) or b"", type=_Progress)
             self._progress = stored if resumes and stored.version == VERSION else None
@@ -77,15 +76,14 @@ class OrderedGoal:
         """
         orders, z = self._orders, present if altitude is None else altitude[1]
         orders.altitude, orders.has_goal = None if altitude is None else z, goal is not None
-        self._points, self._is_route, self._robot.progress.at_goal = [], False, None
+        self._points, self._trip, self._is_route, self._robot.progress.at_goal = [], None, False, None
         if goal is None:
             return
         for x, y, *given in waypoints(args_of(goal.order)):
             z = given[0] if given and (altitude is None or altitude[0] < goal.index) else z
             self._points.append(np.array([x, y, z]))
         if orders.task.behaviour not in ON_ROUTE:  # a formation or a flock goes to the end, and tells when it is there
-            orders.change(replace(orders.task, goal=self._points[-1]), orders.area)
-            self._points = []
+            self._trip, self._points = Trip(self._robot, Destination(self._points[-1])), []
             return
         if len(self._points) > 1:
             known, self._is_route = self._progress, True
@@ -101,52 +99,53 @@ class OrderedGoal:
         return progress
 
     def _aim(self) -> None:
-        self._orders.change(replace(self._orders.task, goal=self._points[0]), self._orders.area)
-        self._nearest, self._settled, self._ahead = math.inf, False, set()
+        self._trip, self._settled, self._ahead = Trip(self._robot, Destination(self._points[0])), False, set()
         self._robot.progress.at_goal = False
+
+    @property
+    def goal(self) -> TripGoal | None:
+        return None if self._trip is None else self._trip.goal
 
     def observe(self, context: TickContext) -> None:
         """Pass a waypoint or note the arrival."""
-        if not self._points or context.tick % self._every or self._orders.is_new:
+        robot, trip = self._robot, self._trip
+        if not self._points or trip is None:
             return
-        robot = self._robot
-        goal = robot.situation(context).goal
-        if goal is None or self._orders.stop is not None or robot.components.aim() is not None:
-            self._nearest, self._settled, robot.progress.at_goal = math.inf, False, None  # the base, stopped or docking
+        is_base = self._orders.task.base == robot.config.index
+        if is_base or self._orders.stop is not None or robot.components.aim() is not None:  # or it is docking
+            self._settled, robot.progress.at_goal = False, None
+            trip.restart()
             return
-        here, point = context.reference, context.reference.copy()
-        point[: len(goal)] = goal
-        if not robot.planner.closed_at(float(goal[0]), float(goal[1])):  # else it waits until the area opens
-            point[:2] = robot.planner.guidance.nearest_free_point(goal)  # a newer obstacle or geofence may cover it
-        distance = math.dist(here, point)
-        if distance < self._nearest - STEP:
-            self._nearest, self._since = distance, context.tick
-        stalled = (context.tick - self._since) / self._rate
-        at_rest = self._settled or stalled >= SETTLED_S
+        trip.update(context)
+        if context.tick % self._every:
+            return
+        at_rest = self._settled or trip.watch.idle >= SETTLED_S
         if len(self._points) == 1:
-            self._settled = at_rest and distance >= THERE and self._is_crowded(context, point, distance, 1.0)
-            robot.progress.at_goal = distance < THERE or self._settled
+            self._settled = at_rest and not trip.passes and self._is_crowded(context, trip.target, 1.0)
+            robot.progress.at_goal = trip.passes or self._settled
             return
         is_held = any(limit.kind in ("link", "sight") and limit.robot in self._ahead for limit in context.active)
-        is_passed = distance < THERE or self._is_crowded(context, point, distance, 1.0 if at_rest else DENSE)
-        if is_passed or (is_held and stalled >= HELD_S):
+        is_passed = trip.passes or self._is_crowded(context, trip.target, 1.0 if at_rest else DENSE)
+        if is_passed or (is_held and trip.watch.idle >= HELD_S):
             del self._points[0]
             if self._progress is not None:
                 self._store(msgspec.structs.replace(self._progress, passed=self._progress.passed + 1))
             self._aim()
 
-    def _is_crowded(self, context: TickContext, point: Array, distance: float, share: float) -> bool:
-        """Return whether other robots fill the space between this one and a point, (3,) m, at a `distance`, m.
+    def _is_crowded(self, context: TickContext, target: Array, share: float) -> bool:
+        """Return whether other robots fill the space between this one and a target, (3,) m.
 
         k robots fill a radius of `share` sqrt(k) times their spacing.
         """
         neighbours, places, nearer, spacing = context.neighbours, context.neighbours.places, 0, 0.0
+        point, dims = context.reference.copy(), self._robot.config.vehicle.dims
+        point[:dims] = target[:dims]
         here, there, standoff = context.here.numbers, point.tolist(), neighbours.standoff
+        distance = math.dist(here, there)
         for other in neighbours.placed:
             place = places.x[other], places.y[other], places.z[other]
-            apart = (
-                neighbours.margins.apart[other] + (places.rho[other] if other in neighbours.lost else standoff) + BESIDE
-            )
+            spare = places.rho[other] if other in neighbours.lost else standoff
+            apart = neighbours.margins.apart[other] + spare + BESIDE
             nearer += math.dist(place, there) < distance
             if math.dist(place, here) < apart:
                 spacing = max(spacing, apart)

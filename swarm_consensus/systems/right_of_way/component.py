@@ -20,6 +20,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.planning.budget import Resumable
 from swarm_consensus.motion.potential import saturate
+from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.robot.plugins.component import SystemComponent
@@ -29,10 +30,10 @@ from swarm_consensus.safety.limits import Limit
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, MotionPlan, decode, encode
 from swarm_consensus.systems.right_of_way.priorities import MARGIN, Other, PrioritisedPlanner
+from swarm_consensus.systems.right_of_way.ranking import MOVED, THERE, RankedTrip
 from swarm_consensus.systems.right_of_way.reservations import NOBODY
 from swarm_consensus.systems.right_of_way.shared_control import SharedControl
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, resumed, timed
-from swarm_consensus.systems.right_of_way.trip import MOVED, THERE, Trip
 
 EVERY: Final = 0.5  # s between decisions
 PENDING: Final = 2.5  # s after which a decision whose searches have not ended starts again, from fresh data
@@ -64,14 +65,15 @@ class RightOfWay(SystemComponent):
         self._decision: Resumable[MotionPlan | None] | None = None  # the one whose searches have not ended
         self._began = self._decided = 0  # ticks at which the last decision began and ended
         self._speed = _SLOW  # m/s, for which it plans
-        self._trip: Trip | None = None
+        self._trip: RankedTrip | None = None
         self._control = SharedControl(config.period)
         self._has_plan = False  # a user's program with a plan drove the robot at the last decision
         self._plan_end = math.inf, math.inf  # m
         self._yields_to = NOBODY  # the robot because of which that program does not have control
         self._preferred: PreferredVelocity | None = None  # the behaviour's, since the last decision
         self._steered = 0.0  # s, when there last was one
-        self._progress = (0.0, math.inf, math.inf)  # when and where the robot last made progress
+        self._watch = ProgressWatch(2.0 * THERE)
+        self._watched = 0.0  # s, when the watch was last updated
         self._common = math.inf, math.inf  # m, a goal that turned out to be that of other robots too
         self._tried = 0.0  # s, since when it has had its present priority
         self._blocked_at: tuple[float, float] | None = None  # where a robot that is otherwise silent was blocked
@@ -206,7 +208,8 @@ class RightOfWay(SystemComponent):
         """Return the plan of a robot that right of way may not move: halted, docked, called away or driven by hand."""
         now, (x, y, _) = context.tick / self._rate, context.here.numbers
         self._planner.clear()
-        self._progress, self._control.steers = (now, x, y), False
+        self._watch.restart()
+        self._control.steers = False
         if not self._steered or math.hypot(context.moves[0], context.moves[1]) > _SLOW:
             self._steered = now
         return MotionPlan(FIXED, [(now, x, y)], True, (x, y)) if now - self._steered > HELD else None
@@ -230,7 +233,7 @@ class RightOfWay(SystemComponent):
         if trip is None or math.dist(end, self._plan_end) > MOVED:  # a new plan to the same place is the same trip
             planner.clear()
             length = float(np.linalg.norm(np.diff(route, axis=0), axis=1).sum())
-            trip = self._trip = Trip(self._index, self._rate, target, now + min(length / speed, _LONGEST))
+            trip = self._trip = RankedTrip(self._index, self._rate, target, now + min(length / speed, _LONGEST))
             self._tried = now
         self._steered, self._plan_end, trip.target, trip.passes = now, end, target, not ahead.ends
         stalled, plans = self._stalled(now, x, y, preferred), self._plans(context.tick)
@@ -246,7 +249,9 @@ class RightOfWay(SystemComponent):
         self._keeps_course = self._is_coordinated(stalled, plans)
         return plan
 
-    def _defer_if_stuck(self, trip: Trip, direct: Trajectory, stalled: float, plans: dict[int, MotionPlan]) -> None:
+    def _defer_if_stuck(
+        self, trip: RankedTrip, direct: Trajectory, stalled: float, plans: dict[int, MotionPlan]
+    ) -> None:
         now = direct[0][0]
         if min(stalled, now - self._tried) > STUCK:
             trip.defer(max([direct[-1][0], *[plan.trajectory[-1][0] for plan in plans.values()]]) + EVERY)
@@ -275,7 +280,7 @@ class RightOfWay(SystemComponent):
         direct, docks = planner.direct(now, x, y, (u, v), speed), self._docks(situation) and not has_goal
         if trip is None or (is_new and (own or (trip.done and math.hypot(u - x, v - y) > AHEAD))):
             planner.clear()
-            trip = self._trip = Trip(self._index, self._rate, (u, v), 0.0 if docks else direct[-1][0])
+            trip = self._trip = RankedTrip(self._index, self._rate, (u, v), 0.0 if docks else direct[-1][0])
             self._tried = now
         trip.target, trip.passes = (u, v), not (own or trip.done) and math.hypot(u - x, v - y) > MOVED
         trip.update(now, x, y, math.inf if docks else stay or 0.0)
@@ -339,14 +344,16 @@ class RightOfWay(SystemComponent):
 
     def _stalled(self, now: float, x: float, y: float, preferred: PreferredVelocity) -> float:
         """Return for how long the robot has tried to move without making progress, s."""
-        since, u, v = self._progress
         if self._planner.course is None:
             idle = _is_idle(preferred) or (self._trip is not None and self._trip.rank == PARKED)
         else:
             idle = math.hypot(*self._planner.velocity(now, x, y, _LEAD)) < 4.0 * _SLOW
-        if idle or math.hypot(x - u, y - v) > 2.0 * THERE:
-            self._progress, since = (now, x, y), now
-        return now - since
+        self._watch.elapse(now - self._watched)
+        self._watched = now
+        if idle:
+            self._watch.restart()
+        self._watch.move((x, y, 0.0))
+        return self._watch.idle
 
     # The target
 
@@ -422,7 +429,7 @@ class RightOfWay(SystemComponent):
         return edge
 
 
-def _is_shared(trip: Trip, others: list[Other]) -> bool:
+def _is_shared(trip: RankedTrip, others: list[Other]) -> bool:
     """Return whether another robot is at the target or heads for it. Passing above that one would only trap both."""
     return any(
         math.dist(trip.target, place) < other.apart + MARGIN

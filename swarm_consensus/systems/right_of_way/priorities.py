@@ -23,12 +23,12 @@ from swarm_consensus.motion.planning.guidance import PathGuide
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, MotionPlan
 from swarm_consensus.systems.right_of_way.plan_field import PlanField
+from swarm_consensus.systems.right_of_way.ranking import THERE, RankedTrip
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex, tiles_of
 from swarm_consensus.systems.right_of_way.search import Found, Search
 from swarm_consensus.systems.right_of_way.sensed_roadmap import SensedRoadmap
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, delayed, position_at, resumed, timed
-from swarm_consensus.systems.right_of_way.trip import THERE, Trip
 
 MARGIN: Final = 0.15  # m, planned beyond the minimum separation, since states are stale and the filter brakes early
 HORIZON: Final = 60.0  # m, the longest trajectory
@@ -119,7 +119,7 @@ class PrioritisedPlanner:
         return timed(self.paths.way(np.array((x, y)), np.array(target)).tolist(), now, speed, math.inf)
 
     def plan(
-        self, trip: Trip, direct: Trajectory, speed: float, others: list[Other], displaces: bool
+        self, trip: RankedTrip, direct: Trajectory, speed: float, others: list[Other], displaces: bool
     ) -> Resumable[MotionPlan]:
         """Choose `course`, and return the plan to announce.
 
@@ -166,7 +166,7 @@ class PrioritisedPlanner:
         return escape if escape is not None else self._fall_short(trip, direct, stays, reserved, disc)
 
     def _begin_escape(
-        self, trip: Trip, direct: Trajectory, speed: float, others: list[Other], reserved: Reservations
+        self, trip: RankedTrip, direct: Trajectory, speed: float, others: list[Other], reserved: Reservations
     ) -> Resumable[MotionPlan | None]:
         """Return the plan of an escape, if a robot that cannot reach its target needs one and there is a refuge."""
         pushers = [other for other in others if other.robot in reserved.crossing]
@@ -186,7 +186,7 @@ class PrioritisedPlanner:
         return MotionPlan(rank, self.course or [direct[0]], True, trip.target, True)
 
     def _fall_short(
-        self, trip: Trip, direct: Trajectory, stays: bool, reserved: Reservations, disc: Disc | None
+        self, trip: RankedTrip, direct: Trajectory, stays: bool, reserved: Reservations, disc: Disc | None
     ) -> MotionPlan:
         """Return the plan of a robot that neither reaches its target nor escapes. `disc` lies on the direct path."""
         found, pushed, (_, x, y) = self._found, bool(reserved.crossing), direct[-1]
@@ -286,7 +286,7 @@ class PrioritisedPlanner:
 
     def _overtake(
         self,
-        trip: Trip,
+        trip: RankedTrip,
         direct: Trajectory,
         speed: float,
         others: list[Other],
@@ -365,7 +365,7 @@ class PrioritisedPlanner:
         return found.exhaustive and not (escaping or reserved.is_taken(end[0], end[1]))
 
     def _go_on_escaping(
-        self, escape: _Escape, trip: Trip, direct: Trajectory, speed: float, others: list[Other]
+        self, escape: _Escape, trip: RankedTrip, direct: Trajectory, speed: float, others: list[Other]
     ) -> Resumable[bool]:
         """Set `course` to the nearest refuge. Return False if the robot is there, or the escape has failed."""
         now, x, y = direct[0]

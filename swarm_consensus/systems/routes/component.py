@@ -9,6 +9,8 @@ from typing import Any
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation, Task
+from swarm_consensus.robot.active_orders import TripGoal
+from swarm_consensus.robot.guidance.trip import THERE, Destination, Trip
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -16,7 +18,6 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import place_for
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import route_named
-from swarm_consensus.systems.routes.leg import THERE, Leg
 from swarm_consensus.systems.routes.status import SkippedWaypoints
 
 COVERED, COVERED_S = 2.0, 10.0  # m and s: an obstacle that stops a robot this near a waypoint for this long covers it
@@ -40,39 +41,39 @@ class RouteComponent(SystemComponent):
     def __init__(self, route: Route, robot: RobotContext) -> None:
         self._route, self._robot, self._mission = route, robot, robot.active_orders.task
         self._next, self._stayed = 0, 0  # the next waypoint, and the ticks spent there
-        self._leg = Leg(robot, route.places[0])
+        self._trip = self._next_trip()
         self._is_trying = False  # the behaviour steered in the last tick: no stop, dock or input came first
         self._occupant: int | None = None  # the other robot that was last at the waypoint
         self._turn_ends = 0  # tick by which that robot should leave
         self._skipped: tuple[SkippedWaypoints, ...] = ()
 
-    def act(self, position: Array | None) -> None:
-        """Set the goal. The route pauses while an operator's order is in force."""
-        if position is not None and self._is_in_force(self._robot.active_orders.task):
-            self._leg.steer(self._route.stay / self._robot.config.rate)
+    def _next_trip(self) -> Trip:
+        stay = self._route.stay * self._robot.config.period
+        return Trip(self._robot, Destination(self._route.places[self._next]), stay)
+
+    def trip_goal(self) -> TripGoal | None:
+        """The route pauses while an operator's order is in force."""
+        return self._trip.goal if self._is_in_force(self._robot.active_orders.task) else None
 
     def observe(self, context: TickContext) -> None:
         """Advance to the next waypoint after the wait, or if the robot is blocked."""
-        leg, route, task = self._leg, self._route, self._robot.active_orders.task
+        trip, route, task = self._trip, self._route, self._robot.active_orders.task
         is_trying, self._is_trying = self._is_trying, False
         if not self._is_in_force(task):
-            leg.watch.restart()
+            trip.restart()
             return
         if self._queues(context):
-            leg.watch.restart()
+            trip.restart()
         # a leader that nothing blocks is waiting for its formation
-        leg.update(context, is_trying and (task.behaviour == "go_to" or bool(context.active)))
-        self._stayed += leg.is_there
-        at_wall = (
-            leg.remaining < COVERED and bool(context.active) and all(each.robot is None for each in context.active)
-        )
-        why = leg.watch.blocker if at_wall and leg.watch.idle > COVERED_S * self._robot.config.rate else leg.blocked
+        trip.update(context, is_trying and (task.behaviour == "go_to" or bool(context.active)))
+        self._stayed += trip.is_there
+        at_wall = bool(context.active) and all(each.robot is None for each in context.active)
+        why = trip.blocker if at_wall and trip.remaining < COVERED and trip.watch.idle > COVERED_S else trip.obstacle
         if (self._stayed > route.stay or why) and (route.repeats or self._next < len(route.places) - 1):
             if why:
                 self._skipped = (SkippedWaypoints(sum(old.count for old in self._skipped) + 1, self._next, why),)
             self._next, self._stayed, self._occupant, self._turn_ends = (self._next + 1) % len(route.places), 0, None, 0
-            self._leg = Leg(self._robot, route.places[self._next])
-            self.act(context.reference)
+            self._trip = self._next_trip()
 
     def prefer(self, situation: Situation) -> None:
         self._is_trying = True
@@ -82,7 +83,10 @@ class RouteComponent(SystemComponent):
 
     def _queues(self, context: TickContext) -> bool:
         """Return whether another robot is taking its turn at the waypoint."""
-        places, there = context.neighbours.places, self._leg.place[: self._robot.config.vehicle.dims].tolist()
+        places, there = (
+            context.neighbours.places,
+            self._trip.destination.position[: self._robot.config.vehicle.dims].tolist(),
+        )
         for other in context.neighbours.placed:
             place = places.x[other], places.y[other], places.z[other]
             if other != self._occupant and math.dist(place[: len(there)], there) < THERE:

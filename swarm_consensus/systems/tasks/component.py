@@ -16,6 +16,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.kinds import TASK, PacketHandler
+from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.devices import EXECUTOR
 from swarm_consensus.robot.plugins.component import Override, Subscriber, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -170,6 +171,9 @@ class TasksComponent(SystemComponent):
     def begin(self, tick: int) -> None:
         self._tick, self.triggers = tick, ()
         self._topics.begin(tick)
+
+    def trip_goal(self) -> TripGoal | None:
+        return self._worker.goal
 
     def observe(self, context: TickContext) -> None:
         worker, self._context = self._worker, context

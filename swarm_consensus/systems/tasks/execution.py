@@ -5,12 +5,11 @@ from __future__ import annotations
 import math
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
-from swarm_consensus.motion.potential import saturate
+from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.robot.guidance.trip import THERE, Destination, Outcome, Trip
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.systems.routes.leg import THERE, Leg
 from swarm_consensus.systems.tasks.actions import TaskAction
 from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard
 from swarm_consensus.systems.tasks.lanes import Lanes
@@ -77,7 +76,8 @@ class StopsExecution(Execution):
 
     def _begin_leg(self) -> None:
         self._stop = self.task.stops[self.progress]
-        self._leg = Leg(self._robot, self._stop.place(self._robot.config.task.altitude), SLACK + 0.05)
+        position = self._stop.place(self._robot.config.task.altitude)
+        self.trip = Trip(self._robot, Destination(position, slack=SLACK + 0.05), 0.0)
         self._stayed = self._acted = 0  # ticks
 
     def update(self, context: TickContext, part: Part, has_lease: bool, is_trying: bool) -> None:
@@ -85,12 +85,11 @@ class StopsExecution(Execution):
         if self.is_done:
             self.activity = "waiting"
             return
-        leg, stop, rate = self._leg, self._stop, self._robot.config.rate
-        leg.steer(0.0)
-        leg.update(context, is_trying and not self._queues(part))
-        self.remaining = leg.remaining if self.progress == self._first and not (leg.is_there or self._stayed) else 0.0
-        self.activity, self.blocked = "travelling", leg.blocked
-        if not leg.is_there:
+        trip, stop, rate = self.trip, self._stop, self._robot.config.rate
+        trip.update(context, is_trying and not self._queues(part))
+        self.remaining = trip.remaining if self.progress == self._first and not (trip.is_there or self._stayed) else 0.0
+        self.activity, self.blocked = "travelling", trip.obstacle
+        if not trip.is_there:
             return
         self._stayed += 1
         if self._stayed * 1000 <= stop.stay_ms * rate:
@@ -102,6 +101,8 @@ class StopsExecution(Execution):
             self.activity = "waiting"
         elif not stop.action:
             self.advance()
+        elif trip.outcome is not Outcome.ARRIVED:
+            self.activity = "waiting"
         else:
             self.activity, self._acted = "acting", self._acted + 1
             names = self.task.name, self.number, self.progress, stop.action, part.robot
@@ -134,12 +135,7 @@ class StopsExecution(Execution):
 
     def override(self, situation: Situation) -> Override | None:
         """At a stop the robot yields to nobody, not even to its own trip to a dock."""
-        if self.activity == "travelling" or self.is_done:
-            return None
-        velocity = self._leg.place[: len(situation.position)] - situation.position
-        if self._robot.active_orders.altitude is not None:
-            velocity[2:] = 0.0
-        return Override(PreferredVelocity(saturate(velocity, situation.speed), True, keeps_course=True), yields=False)
+        return None if self.is_done else self.trip.override(situation)
 
 
 class SurveyExecution(Execution):

@@ -16,6 +16,8 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.potential import attraction, saturate
+from swarm_consensus.motion.progress import ProgressWatch
+from swarm_consensus.robot.guidance.trip import BLOCKED_S
 from swarm_consensus.robot.planning.progress_monitor import blocker
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -24,7 +26,6 @@ from swarm_consensus.robot.vehicle import heading_of
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.task import SurveyArea
 
-BLOCKED_S = 30.0  # without progress, after which a robot reports that it is blocked
 PASS_S = 3.0  # without progress, beyond the time to turn round, after which it aims further along the lane
 _MET_S = 15.0  # for which it waits instead, if a robot that has not failed is near
 LEVEL = 0.6  # m from the altitude, within which a drone surveys
@@ -81,16 +82,17 @@ class LaneFollower:
     def _enter(self, lane: int) -> None:
         """Make a lane the current one. Distances along it count from its start, m."""
         self._lane, self._has_begun, self.on_lane = lane, False, False
-        self._done = self._stop = self._counted = 0.0  # covered; the end of this robot's part; the last progress
-        self._idle = self._stalled = 0  # ticks without progress; those since it last met a robot or aimed further
+        self._done = self._stop = 0.0  # covered; the end of this robot's part
+        self._watch = ProgressWatch(_STEP)  # of the way to the lane, less what is covered of it
+        self._stalled = 0  # ticks without progress since it last met a robot or aimed further
         self._turning = 0  # ticks of turning at the lane
-        self._nearest, self._skip = math.inf, 0.0  # m: the shortest way to the lane so far; aimed beyond `_done`
+        self._skip = 0.0  # m, aimed beyond `_done`
         if lane < self._lanes.count:
             self._origin, end = self._lanes.ends[lane]
             self._along = (end - self._origin) / self._lengths[lane]
             self._heading = math.atan2(self._along[1], self._along[0])
             self._first, self._last = self._lanes.marks[lane].tolist()
-            self._done = self._counted = self._distance_at(self.progress)
+            self._done = self._distance_at(self.progress)
             if self._interval:
                 self._numbered = int((self._lengths[:lane] // self._interval + 1).sum())
                 self._next_trigger = math.ceil(self._done / self._interval)
@@ -122,7 +124,7 @@ class LaneFollower:
             return
         tolerance = self._at_wall if any(limit.kind in _WALLS for limit in context.active) else self._tolerance
         self._measure(context.odometry.position, heading_of(context.odometry.orientation), tolerance)
-        self._watch(context)
+        self._pass_obstructions(context)
         if self._has_begun and self._done >= self._stop:
             self.progress = min(self._last, end)
             if self._last <= end:
@@ -160,20 +162,19 @@ class LaneFollower:
             east, north, up = body.tolist()
             self.triggers, self._next_trigger = [Trigger(self._numbered + due, east, north, up, heading)], due + 1
 
-    def _watch(self, context: TickContext) -> None:
+    def _pass_obstructions(self, context: TickContext) -> None:
         """Count the ticks in which the robot neither advances on the lane nor approaches it, and pass obstructions."""
         here, patience = context.reference[: self._vehicle.dims], round(PASS_S * self._rate) + self._turn_ticks
-        self._idle, self.blocked = self._idle + 1, ""
-        self._stalled = -patience if self._is_met and self._idle < _MET_S * self._rate else self._stalled + 1
-        if self._done >= self._counted + _STEP:
-            self._counted, self._nearest, self._idle, self._stalled = self._done, 0.0, 0, min(self._stalled, 0)
-        elif not self.on_lane and context.tick % self._rate == 0:
-            way = self._way(here)
-            if way < self._nearest - _STEP:
-                self._nearest, self._idle, self._stalled = way, 0, min(self._stalled, 0)
-            elif way > self._nearest + _FAR:
-                self._nearest = way
-        if self._idle >= BLOCKED_S * self._rate:
+        watch, self.blocked = self._watch, ""
+        watch.elapse(1.0 / self._rate)
+        self._stalled = -patience if self._is_met and watch.idle < _MET_S else self._stalled + 1
+        if self.on_lane or context.tick % self._rate == 0:
+            remaining = (0.0 if self.on_lane else self._way(here)) - self._done
+            if watch.approach(remaining):
+                self._stalled = min(self._stalled, 0)
+            elif remaining > watch.least + _FAR:
+                watch.retarget(remaining)
+        if watch.idle >= BLOCKED_S:
             cause = blocker(context.active, self._robot.config.names)
             self.blocked = (
                 f"no progress on lane {self._lane + 1} for {BLOCKED_S:g} s{', blocked by ' * bool(cause)}{cause}"
@@ -202,7 +203,7 @@ class LaneFollower:
         if self._done + skip > self._stop + self._tolerance:
             self._done, self._has_begun = self._stop, True
         else:
-            self._nearest = self._way(here)
+            self._watch.retarget(self._way(here) - self._done)
 
     def _way(self, here: Array) -> float:
         """Return the length of the path to where the robot joins the lane, m."""

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 import math
-from dataclasses import replace
 
 import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.excursion import ExcursionPhase
+from swarm_consensus.robot.active_orders import TripGoal
+from swarm_consensus.robot.guidance.trip import Destination, Trip
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.charging.component import ChargingComponent
-from swarm_consensus.systems.routes.leg import Leg
 from swarm_consensus.systems.tasks.allocation import Bidder
 from swarm_consensus.systems.tasks.board import Part, TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient, shortened
@@ -50,7 +50,7 @@ class TaskWorker:
         self._reported: tuple[int, int, Phase, int] | None = None  # token, stops served, phase and due, as last sent
         self._may_have_loaded = False  # in a round before its restart
         self._home: Array | None = None  # (3,) m, where it parks
-        self._parking: Leg | None = None  # the way there
+        self._parking: Trip | None = None  # the way there
         self._idle, self._next_bid = 0, 0  # ticks without work, and the tick of its next bids
         self._has_seen_work = False  # in this flight
 
@@ -93,6 +93,15 @@ class TaskWorker:
         """The execution, unless the robot is paused, or has to leave a dock first."""
         is_docking = self.charging is not None and self.charging.is_docking and self.activity not in _AT_STOP
         return self.execution if self.is_working and not (is_docking or self.rounds.waits) else None
+
+    @property
+    def goal(self) -> TripGoal | None:
+        """The next stop, or the place where the robot parks."""
+        if self._robot.active_orders.task.behaviour != BEHAVIOUR:
+            return None
+        if self.is_working and not self.rounds.waits and isinstance(self.execution, StopsExecution):
+            return self.execution.trip.goal
+        return None if self._parking is None or self._parking.obstacle else self._parking.goal
 
     def _follow_log(self) -> Part | None:
         """Begin or end the execution as the log says, and return the part that this robot holds."""
@@ -163,16 +172,12 @@ class TaskWorker:
         is_idle = self._idle > IDLE_S * self._rate
         if self.charging is not None:
             self.charging.is_idle = is_idle
-        has_stop = self.is_working and not self.rounds.waits and isinstance(self.execution, StopsExecution)
         if not is_idle or self._home is None:
             self._parking = None
         elif self._parking is None:
-            self._parking = Leg(self._robot, self._home)
-        elif not (self._parking.is_there or self._parking.blocked):  # a robot that cannot get there stays where it is
+            self._parking = Trip(self._robot, Destination(self._home))
+        elif not (self._parking.is_there or self._parking.obstacle):  # a robot that cannot get there stays where it is
             self._parking.update(context, self.activity == "idle")
-        goal = None if self._parking is None or self._parking.blocked else self._home
-        if orders.task.behaviour == BEHAVIOUR and not has_stop and orders.task.goal is not goal:
-            orders.change(replace(orders.task, goal=goal, stay=None), orders.area)
         if orders.motors == "disarmed" or orders.task.behaviour != BEHAVIOUR:
             orders.is_finished = self._has_seen_work = False
         elif config.vehicle.dims == 3 and context.tick % self._rate == 0 and self._client.is_current:

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from swarm_consensus.systems.right_of_way.messages import PARKED, WAYPOINTS, MotionPlan, decode, encode
-from swarm_consensus.systems.right_of_way.trip import Trip
+from swarm_consensus.systems.right_of_way.ranking import RankedTrip
 
 RATE = 20
 NOW = 1.8e9  # s; real robots count ticks from 1970
@@ -16,7 +16,7 @@ NOW = 1.8e9  # s; real robots count ticks from 1970
 
 def _zigzag(count: int) -> MotionPlan:
     trajectory = [(NOW + 2.0 * step, 100.0 + step, -50.0 + step % 2) for step in range(count)]
-    return MotionPlan(Trip(99, RATE, (0.0, 0.0), NOW).rank, trajectory, True, (130.0, -50.0))
+    return MotionPlan(RankedTrip(99, RATE, (0.0, 0.0), NOW).rank, trajectory, True, (130.0, -50.0))
 
 
 def test_plan_survives_the_wire() -> None:
@@ -47,7 +47,7 @@ def test_plan_that_would_take_long_to_process_is_refused() -> None:
 
 
 def test_order_is_due_first_then_returning_then_parked() -> None:
-    early, late, returning, parked = (Trip(3 - n, RATE, (0.0, 0.0), NOW + 10.0 * (n == 1)) for n in range(4))
+    early, late, returning, parked = (RankedTrip(3 - n, RATE, (0.0, 0.0), NOW + 10.0 * (n == 1)) for n in range(4))
     for trip in (returning, parked):
         trip.update(NOW, 0.0, 0.1, 0.0)
     returning.leave(NOW - 5.0)
@@ -55,7 +55,7 @@ def test_order_is_due_first_then_returning_then_parked() -> None:
 
 
 def test_robot_keeps_its_priority_during_its_stay() -> None:
-    trip = Trip(0, RATE, (0.0, 0.0), 5.0)
+    trip = RankedTrip(0, RATE, (0.0, 0.0), 5.0)
     ranks = []
     for now in (5.0, 9.0, 11.0):
         trip.update(now, 0.0, 0.0, 4.0)
@@ -64,8 +64,8 @@ def test_robot_keeps_its_priority_during_its_stay() -> None:
 
 
 def test_trip_is_not_overtaken_by_much_later_ones_nor_on_its_way_to_a_dock() -> None:
-    waiting, docking = Trip(0, RATE, (0.0, 0.0), 30.0), Trip(1, RATE, (0.0, 0.0), 0.0)
-    soon, later = Trip(2, RATE, (0.0, 0.0), 40.0), Trip(3, RATE, (0.0, 0.0), 100.0)
+    waiting, docking = RankedTrip(0, RATE, (0.0, 0.0), 30.0), RankedTrip(1, RATE, (0.0, 0.0), 0.0)
+    soon, later = RankedTrip(2, RATE, (0.0, 0.0), 40.0), RankedTrip(3, RATE, (0.0, 0.0), 100.0)
     assert (soon.may_overtake(waiting.rank), later.may_overtake(waiting.rank)) == (True, False)
     assert not soon.may_overtake(docking.rank)
     soon.overtake(waiting.rank)

@@ -12,21 +12,21 @@ from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.messages import MotionPlan
 from swarm_consensus.systems.right_of_way.priorities import MARGIN, Other, PrioritisedPlanner
+from swarm_consensus.systems.right_of_way.ranking import RankedTrip
 from swarm_consensus.systems.right_of_way.trajectory import position_at, timed
-from swarm_consensus.systems.right_of_way.trip import Trip
 
 APART, SPEED, RATE = 0.72, 0.6, 20  # m, m/s and Hz: those of a rover
 WALLS = shapely.union_all(
     [shapely.box(west, 0.55, east, 2.2) for west, east in ((-7, -3.55), (-2.45, 2.45), (3.55, 7))]
 )
 LANE = ShortestPaths(WALLS, np.array([[-7.0, -0.55], [7.0, -0.55], [7.0, 2.2], [-7.0, 2.2]]), 0.38)
-FIRST = Trip(1, RATE, (0.0, 0.0), 10.0).rank  # ahead of the planning robot's
+FIRST = RankedTrip(1, RATE, (0.0, 0.0), 10.0).rank  # ahead of the planning robot's
 
 
 class Robot:
     def __init__(self, place, target):
         self._place = place
-        self._trip = Trip(0, RATE, target, 20.0)
+        self._trip = RankedTrip(0, RATE, target, 20.0)
         self._planner = PrioritisedPlanner(0, APART, LANE, Budget())
 
     def decide(self, now, *others):

@@ -7,7 +7,7 @@ from experiments.task_runs import boards, delivery, unrecorded, world
 
 from swarm_consensus import Simulation
 from swarm_consensus.agreement.lease import LeaseSettings
-from swarm_consensus.systems.routes.leg import Leg
+from swarm_consensus.robot.guidance.trip import Trip
 from swarm_consensus.systems.tasks.board import Part, TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient
 from swarm_consensus.systems.tasks.component import TasksComponent
@@ -50,7 +50,7 @@ def test_a_robot_that_is_blocked_with_a_load_keeps_its_task():
     sim, worker = loading()
     step_until(sim, lambda: worker.execution.progress == 1)
     entry, part = boards(sim)[0].held["bot_1"]
-    with patch.object(Leg, "update", lambda leg, *_: setattr(leg, "blocked", "a pallet")):
+    with patch.object(Trip, "obstacle", "a pallet"):
         step_until(sim, lambda: entry.state != "active")
     assert (entry.state, entry.parts, part.is_loaded) == ("stranded", [part], True)
 

@@ -9,8 +9,8 @@ from experiments.task_runs import MUTANTS, boards, checked_run, delivery, random
 from robot.recovery_rig import RATE, Rig
 
 from swarm_consensus import Simulation
+from swarm_consensus.robot.guidance.trip import BLOCKED_S, Trip
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.systems.routes.leg import BLOCKED_S, Leg
 from swarm_consensus.systems.tasks.status import TaskStatus
 
 pytestmark = pytest.mark.slow
@@ -94,7 +94,7 @@ def test_verdict_rejects_a_task_that_only_the_log_has_as_done():
     def arrive_at_once(self, *_):
         self.is_there = True
 
-    with patch.object(Leg, "update", arrive_at_once):
+    with patch.object(Trip, "update", arrive_at_once):
         verdict = Simulation(world([visit("far", [8, 5])], duration_s=12)).run()
     assert [each.name for each in verdict.expectations if not each.held] == ["tasks_falsely_done"]
     assert verdict.metrics["tasks_done"] == 0

@@ -21,8 +21,9 @@ import numpy as np
 from scipy.sparse.csgraph import connected_components
 from scipy.spatial.distance import pdist, squareform
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.motion.behaviour import Briefing, Situation
+from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.safety.topology_control import FORM
 
 TAUT = 0.92  # share of the longest link from which it is about to block
@@ -71,18 +72,20 @@ class Escort:
         self.followed: int | None = None
         self.rank, self.is_straight, self.rejoins = math.inf, False, False
         self._slack = 0.0  # s, when the followed link last had slack
-        self._moved = 0.0  # s, when this robot last moved
+        self._watch = ProgressWatch(0.05 * briefing.speed * STUCK_S)  # while it rejoins
+        self._watched = 0.0  # s, when the watch was last updated
         self._hidden: dict[int, float] = {}  # s, when each teammate was last about to leave the line of sight
 
     def update(self, situation: Situation, teammates: Mapping[int, Teammate], rank: float) -> Array | None:
         """Return the position of the teammate to follow, (d,) m, or None. `rank` is this robot's own, m."""
         briefing, here, now = self._briefing, situation.position, situation.tick * self._briefing.period
         rows = {robot: row for row, robot in enumerate(situation.others.tolist()) if robot in teammates}
-        if math.hypot(*situation.velocity) > 0.1 * situation.speed:
-            self._moved = now
+        self._watch.elapse(now - self._watched)
+        self._watch.move(spatial(here))
+        self._watched = now
         if self.followed is not None and self.rejoins:
             row = rows.get(self.followed)
-            if now - self._moved > STUCK_S:
+            if self._watch.idle > STUCK_S:
                 self.rejoins, self._slack = False, now + STUCK_S
             elif row is None or self._approaches(here, here - situation.offset[row]):
                 self.rejoins = False
@@ -107,7 +110,8 @@ class Escort:
         if not (self.is_straight and leads) or situation.distance[row] < TAUT * self._link:
             self._slack = max(self._slack, now)
         elif now - self._slack > TAUT_S:
-            self.rejoins, self.is_straight, self._moved = True, False, now
+            self.rejoins, self.is_straight = True, False
+            self._watch.restart()
         return there
 
     def _approaches(self, here: Array, there: Array) -> bool:

@@ -35,6 +35,7 @@ from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, Points
 from swarm_consensus.motion.potential import attraction, saturate
+from swarm_consensus.motion.progress import ProgressWatch
 
 GAIN = 2.0  # 1/s
 NOTE_S, PLAN_S, KEPT_S = 0.2, 1.0, 2.0  # s between notes, between target selections, and for which a note is valid
@@ -81,14 +82,14 @@ class SiteExplorer:
         self._briefing, self._site, self._period = briefing, site, briefing.period
         self._sight = max([scanner.range for scanner in briefing.scanners], default=0.0)
         self._note_ticks = max(1, round(NOTE_S / briefing.period))
-        self._patience = (PATIENCE_S + STEP / briefing.speed) / briefing.period  # ticks
+        self._patience = PATIENCE_S + STEP / briefing.speed  # s
         self._teammates: dict[int, Teammate] = {}
         self._target: complex | None = None
         self._left = self._cost = self._rank = math.inf  # m: path length to the target, with penalties, with `DEFERS`
         self._followed = -math.inf  # tick at which it last followed a teammate
-        self._best, self._progress = math.inf, 0  # m, the path length at the last progress, and its tick
+        self._watch = ProgressWatch(STEP)
         self._failures: Points = np.zeros(0, complex)
-        self._next_plan, self._retry_ticks = 0, RETRY_S / briefing.period
+        self._next_plan, self._retry = 0, RETRY_S  # a tick, and s
         self._is_searching = bool(self._sight)  # it has not selected its first target yet, or the one after a failure
         self._selection: Work[None] | None = None  # the one in progress
         self._now: Situation  # of the last tick in which it ran
@@ -102,6 +103,7 @@ class SiteExplorer:
         briefing, position = self._briefing, situation.position
         if briefing.index == briefing.task.base:
             return PreferredVelocity(np.zeros(len(position)), arrived=True)
+        self._watch.elapse(self._period)
         if self._parting is not None:
             is_held = len(self._failures) >= TRIES or (self._target is None and not self._is_searching)
             waiting = self._parting.update(situation, is_held)
@@ -110,7 +112,7 @@ class SiteExplorer:
                 self._target = self._selection = self._goal = None
                 self._next_plan, self._unreachable, self._is_searching = 0, "", bool(self._sight)
             if waiting is not None:
-                self._progress = situation.tick
+                self._watch.restart()
                 return waiting
         self._receive(situation)
         is_due = (situation.tick + briefing.index) % self._note_ticks == 0
@@ -130,7 +132,7 @@ class SiteExplorer:
             self._left = max(self._left - self._period * math.hypot(*situation.velocity), 0.0)
         note = self._note(rank, position + AHEAD_S * velocity) if is_due and not self._is_apart else None
         # The filter knows better than `Escort` which link blocks, but its requests cannot ask for a straight approach.
-        asks = briefing.walls_block or (situation.tick - self._progress) * self._period > HELD_S
+        asks = briefing.walls_block or self._watch.idle > HELD_S
         return PreferredVelocity(velocity, arrived=False, pushing=True, left=rank if asks else None, note=note)
 
     @property
@@ -176,7 +178,7 @@ class SiteExplorer:
             return goal
         self._followed = situation.tick
         if math.hypot(*situation.velocity) > 0.1 * situation.speed:  # being led away is no failure
-            self._progress, self._best = situation.tick, math.inf
+            self._watch.restart()
         return followed[:2]
 
     def _without_target(self, situation: Situation) -> Array | None:
@@ -240,10 +242,10 @@ class SiteExplorer:
             costs -= LOYALTY * np.maximum(1.0 - np.abs(found.places - self._target) / (2.0 * AROUND), 0.0)
         best = int(np.where(wanted, costs, math.inf).argmin())
         target, self._left, self._cost = complex(found.places[best]), found.costs.item(best), ranks.item(best)
-        if self._target is None or self._left < self._best - STEP or self._has_gone(found):
-            self._progress, self._best = self._now.tick, self._left
-        elif abs(target - self._target) > AROUND:
-            self._best = self._left
+        if self._target is None or self._has_gone(found):
+            self._watch.restart()
+        if not self._watch.approach(self._left) and self._target is not None and abs(target - self._target) > AROUND:
+            self._watch.retarget(self._left)
         self._target = target
 
     def _has_gone(self, found: Frontiers) -> bool:
@@ -252,15 +254,16 @@ class SiteExplorer:
 
     def _count_failure(self, situation: Situation) -> None:
         """Record a failure if the robot has made no progress, and forget all of them after it has long been idle."""
-        tick, target = situation.tick, self._target
+        target = self._target
         if target is not None and (
-            tick - self._progress > self._patience
+            self._watch.idle > self._patience
             or not self._briefing.guidance.leads(situation.position[:2], np.array((target.real, target.imag)))
         ):
-            self._failures, self._target, self._progress = np.append(self._failures, target), None, tick
+            self._failures, self._target = np.append(self._failures, target), None
+            self._watch.restart()
             self._is_searching = True
-        elif self._target is None and len(self._failures) and tick - self._progress > self._retry_ticks:
-            self._failures, self._retry_ticks = self._failures[:0], 2.0 * self._retry_ticks
+        elif self._target is None and len(self._failures) and self._watch.idle > self._retry:
+            self._failures, self._retry = self._failures[:0], 2.0 * self._retry
 
     def _within_chain(self, situation: Situation, targets: Points) -> NDArray[np.bool_]:
         """Return which targets the last robot of a straight chain from the base could see."""

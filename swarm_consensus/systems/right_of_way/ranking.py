@@ -1,4 +1,4 @@
-"""One robot's trip: where it is going, and the priority that follows from it."""
+"""The priority that follows from where a robot is going."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _ROBOTS: Final = 256
 _BORROWED: Final = 16  # ranks left between those of two robots, for robots that borrow one
 
 
-class Trip:
+class RankedTrip:
     """A trip to `target`, m, that would end at the time `due`, s, if the robot were alone.
 
     The trip that is due first has the highest priority, so no robot waits for ever while others start new trips. A

@@ -1,0 +1,193 @@
+"""A robot's trip to one destination: for a task, a route, an order, a goal of the user's program, or a dock.
+
+A robot arrives in three steps. Its setpoint *passes* the destination, its body *is there*, and it has *arrived* once it
+is at rest at the pose. A waypoint needs only the first or the second.
+
+Until the robot is there, either the mission's behaviour drives it to `Trip.goal`, or `Trip.steer` does.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from enum import Enum
+from typing import Final
+
+from msgspec.structs import replace
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.behaviour import Situation, straight
+from swarm_consensus.motion.behaviours.go_to import go_to
+from swarm_consensus.motion.progress import ProgressWatch
+from swarm_consensus.robot.active_orders import TripGoal
+from swarm_consensus.robot.guidance.positioning import Positioning
+from swarm_consensus.robot.planning.lazy_situation import whole
+from swarm_consensus.robot.planning.progress_monitor import blocker
+from swarm_consensus.robot.plugins.component import Override
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.tracking.following import VehiclePose
+
+THERE: Final = 0.3  # m, within which a destination is reached
+BLOCKED_S: Final = 30.0  # without progress, after which a trip is blocked
+_SETTLES_S: Final = 3.0  # for which the setpoint must be there if the body cannot get as near, as in wind
+_STEP: Final = 0.1  # m by which the remaining path must shrink to count as progress
+_DETOUR: Final = 0.5  # m in any direction that count as progress, the first time; Nav2's default
+_WAITING: Final = 0.25  # weight of the time for which a robot waits for right of way, unless it waits for a lost robot
+
+
+class Outcome(Enum):
+    """The state of a trip. One that is blocked or unreachable goes on trying, and its client decides whether to end."""
+
+    UNDER_WAY = "under way"
+    ARRIVED = "arrived"
+    BLOCKED = "blocked"
+    UNREACHABLE = "unreachable"  # blocked, and the map has no path
+
+
+@dataclass(frozen=True, slots=True)
+class Destination:
+    position: Array  # (3,) m
+    heading: float | None = None  # rad, counter-clockwise from east; None: any
+    within: float = math.inf  # m, a tolerance that is tighter than `THERE`
+    within_angle: float = 0.05  # rad
+    slack: float = math.inf  # m, within which a free point stands in for a position where the robot cannot be
+
+
+class Trip:
+    """Call `update` in each tick, and then `override` or `steer` if the robot is free to move.
+
+    Parameters
+    ----------
+    stay
+        For how long the robot keeps its right of way at the destination, s. None: it is no waypoint or stop.
+    patience
+        Time without progress after which the trip is blocked, s.
+
+    Attributes
+    ----------
+    target
+        Where the robot can be, (3,) m.
+    remaining
+        The length of the path, m, as of the last second.
+    blocker
+        What has held the robot up since its last progress, as "blocked by rover_2"; '' if that is unknown.
+    """
+
+    def __init__(
+        self, robot: RobotContext, destination: Destination, stay: float | None = None, patience: float = BLOCKED_S
+    ) -> None:
+        self._robot = robot
+        self._patience = patience
+        self.destination = destination
+        self.goal = TripGoal(destination.position, None if stay is None else stay + _SETTLES_S)  # the body lags
+        self.target = destination.position
+        self.watch = ProgressWatch(_STEP, _DETOUR)
+        self.outcome = Outcome.UNDER_WAY
+        self.passes = False
+        self.is_there = False
+        self.remaining = math.inf
+        self.blocker = ""
+        self._is_closed = False  # the destination is in an area that will open again
+        self._passed = 0.0  # s for which the setpoint has been there
+        self._positioning: Positioning | None = None
+        self._context: TickContext | None = None
+
+    @property
+    def obstacle(self) -> str:
+        """Why the trip is blocked or unreachable; '' if it is neither."""
+        if self.outcome is Outcome.UNREACHABLE:
+            return ": ".join(filter(None, ("no path leads there", self.blocker)))
+        return self.blocker or "no progress" if self.outcome is Outcome.BLOCKED else ""
+
+    def restart(self) -> None:
+        """Forget the progress so far, and the lack of it."""
+        self.watch.restart()
+        self.blocker = ""
+
+    def update(self, context: TickContext, is_trying: bool = True) -> None:
+        """Advance by one tick. Unless the robot `is_trying`, the tick does not count towards the patience."""
+        self._context = context
+        if context.tick % self._robot.config.rate == 0 or math.isinf(self.remaining):
+            self._plan(context)
+        self._measure(context)
+        positioning = self._positioning
+        if self.is_there and (positioning is None or positioning.is_done):
+            self.restart()
+        elif is_trying and not self._is_closed:
+            self._watch_progress(context, self.remaining if positioning is None else abs(positioning.angle))
+        if positioning is not None and positioning.is_done:
+            self.outcome = Outcome.ARRIVED
+        elif self.watch.idle <= self._patience:
+            self.outcome = Outcome.UNDER_WAY
+        elif self.outcome is Outcome.UNDER_WAY:
+            self.outcome = Outcome.BLOCKED if self._has_path(context) else Outcome.UNREACHABLE
+
+    def _plan(self, context: TickContext) -> None:
+        robot, target = self._robot, self.destination.position.copy()
+        self._is_closed = bool(robot.planner.closed_at(float(target[0]), float(target[1])))
+        if robot.active_orders.has_goal and robot.config.vehicle.dims == 3:
+            target[2] = robot.planner.above_walls(target, robot.geofence.level)
+        nearest = robot.planner.guidance.nearest_free_point(target)
+        if not self._is_closed and math.dist(nearest, target[:2]) <= self.destination.slack:
+            target[:2] = nearest
+        path, dims = robot.planner.guidance.distance(context.reference, target), self._dims
+        self.remaining = max(path if math.isfinite(path) else 0.0, math.dist(context.reference[:dims], target[:dims]))
+        self.target = target
+
+    @property
+    def _dims(self) -> int:
+        """The coordinates that count. An ordered altitude replaces that of any destination but an ordered one."""
+        orders = self._robot.active_orders
+        return self._robot.config.vehicle.dims if orders.altitude is None or orders.has_goal else 2
+
+    def _measure(self, context: TickContext) -> None:
+        config, dims = self._robot.config, self._dims
+        target = self.target[:dims].tolist()
+        gap = math.dist(context.here.numbers[:dims], target)
+        self.passes = gap < THERE
+        self._passed = self._passed + config.period if self.passes else 0.0
+        if gap > 2.0 * THERE + config.vehicle.offset or context.odometry is None:
+            self.is_there = False
+            self._positioning = None
+            return
+        within = (
+            THERE + config.vehicle.reach if self._passed > _SETTLES_S else max(THERE, config.vehicle.offset + _STEP)
+        )
+        is_near = self.passes and math.dist(context.odometry.position[:dims], target) < within
+        self.is_there = is_near or self._positioning is not None
+
+    def _watch_progress(self, context: TickContext, remaining: float) -> None:
+        progress, config = self._robot.progress, self._robot.config
+        awaited = progress.report()[1] if progress.waits else ""
+        self.watch.elapse(config.period * (_WAITING if awaited and awaited not in context.neighbours.lost_names else 1))
+        if self.watch.approach(remaining, context.here.numbers):
+            self.blocker = ""
+        elif awaited:
+            self.blocker = f"blocked by {awaited}"
+        elif context.active and (not self.blocker or any(limit.robot is not None for limit in context.active)):
+            self.blocker = f"blocked by {blocker(context.active, config.names)}"  # a robot explains more than a wall
+
+    def _has_path(self, context: TickContext) -> bool:
+        planner, dims = self._robot.planner, self._robot.config.vehicle.dims
+        is_free = math.dist(planner.guidance.nearest_free_point(self.target), self.target[:2]) < _STEP
+        return (is_free or dims == 3) and planner.leads(context.reference[:dims], self.target[:dims])
+
+    def override(self, situation: Situation) -> Override | None:
+        """Return how to come to rest at the pose; None until the robot is there."""
+        context, destination = self._context, self.destination
+        if not self.is_there or context is None or context.odometry is None:
+            return None
+        if self._positioning is None:
+            angles = destination.heading, destination.within_angle
+            self._positioning = Positioning(self._robot.config, destination.within, *angles)
+        target = situation.position.copy()
+        target[: self._dims] = self.target[: self._dims]
+        return self._positioning.step(VehiclePose(context.odometry), situation.position, target)
+
+    def steer(self, situation: Situation) -> Override:
+        """Return how to move, for a trip that the mission's behaviour does not drive."""
+        if (override := self.override(situation)) is not None:
+            return override
+        way = replace(whole(situation), waypoint=self._robot.planner.ahead, beside=straight)
+        return Override(replace(go_to(way, self.target[: len(situation.position)]), arrived=False))
