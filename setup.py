@@ -104,6 +104,7 @@ COMPILED = (
     "safety/base_case.py",
     "safety/blind_landing.py",
     "safety/census.py",
+    "safety/corridor.py",
     "safety/cylinder.py",
     "safety/filter.py",
     "safety/gate.py",

@@ -6,15 +6,19 @@ import sys
 import rclpy
 from std_msgs.msg import String
 
-results: dict[str, str] = {}  # by key: '' if the action has succeeded, otherwise why the task fails
+LOADED_AFTER = {"load": True, "pick": True, "unload": False, "drop": False}
+results: dict[str, str] = {}  # by key: '' if the action has succeeded, otherwise why it has failed
+deck = {"loaded": False}  # read your load sensor instead
 
 
 def on_action(message: String) -> None:
     request = json.loads(message.data)
-    if request["key"] not in results:  # the robot repeats its request until it gets the result
+    key = request["key"]
+    if key not in results and not request["abort"]:  # the robot repeats its request until it gets the result
         print(f"{request['action']} {request['task']} at {request['at_m']}", flush=True)  # move your gripper here
-        results[request["key"]] = ""
-    replies.publish(String(data=json.dumps({"key": request["key"], "error": results[request["key"]]})))
+        deck["loaded"] = LOADED_AFTER.get(request["action"].lower(), deck["loaded"])
+        results[key] = ""
+    replies.publish(String(data=json.dumps({"key": key, "error": results.get(key, "it was not begun"), **deck})))
 
 
 rclpy.init()

@@ -150,7 +150,7 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "Create a world file with a geofence, obstacles and a few rovers from a Nav2 map (its YAML file), "
         "GeoJSON, KML, KMZ, GML, or a geofence of QGroundControl or Mission Planner. The surveys of a "
-        "QGroundControl plan become tasks for drones."
+        "QGroundControl plan become tasks for drones. A Nav2 dock file becomes the section places."
     )
     parser.add_argument("map", metavar="FILE", help="map file")
     parser.add_argument(
@@ -365,6 +365,7 @@ def _drawn(scenario: Scenario, path: Path | None, name: str) -> str:
 
 
 def _import(args: argparse.Namespace) -> int:
+    from swarm_consensus.scenario.maps.dock_files import docks_in, imported_places  # noqa: PLC0415
     from swarm_consensus.scenario.maps.worlds import imported, origin_at  # noqa: PLC0415
     from swarm_consensus.scenario.reading.loading import parse  # noqa: PLC0415
 
@@ -374,14 +375,18 @@ def _import(args: argparse.Namespace) -> int:
     origin = None if args.origin is None else origin_at(*args.origin)
     inside = None if args.inside is None else (args.inside[0], args.inside[1])
     masks = [Path(mask) for mask in args.keep_out]
-    text, notes = imported(Path(args.map), args.tolerance, origin, inside, masks, out, args.swath)
-    parse(text, args.map)
+    if (docks := docks_in(Path(args.map))) is not None:
+        text, notes = imported_places(Path(args.map), docks)
+    else:
+        text, notes = imported(Path(args.map), args.tolerance, origin, inside, masks, out, args.swath)
+        parse(text, args.map)
     sys.stderr.writelines(f"swarm: note: {note}\n" for note in notes)
     if out is None:
         sys.stdout.write(text)
     else:
         out.write_text(text, encoding="utf-8")
-        sys.stdout.write(f"{out}: written; try it with 'swarm run {out}'\n")
+        next_step = f"try it with 'swarm run {out}'" if docks is None else "copy the section into your world file"
+        sys.stdout.write(f"{out}: written; {next_step}\n")
     return SUCCESS
 
 

@@ -1,4 +1,4 @@
-"""``swarm task add``, ``cancel`` and ``list``."""
+"""``swarm task``: adds, cancels, redirects and lists tasks, and takes robots in and out of service."""
 
 # ruff: noqa: PLC0415 - lazy imports keep --help fast, and ROS is optional
 
@@ -19,6 +19,13 @@ if TYPE_CHECKING:
     from swarm_consensus.scenario import Scenario
     from swarm_consensus.systems.operators.roles import Order
 
+_PLACE = "the name of a place, or X,Y[,Z] in m"
+_ROBOT_ORDERS = {
+    "suspend": "take a robot out of service",
+    "reinstate": "put a robot back into service",
+    "empty": "confirm that a robot's load has been taken off",
+}
+
 
 def add_task(subcommands: Any) -> None:
     parser = subcommands.add_parser("task", help="add, list and cancel the tasks of a swarm")
@@ -27,14 +34,24 @@ def add_task(subcommands: Any) -> None:
     add = actions.add_parser("add", help="check tasks, submit them to a running swarm and wait for the log")
     add.add_argument("file", nargs="?", metavar="FILE", help="YAML or JSON: a task as in a world file, or a list")
     add.add_argument("--name", help="without FILE: the name of a task with stops")
-    add.add_argument("--stop", dest="stops", action="append", type=_stop, metavar="X,Y[,Z][:ACTION]", help="repeatable")
+    add.add_argument(
+        "--stop", dest="stops", action="append", type=_stop, metavar="PLACE[:ACTION]", help=_PLACE + "; repeatable"
+    )
     add.add_argument("--priority", type=int, metavar="N", help="higher goes first (default: 0)")
     add.add_argument("--to", dest="robots", nargs="+", metavar="ROBOT", help="robots or groups that may do it")
     add.set_defaults(command=_add)
     cancel = actions.add_parser("cancel", help="cancel open tasks of a running swarm")
     cancel.add_argument("names", nargs="+", metavar="NAME", help="name of a task")
     cancel.set_defaults(command=_cancel)
-    for each in (add, cancel):
+    redirect = actions.add_parser("redirect", help="move the last stop of an open task")
+    redirect.add_argument("name", metavar="NAME", help="name of the task")
+    redirect.add_argument("place", type=_place, metavar="PLACE", help=_PLACE)
+    redirect.set_defaults(command=_redirect)
+    senders = [actions.add_parser(name, help=text) for name, text in _ROBOT_ORDERS.items()]
+    for each in senders:
+        each.add_argument("addressee", metavar="ROBOT", help="name of the robot")
+        each.set_defaults(command=_order)
+    for each in (add, cancel, redirect, *senders):
         each.add_argument("--operator", default="", metavar="NAME", help="signs, if the world has operators")
         add_sender(each, "robot that takes unsigned requests (default: any); in a simulation, also signed ones")
     shown = actions.add_parser("list", help="show the open and the recent tasks of a run or of a running robot")
@@ -47,10 +64,16 @@ def add_task(subcommands: Any) -> None:
 
 def _stop(text: str) -> dict[str, Any]:
     place, _, action = text.partition(":")
+    return _place(place) | {"action": action}
+
+
+def _place(text: str) -> dict[str, Any]:
+    if text and "," not in text:
+        return {"place": text}
     try:
-        return {"at_m": [float(each) for each in place.split(",")], "action": action}
+        return {"at_m": [float(each) for each in text.split(",")]}
     except ValueError:
-        raise argparse.ArgumentTypeError(f"'{text}' must be X,Y or X,Y,Z in m, optionally with :ACTION") from None
+        raise argparse.ArgumentTypeError(f"'{text}' must be X,Y or X,Y,Z in m, or the name of a place") from None
 
 
 def _world(name: str) -> Scenario:
@@ -100,6 +123,28 @@ def _cancel(args: argparse.Namespace) -> int:
 
     requests = [{"name": name} for name in args.names]
     return _send(args, _world(args.scenario), "cancel", requests, list(map(cancellation, args.names)))
+
+
+def _redirect(args: argparse.Namespace) -> int:
+    from swarm_consensus.systems.tasks.signed import redirection
+    from swarm_consensus.systems.tasks.validation import TaskValidator
+
+    scenario, request = _world(args.scenario), {"name": args.name, **args.place}
+    return _send(args, scenario, "redirect", [request], [redirection(TaskValidator(scenario).redirection(request))])
+
+
+def _order(args: argparse.Namespace) -> int:
+    from swarm_consensus.scenario.checks.fields import unknown_problems
+    from swarm_consensus.scenario.roster import robot_names
+    from swarm_consensus.systems.operators.order_syntax import order
+
+    scenario = _world(args.scenario)
+    names = list(robot_names(scenario))
+    if problems := list(unknown_problems("ROBOT is", args.addressee, names, "robot")):
+        raise InputError(problems)
+    args.robot = args.robot if args.operator else args.addressee  # an unsigned order goes to the robot itself
+    orders = [order(args.action, robots=[names.index(args.addressee)])]
+    return _send(args, scenario, args.action, [{"name": args.addressee}], orders)
 
 
 def _send(args: argparse.Namespace, scenario: Scenario, kind: str, requests: list[Any], orders: list[Order]) -> int:

@@ -36,7 +36,7 @@ def page_file(name: str) -> str:
 
 
 def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, Any]:
-    """Return the geofence, walls, parking areas, docks, goals and robots, in m, and the geodetic origin if any."""
+    """Return the geofence, walls, parking areas, places, docks, goals and robots, in m, and any geodetic origin."""
     mission = scenario.mission
     goals = [*(goal_of(mission, robot) for robot in robots), *mission.points_m]
     return {
@@ -49,6 +49,7 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
         ],
         "altitude": list(scenario.altitude_m),
         "parking": scenario.parking_m,
+        "places": [{"name": each.name, "at": each.at_m[:2], "heading": each.heading_rad} for each in scenario.places],
         "docks": [
             {"name": each.name, "at": list(each.position_m[:2]), "reach": each.reach_m} for each in scenario.docks
         ],

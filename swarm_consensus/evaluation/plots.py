@@ -50,6 +50,7 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     x, y = (np.column_stack([ends[..., axis], np.full(len(ends), np.nan)]).ravel() for axis in (0, 1))
     axes.plot(x, y, color=GREY, linewidth=0.5, alpha=0.5, label="radio link")  # one line with gaps
     tasks(axes, scenario)
+    places(axes, scenario)
     _paths(axes, scenario, series)
     goals(axes, scenario, [[x, y] for _, _, x, y in series.get("sent", ()) if np.isfinite(x)])
     axes.margins(0.03)
@@ -91,6 +92,18 @@ def tasks(axes: Axes, scenario: Scenario) -> None:
     areas = [area for task in scenario.tasks if (area := task.survey or task.search)]
     for index, ring in enumerate(ring for area in areas for ring in (area.polygon_m, *area.holes_m)):
         axes.fill(*np.array(ring).T, fc="none", ec=PALETTE[4], linewidth=1.5, label=None if index else "task area")
+
+
+def places(axes: Axes, scenario: Scenario) -> None:
+    """Draw the named places, each with an arrow along its approach."""
+    for index, place in enumerate(scenario.places):
+        at, length = np.array(place.at_m[:2]), place.approach_m or 0.4
+        axes.plot(*at, "s", mfc="none", color=BLACK, markersize=6, zorder=2.5, label=None if index else "place")
+        if place.heading_rad is not None:
+            start = at - length * np.array((np.cos(place.heading_rad), np.sin(place.heading_rad)))
+            axes.annotate("", tuple(at), tuple(start), arrowprops={"arrowstyle": "->", "color": BLACK, "lw": 0.8})
+        if len(scenario.places) <= MOST_ON_MAP:
+            axes.annotate(place.name, tuple(at), (5, 5), textcoords="offset points", size=7, parse_math=False)
 
 
 def _failed(series: Series) -> Any:

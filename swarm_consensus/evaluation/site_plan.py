@@ -54,7 +54,7 @@ def narrow_passages(walls: shapely.Geometry, fence: shapely.Polygon, width: floa
 
 
 def _site(axes: Axes, scenario: Scenario) -> None:
-    for draw in (plots.geofence, plots.obstacles, plots.tasks, plots.goals, _vehicles):
+    for draw in (plots.geofence, plots.obstacles, plots.tasks, plots.places, plots.goals, _vehicles):
         with suppress(Unread):
             draw(axes, scenario)
     starts = [start for entry in sure(lambda: scenario.robots) for start in sure(_start, axes, entry)]

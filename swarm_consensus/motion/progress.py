@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import math
-from typing import Final
 
 from swarm_consensus.arrays import Vector, norm
 
-_NOWHERE: Final[Vector] = (math.inf, math.inf, math.inf)
+_NOWHERE: Vector = (math.inf, math.inf, math.inf)  # mypyc cannot read a `Final` tuple of floats
 
 
 class ProgressWatch:

@@ -50,6 +50,10 @@ class ActiveOrders:
         self.has_goal = False  # the task's goal is an ordered one, including its altitude
         self.altitude: float | None = None  # m, ordered for multirotors; it applies with the next `change`
         self.is_finished = False  # the mission has no work left, so a drone that has an autopilot returns and lands
+        self.suspended = ""  # the operator who has taken the robot out of service
+        self.reinstated_at = -1  # tick of the last `reinstate`
+        self.emptied_at = -1  # tick of the last `empty`
+        self.acting: Hold | None = None  # an action of a task is running
         # written by the life cycle, for systems:
         self.cruises = False  # the robot neither is on the ground, nor takes off, returns or lands
         self.descends = False  # the robot descends or stays down, overriding its behaviour

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from typing import Any
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.network.frame import ROOM
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.fingerprint import Fingerprint
 from swarm_consensus.robot.identity import Trust
 from swarm_consensus.safety.config import Peer, PeopleModel, SafetyConfig
+from swarm_consensus.safety.corridor import Corridor
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.vehicle import VehicleModel
 
@@ -64,6 +67,8 @@ class AgentConfig(SafetyConfig):
     fingerprint: Fingerprint | None = None  # of the world file; None: it is neither sent nor compared
     apart: float = 0.0  # s for which it may work out of radio range, in a territory
     stacked: bool = False  # a drone with an autopilot may be above or below another robot
+    places: Mapping[str, Destination] = field(default_factory=dict)  # those of the world file, by name
+    corridors: tuple[Corridor, ...] = ()  # of those places; none for a multirotor
 
     @property
     def dims(self) -> int:

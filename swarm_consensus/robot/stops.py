@@ -19,7 +19,8 @@ def first_stop(robot: Parts) -> ActiveStop | None:
             regains = check is _stalled or (check is _off_setpoint and robot.tracking.regains)
             is_admitted = robot.shield.admitted and robot.shield.base_case.hold is None
             hold = robot.radio.explained(hold)
-            return ActiveStop(hold, idle or not is_admitted, regains and is_admitted and _cut_off(robot) is None)
+            is_idle = idle or not is_admitted or (robot.orders.acting is not None and robot.config.vehicle.dims == 2)
+            return ActiveStop(hold, is_idle, regains and is_admitted and _cut_off(robot) is None)
     return None
 
 
@@ -86,6 +87,14 @@ def _no_scan(robot: Parts) -> Hold | None:
     return None if robot.guidance.is_urgent or robot.sortie.has_goal else robot.shield.filter.perception.fault
 
 
+def _acting(robot: Parts) -> Hold | None:
+    """A drone that must land or give way cannot wait for its executor."""
+    acting, sortie = robot.orders.acting, robot.sortie
+    if acting is None or robot.config.vehicle.dims == 2:
+        return acting
+    return None if robot.guidance.is_urgent or sortie.has_goal or sortie.is_forced or sortie.sinks else acting
+
+
 def _parting(robot: Parts) -> Hold | None:
     return None if robot.sortie.is_forced or robot.sortie.sinks else robot.excursions.hold
 
@@ -128,6 +137,7 @@ TABLE: Final[tuple[tuple[Callable[[Parts], Hold | None], bool], ...]] = (
     (_not_admitted, True),
     (_no_clearance, True),
     (_no_scan, False),
+    (_acting, False),
     (_parting, False),
     (_alone, False),
     (_system, False),

@@ -54,6 +54,7 @@ class TickContext:
         self.charge: float | None = given.charge  # state of charge, 0 to 1; None without a battery
         self.readings: tuple[float, ...] = given.readings  # values of the systems' sensors
         self.external: ExternalInput | None = given.external  # what the user's program has sent since the last tick
+        self.corridor = shield.filter.corridor.active  # the approach corridor that the robot is in, or None
         self.scans: tuple[Scan, ...] = shield.filter.perception.newest  # the valid ones of this tick, `cleaned`
 
     @property

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.safety.corridor import Corridor
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.vehicle import VehicleModel
 
@@ -85,6 +86,7 @@ class SafetyConfig:
     anywhere: bool
     begins: bool
     parking: tuple[Prism, ...]
+    corridors: tuple[Corridor, ...]
     stacked: bool
     land_after: int
 

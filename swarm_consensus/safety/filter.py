@@ -13,6 +13,7 @@ from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.safety.config import SafetyConfig, sight_room
 from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.corridor import SPEED, CorridorRule
 from swarm_consensus.safety.cylinder import keep_outside
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
@@ -106,6 +107,7 @@ class SafetyFilter:
         self._walls: list[WallPiece] = []  # those near a robot that has a `margin`
         self._space = FreeSpace(config.obstacles, config.fence)
         self._ordered: FreeSpace | None = None
+        self.corridor = CorridorRule(config.corridors, vehicle)
         self._parking = FreeSpace(config.parking, np.zeros((0, 2)), "parking area") if config.parking else None
         self._altitude: tuple[float, float] = config.altitude
         self._headroom: float = vehicle.headroom
@@ -143,6 +145,17 @@ class SafetyFilter:
         u, v, _ = setpoint if tail is None else tail
         self.margin.observe(off_by((position[0], position[1], 0.0), (u, v, 0.0), (setpoint[0], setpoint[1], 0.0)))
 
+    def follow_corridors(self, own: RobotPlace) -> None:
+        """Enter or leave an approach corridor. Call it in every tick, before `see` and `limits`."""
+        corridor, outline, room = self.corridor, self.outline, self.clearance
+        is_leaving = corridor.active is not None and corridor.requested != corridor.active
+        corridor.update(own, not is_leaving or outline is None or outline.measure(own, 2.0 * room) >= room)
+
+    @property
+    def speed(self) -> float:
+        """The speed limit, m/s."""
+        return self._speed if self.corridor.active is None else min(self._speed, SPEED)
+
     def off_walls(self, velocity: Vector) -> Vector:
         """Turn a preferred velocity, m/s, away from walls that would slow the robot down. Call it after `limits`."""
         if self.margin is None:
@@ -161,18 +174,19 @@ class SafetyFilter:
         usable = perception.receive(tick, scans)
         if is_void or is_off != (self.outline is None) or (is_off and usable):
             perception.forget()
-        perception.update(usable, off or own, self.clearance, 0.0 if self.margin is None else self.margin.widest)
+        clearance = self.clearance if self.corridor.active is None else self.corridor.clearance
+        perception.update(usable, off or own, clearance, 0.0 if self.margin is None else self.margin.widest)
         self.outline = None if is_off else perception.outline
 
     def scanned(self, own: RobotPlace) -> Constraints:
         """Return the constraints of the scans alone, for a vehicle at `own` that is away from its setpoint."""
         into = Constraints(self._dims, self._speed)
-        self._keep_inside(into, self.perception.outline, own)
+        self._keep_inside(into, self.perception.outline, own, self.clearance)
         return into
 
-    def _keep_inside(self, into: Constraints, outline: FreeOutline, own: RobotPlace) -> None:
-        outline.measure(own, self.clearance + self.horizon)
-        outline.keep_clear(into, self.clearance, self._gain)
+    def _keep_inside(self, into: Constraints, outline: FreeOutline, own: RobotPlace, clearance: float) -> None:
+        outline.measure(own, clearance + self.horizon)
+        outline.keep_clear(into, clearance, self._gain)
 
     def limits(self, peers: PeerTable, closed: Sequence[Closed] = (), territories: Any = None) -> Constraints:
         """Return the constraints that can be active in this tick. `peers` must be up to date."""
@@ -206,14 +220,22 @@ class SafetyFilter:
 
     def keep_on_site(self, into: Constraints, own: RobotPlace) -> None:
         """Keep the segment `own` clear of walls, fences and unseen space."""
-        if self.margin is not None:
+        if self.corridor.active is not None:
+            self.corridor.keep(into, own, self._gain)
+            self._keep_clearance(into, own, self.corridor.clearance)
+            if self.margin is not None:
+                self.margin.update(0.0)
+        elif self.margin is not None:
             self._keep_margin(into, own, self.margin)
         else:
-            self._space.keep_clear(into, own, self.clearance, self.horizon, self._gain)
-            if self._ordered is not None:
-                self._ordered.keep_clear(into, own, self.clearance, self.horizon, self._gain)
-            if self.outline is not None:
-                self._keep_inside(into, self.outline, own)
+            self._keep_clearance(into, own, self.clearance)
+
+    def _keep_clearance(self, into: Constraints, own: RobotPlace, clearance: float) -> None:
+        self._space.keep_clear(into, own, clearance, self.horizon, self._gain)
+        if self._ordered is not None:
+            self._ordered.keep_clear(into, own, clearance, self.horizon, self._gain)
+        if self.outline is not None:
+            self._keep_inside(into, self.outline, own, clearance)
 
     def _avoid_unlocated(self, into: Constraints, peers: PeerTable) -> None:
         """Keep out of the places where robots may be whose positions are unknown or implausible."""

@@ -21,12 +21,15 @@ class CommandGate:
 
     def __init__(self, config: SafetyConfig) -> None:
         self._flies: bool = config.vehicle.dims == 3
-        self._speed: float = RESERVE * config.roster[config.index].speed
+        self._fastest: float = config.roster[config.index].speed
+        self._speed = RESERVE * self._fastest  # m/s, of a command
         self._yaw_rate: float = config.vehicle.yaw_rate
         self._tick: int | None = None  # in whose period a command may be sent
 
-    def open(self, tick: int) -> None:
+    def open(self, tick: int, speed: float = math.inf) -> None:
+        """`speed` is a limit for the setpoint below the robot's own, m/s."""
         self._tick = tick
+        self._speed = RESERVE * min(speed, self._fastest)
 
     def close(self) -> None:
         self._tick = None

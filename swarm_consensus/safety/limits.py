@@ -21,6 +21,7 @@ Kind: TypeAlias = Literal[
     "fence",
     "floor",
     "ceiling",
+    "corridor",  # the sides or the end of a station's approach corridor
     "territory",  # the border of a robot's territory
     "dock",  # a dock that the robot may not enter at present
     "system",  # a constraint of a user's system

@@ -129,6 +129,7 @@ class Shield:
         if setpoint[0] != self._setpoint[0] or setpoint[1] != self._setpoint[1]:
             self.peers.placed_at = self._tick + 1 if self.is_placed else self.peers.liveness.boot
         self.base_case.note_placement()
+        self.filter.corridor.note_placement()
         self._setpoint = setpoint
         self._tail = tail
         self._drift = drift
@@ -183,6 +184,8 @@ class Shield:
         if self.reserves:  # that moves no vehicle
             self._choose_casting(False)
         self.peers.view_from(self._setpoint, tick, self._tail)
+        if self.filter.corridor.corridors:
+            self.filter.follow_corridors(self.peers.here)
 
     def _choose_casting(self, is_down: bool) -> None:
         """Of two robots, let the second break the tie while only the first is on the ground, or may be taken to be."""
@@ -273,7 +276,7 @@ class Shield:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
         start, drift, tail = self._setpoint, self._drift, self._tail
         if self.admitted and self.base_case.hold is None and (stop is None or not stop.idle):
-            self.gate.open(self._tick)
+            self.gate.open(self._tick, self.filter.speed)
         else:
             self.gate.close()
         request = self._permitted(request, stop)
@@ -320,7 +323,7 @@ class Shield:
         constraints, (x, y, z) = self.constraints(), request.velocity
         x, y, z = 0.0 if self.reserves else x, 0.0 if self.reserves else y, z if constraints.flies else 0.0
         z = min(z, 0.0) if self._is_blind else z
-        size, limit = norm(x, y, z), min(self.filter.perception.setpoint_limit(self._speed), self.travel_limit())
+        size, limit = norm(x, y, z), min(self.filter.perception.setpoint_limit(self.filter.speed), self.travel_limit())
         is_valid = size < math.inf
         for row in constraints.rows:  # whoever added a row, zero velocity must satisfy it
             is_valid = is_valid and row.bound >= -TOLERANCE

@@ -13,6 +13,7 @@ from swarm_consensus.motion.behaviour import Peak, Shape, Task
 from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.robot.admission.notices import Addition, roster_digest
 from swarm_consensus.robot.config import AgentConfig, BatteryModel
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.safety.config import Peer, PeopleModel
 from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.scenario import Mission, Scenario
@@ -20,6 +21,7 @@ from swarm_consensus.scenario.basics import Point
 from swarm_consensus.scenario.fingerprint import fingerprint_of
 from swarm_consensus.scenario.identities import simulated_notice, trust_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking, prisms, solids, start_links, unlocated
+from swarm_consensus.scenario.places import corridor_of, destination_of
 from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by, names_of
 from swarm_consensus.scenario.stacking import is_stacked
 from swarm_consensus.scenario.systems import systems_of
@@ -85,6 +87,8 @@ def agent_configs(
             fingerprint=fingerprint,
             begins=anywhere and not rejoin,
             parking=tuple(Prism(_points(corners), math.inf) for corners in scenario.parking_m),
+            places=_destinations(scenario, robot),
+            corridors=tuple(filter(None, [corridor_of(place, robot.model) for place in scenario.places])),
         )
         for index, robot in enumerate(robots)
     )
@@ -116,6 +120,11 @@ def _with_additions(scenario: Scenario, configs: Sequence[AgentConfig], founders
 def slots_of(places: Sequence[Point]) -> Array:
     """Return the slots of a formation, (s, 3) m. A slot without an altitude is level with the centre."""
     return np.array([[*place, 0.0][:3] for place in places]).reshape(-1, 3)
+
+
+def _destinations(scenario: Scenario, robot: PlacedRobot) -> dict[str, Destination]:
+    takes_commands = is_listed(robot.name, scenario.external.takeover)
+    return {e.name: destination_of(e, robot.model, place_for(robot, e.at_m), takes_commands) for e in scenario.places}
 
 
 def _points(places: Sequence[Sequence[float]]) -> Array:

@@ -42,6 +42,19 @@ class Obstacle(Strict, frozen=True):
     uncompared = "known from_s until_s"
 
 
+class Place(Strict, frozen=True):
+    """A named pose, for stops, docks and orders."""
+
+    name: str  # unique name of 1 to 64 printable characters, without `,` and `:`
+    at_m: Point  # where the robot's centre is; [x, y] keeps a drone's start altitude
+    heading_rad: Number | None = None  # direction that the robot faces, counter-clockwise from east; default: any
+    within_m: Annotated[float, Meta(ge=0.01, le=0.3)] | None = None  # tolerance of the position; default: about 0.3
+    within_rad: Annotated[float, Meta(ge=0.01, le=3.2)] = 0.05  # tolerance of the heading
+    approach_m: Annotated[float, Meta(ge=0.3, le=5.0)] | None = None  # a rover drives this far straight in and out
+    controller: bool = False  # true: your docking controller drives the approach of a robot in `external.takeover`
+    parking: bool = False  # true: an idle robot may wait here
+
+
 class MapFile(Strict, frozen=True):
     """A map that gives the world its geofence, obstacles, origin and floor plan."""
 
@@ -437,6 +450,7 @@ class Scenario(Strict, frozen=True):
     floor_plan: str = ""  # YAML file of a Nav2 map, relative to the world file: the console's background
     obstacles: list[Obstacle] = []  # walls, other obstacles and no-fly zones
     parking_m: list[list[Point]] = []  # polygons in which switched-off robots are put down; needs `starts: anywhere`
+    places: list[Place] = []  # up to 1,000 named poses, such as stations and parking places
     people: People | None = None  # robots with a scanner slow down near people; default: they assume static obstacles
     pedestrians: list[Pedestrian] = []  # simulated people
     vehicles: dict[str, Vehicle] = {}  # your vehicle models by name, in addition to the presets

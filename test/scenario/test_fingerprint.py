@@ -20,8 +20,8 @@ from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import dump, parse
 
 COUNTED: dict[type, str] = {
-    Scenario: "bounds_m radio robots altitude_m origin obstacles parking_m people vehicles armed quantities choices "
-    "agreement squads decisions operators docks claims control map",
+    Scenario: "bounds_m radio robots altitude_m origin obstacles parking_m places people vehicles armed quantities "
+    "choices agreement squads decisions operators docks claims control map",
     schema.Control: "starts rate_hz max_age_s lost_after_s absent_after_s margin_m redundancy gain_1_s battery_reserve "
     "land_after_s drift_m_s apart_s stacked_flight",
     schema.Radio: "range_m walls wall_loss_db",
@@ -34,7 +34,8 @@ COUNTED: dict[type, str] = {
     schema.Permits: "per count lease_s renew_s delay_s",
     schema.Claims: "lease_s renew_s delay_s clock_drift",
     schema.Squads: "size barrier_s wait_s",
-    schema.Dock: "name position_m reach_m places",
+    schema.Dock: "name position_m reach_m places place",
+    schema.Place: "name at_m heading_rad within_m within_rad approach_m controller parking",
     schema.Operator: "name role",
     schema.DecisionSpec: "name about members liars patience_s",
     schema.Quantity: "name source law liars among proportional_1_s integral_1_s2 leak_1_s",

@@ -103,6 +103,11 @@ export function drawSite(pen, plan) {
   }
   for (const corners of plan.parking ?? []) pen.polygon(corners, { fill: data, opacity: 0.1 });
   for (const { at, reach } of plan.docks) pen.circle(pen.view.pixel(...at), reach * pen.view.scale, { stroke: soft, halo: true });
+  for (const { at, heading } of plan.places ?? []) {
+    const [left, top] = pen.view.pixel(...at);
+    pen.square([left, top], 4, { stroke: soft, halo: true });
+    if (heading !== null) pen.segment([left, top], [left + 12 * Math.cos(heading), top - 12 * Math.sin(heading)], { stroke: soft, halo: true });
+  }
   for (const goal of plan.goals) pen.cross(pen.view.pixel(...goal), 5, { stroke: soft, halo: true });
   pen.polygon(plan.fence, { stroke: soft, dash: ZONE_DASH, width: tiles ? 2 : 1, halo: true });
 }

@@ -18,7 +18,8 @@ export function drawSurroundings(pen, plan, { time, obstacles = [], people = [] 
     pen.polygon(corners, { stroke: bad });
   }
   for (const [x, y, radius] of people) pen.circle(pen.view.pixel(x, y), Math.max(radius * pen.view.scale, 3), { fill: PERSON });
-  return plan.docks.map(({ name, at }) => {
+  const places = (plan.places ?? []).filter(({ name }) => !plan.docks.some((dock) => dock.name === name));
+  return [...plan.docks, ...places].map(({ name, at }) => {
     return { key: `dock ${name}`, text: name, at: pen.view.pixel(...at), radius: 3, rank: RANK.dock, colour: soft };
   });
 }

@@ -52,7 +52,15 @@ _OF_FLIGHTS = ("landed", "home_within_m", "flights_at_least")
 _UNMEASURED = ("contacts", "frames")  # metrics
 logger = logging.getLogger(__name__)
 
-_ROUTINE = (Reason.NONE, Reason.ARRIVED, Reason.WAITING, Reason.NO_INPUT, Reason.DISARMED, Reason.ORDERED_DOWN)
+_ROUTINE = (
+    Reason.NONE,
+    Reason.ARRIVED,
+    Reason.WAITING,
+    Reason.NO_INPUT,
+    Reason.ACTING,
+    Reason.DISARMED,
+    Reason.ORDERED_DOWN,
+)
 _EXPLAINED = (LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.PILOT, LifeState.FAILSAFE)  # by the status text
 _UNDER_WAY = (LifeState.IN_SWARM, LifeState.RETURNING)
 _GROUNDED = (LifeState.PREFLIGHT, LifeState.READY, LifeState.LANDED)

@@ -16,6 +16,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.airspace import Airspace
 from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter
 from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
+from swarm_consensus.robot.guidance.docking import leaving
 from swarm_consensus.robot.guidance.excursions import RETURNING, ExcursionControl
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.robot.peers.neighbours import Neighbours
@@ -109,13 +110,14 @@ class MotionGuidance:
         """Return this tick's request, or None to stand. A user's behaviour or system that fails stops the robot."""
         self._preferred = None
         self._original = None
+        self._shield.filter.corridor.requested = None
         self.decision, pose = TickDecision(None if stop is None else stop.hold), self._tracking.pose
         if self._tracking.body.is_parked:
             self._shield.announce_stop(self.deadlock.stay(now.tick))
         if stop is not None or pose is None:
             return self._regain(now) if stop is not None and stop.regains and not self._shield.stays else None
         try:
-            preferred = self._preferred = self._prefer(now)
+            preferred = self._preferred = self._mind_corridor(now, pose, self._prefer(now))
         except PluginError as fault:
             self.decision = TickDecision(Hold(Reason.FAULT, str(fault)))
             return None
@@ -129,6 +131,7 @@ class MotionGuidance:
         decision.desired = shortened(x, y, z, self._speed) if norm(x, y, z) > self._speed + TOLERANCE else (x, y, z)
         decision.note = preferred.note
         if override is not None and override.command is not None and self._passes(override.command, now, pose):
+            decision.pushing = preferred.pushing and bool(decision.active)
             return MotionRequest(decision.velocity)
         return self._steer(preferred, now)
 
@@ -141,6 +144,16 @@ class MotionGuidance:
         if sortie.has_goal:
             return self.arbiter.head_for(now, sortie.goal(now), sortie.is_vertical)
         return self.arbiter.preferred(now)
+
+    def _mind_corridor(self, now: TickContext, pose: VehiclePose, preferred: PreferredVelocity) -> PreferredVelocity:
+        """Pass on a request for an approach corridor. A rover that wants to go anywhere else first leaves its own."""
+        override = self.arbiter.override
+        if override is not None and override.command is not None:
+            self._shield.filter.corridor.requested = override.corridor
+        elif now.corridor is not None:
+            override = self.arbiter.override = leaving(self._config, now.corridor, pose)
+            return override.preferred
+        return preferred
 
     def _constraints(self, tick: int) -> Constraints:
         """Add those of the systems to the shield's, unless they could keep the robot below a descending drone."""
@@ -162,7 +175,7 @@ class MotionGuidance:
             return False
         if stop is not None:  # a rover may still turn on the spot
             constraints.add_stop(stop)
-        speed = max(self._perception.setpoint_limit(self._tracking.speed), 1e-3)
+        speed = max(self._perception.setpoint_limit(min(self._tracking.speed, shield.filter.speed)), 1e-3)
         through.begin(now.tick, pose, shield.setpoint, body.rest_point, speed, shield.filter.margin)
         passed = through.filtered(command, constraints)
         decision.active = self._perception.noted(tuple(through.active), spatial(command.linear))

@@ -13,15 +13,14 @@ from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.guidance.rest import RestDetector
 from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.tracking.following import VehiclePose
 
-AT_REST: Final = 0.01  # m/s; twice as many rad/s
 _SPEED: Final = 0.3  # m/s, at most
 _CLOSE: Final = 0.03  # m, from the setpoint to its target
 _CLOSING_S: Final = 1.0  # without progress, after which the setpoint is as close as it can get
-_NOISY_S: Final = 1.5  # beyond its stopping time, after which a vehicle is at rest whatever noise and wind show
 _AIM: Final = 1 / 3  # share of a tolerance at which a correction ends
 _ALIGNED: Final = 0.3  # rad of heading error, at which a rover only turns
 
@@ -47,6 +46,12 @@ class Steering:
         rate = min(max(self.gain * angle, -self._yaw_rate), self._yaw_rate)
         return VelocityCommand(np.array((forward, 0.0, 0.0)), rate)
 
+    def towards(self, pose: VehiclePose, point: tuple[float, float]) -> VelocityCommand:
+        """Return the command that takes the rover's centre to a point, m, with its nearer end first."""
+        x, y = point[0] - pose.position[0], point[1] - pose.position[1]
+        bearing = math.atan2(y, x) - pose.heading
+        return self.command(math.hypot(x, y) * math.cos(bearing), math.remainder(bearing, math.pi), _SPEED)
+
 
 def commanded(command: VelocityCommand, heading: float, is_there: bool = False) -> Override:
     """Return the override that passes a command to a rover with this heading, rad."""
@@ -71,8 +76,9 @@ class Positioning:
         self._steering = Steering(config)
         self._stage = _Stage.STOPPING if is_close else _Stage.CLOSING
         self._closing = ProgressWatch(0.5 * _CLOSE)
-        self._stopped = 0.0  # s for which the vehicle has been told to stop
-        self.angle = 0.0  # rad, by which it has yet to turn
+        self.rest = RestDetector(config, _SPEED)
+        self._angle = 0.0  # rad, by which it has yet to turn
+        self.remaining = math.inf  # the sum of that and the distance, m
 
     @property
     def is_done(self) -> bool:
@@ -81,10 +87,12 @@ class Positioning:
     def step(self, pose: VehiclePose, setpoint: Array, target: Array) -> Override:
         """Advance by one tick, and return how to move. `setpoint` and `target` are (d,) m."""
         vehicle = self._config.vehicle
-        self.angle = 0.0 if self._heading is None else math.remainder(self._heading - pose.heading, math.tau)
+        self._angle = 0.0 if self._heading is None else math.remainder(self._heading - pose.heading, math.tau)
         aim = target.copy()  # of the setpoint, which may be ahead of the vehicle's centre
         aim[:2] += vehicle.offset * np.array((math.cos(pose.heading), math.sin(pose.heading)))
-        self._advance(pose, math.dist(setpoint, aim), math.dist(pose.position[: len(target)], target))
+        off = math.dist(pose.position[: len(target)], target)
+        self.remaining = off + abs(self._angle)
+        self._advance(pose, math.dist(setpoint, aim), off, target)
         if self._stage is _Stage.CLOSING or vehicle.dims == 3:  # a multirotor holds its position against the wind
             speed = _SPEED * (self._stage is _Stage.CLOSING)
             velocity = saturate(2.0 * (aim - setpoint), speed) if speed else np.zeros(len(aim))
@@ -92,15 +100,14 @@ class Positioning:
             return Override(preferred, yields=False, heading=self._heading)
         command = STOP
         if self._stage is _Stage.CORRECTING:
-            command = self._towards(pose, target)
+            command = self._steering.towards(pose, (target[0], target[1]))
         elif self._stage is _Stage.TURNING:
-            command = self._steering.command(0.0, self.angle, 0.0)
+            command = self._steering.command(0.0, self._angle, 0.0)
         return commanded(command, pose.heading, self.is_done)
 
-    def _advance(self, pose: VehiclePose, gap: float, off: float) -> None:
+    def _advance(self, pose: VehiclePose, gap: float, off: float, target: Array) -> None:
         """Choose the stage. `gap` is the setpoint's distance from its aim, and `off` the vehicle's from the target."""
         stage, period = self._stage, self._config.period
-        self._stopped = self._stopped + period if stage is _Stage.STOPPING else 0.0
         if stage is _Stage.CLOSING:
             self._closing.elapse(period)
             self._closing.approach(gap)
@@ -108,28 +115,16 @@ class Positioning:
         elif stage is _Stage.CORRECTING:
             is_over = off <= _AIM * self._within
         else:
-            is_over = stage is _Stage.TURNING and abs(self.angle) <= _AIM * self._within_angle
+            is_over = stage is _Stage.TURNING and abs(self._angle) <= _AIM * self._within_angle
         if is_over:
-            self._stage = _Stage.TURNING if abs(self.angle) > self._within_angle else _Stage.STOPPING
-        elif stage is _Stage.STOPPING and self._is_at_rest(pose):
-            self._stage = self._correction(off)
+            self._stage = _Stage.TURNING if abs(self._angle) > self._within_angle else _Stage.STOPPING
+            self.rest.restart()
+        elif stage is _Stage.STOPPING and self.rest.observe(pose):
+            self._stage = self._correction(math.dist(self.rest.position[: len(target)], target))
 
     def _correction(self, off: float) -> _Stage:
         """Return the stage for a vehicle that is at rest at a distance from its target, m."""
         if off > self._within:
             self._closing.restart()
             return _Stage.CORRECTING if self._config.vehicle.dims == 2 else _Stage.CLOSING
-        return _Stage.TURNING if abs(self.angle) > self._within_angle else _Stage.DONE
-
-    def _is_at_rest(self, pose: VehiclePose) -> bool:
-        """The measured velocity counts only after the stopping time, since some odometry reports none."""
-        vehicle = self._config.vehicle
-        stopping = 2.0 * (vehicle.lag + self._config.period) + _SPEED / vehicle.braking
-        is_slow = math.hypot(*pose.velocity) < AT_REST and abs(pose.odometry.angular_velocity[2]) < 2.0 * AT_REST
-        return self._stopped >= stopping + (0.0 if is_slow else _NOISY_S + 3.0 * vehicle.lag)
-
-    def _towards(self, pose: VehiclePose, target: Array) -> VelocityCommand:
-        """Return the command that takes a rover's centre to the target, with its nearer end first."""
-        x, y = target[0] - pose.position[0], target[1] - pose.position[1]
-        bearing = math.atan2(y, x) - pose.heading
-        return self._steering.command(math.hypot(x, y) * math.cos(bearing), math.remainder(bearing, math.pi), _SPEED)
+        return _Stage.TURNING if abs(self._angle) > self._within_angle else _Stage.DONE

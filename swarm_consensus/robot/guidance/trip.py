@@ -3,24 +3,28 @@
 A robot arrives in three steps. Its setpoint *passes* the destination, its body *is there*, and it has *arrived* once it
 is at rest at the pose. A waypoint needs only the first or the second.
 
-Until the robot is there, either the mission's behaviour drives it to `Trip.goal`, or `Trip.steer` does.
+Until the robot is there, either the mission's behaviour drives it to `Trip.goal`, or `Trip.steer` does. At a station
+with an approach corridor, the first two steps concern the entrance.
 """
 
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from collections.abc import Collection
 from enum import Enum
 from typing import Final
 
+import numpy as np
 from msgspec.structs import replace
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation, straight
 from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.robot.active_orders import TripGoal
+from swarm_consensus.robot.destination import Destination
+from swarm_consensus.robot.guidance.docking import Docking
 from swarm_consensus.robot.guidance.positioning import Positioning
+from swarm_consensus.robot.guidance.station_queue import StationQueue
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.planning.progress_monitor import blocker
 from swarm_consensus.robot.plugins.component import Override
@@ -45,15 +49,6 @@ class Outcome(Enum):
     UNREACHABLE = "unreachable"  # blocked, and the map has no path
 
 
-@dataclass(frozen=True, slots=True)
-class Destination:
-    position: Array  # (3,) m
-    heading: float | None = None  # rad, counter-clockwise from east; None: any
-    within: float = math.inf  # m, a tolerance that is tighter than `THERE`
-    within_angle: float = 0.05  # rad
-    slack: float = math.inf  # m, within which a free point stands in for a position where the robot cannot be
-
-
 class Trip:
     """Call `update` in each tick, and then `override` or `steer` if the robot is free to move.
 
@@ -62,7 +57,7 @@ class Trip:
     stay
         For how long the robot keeps its right of way at the destination, s. None: it is no waypoint or stop.
     patience
-        Time without progress after which the trip is blocked, s.
+        Time without progress after which the trip is blocked, s; by default `BLOCKED_S`.
 
     Attributes
     ----------
@@ -75,13 +70,17 @@ class Trip:
     """
 
     def __init__(
-        self, robot: RobotContext, destination: Destination, stay: float | None = None, patience: float = BLOCKED_S
+        self, robot: RobotContext, destination: Destination, stay: float | None = None, patience: float | None = None
     ) -> None:
         self._robot = robot
-        self._patience = patience
+        self._patience = patience or BLOCKED_S
         self.destination = destination
-        self.goal = TripGoal(destination.position, None if stay is None else stay + _SETTLES_S)  # the body lags
-        self.target = destination.position
+        position, corridor = destination.position, destination.corridor
+        if corridor is not None:
+            position = np.array((*corridor.point(-corridor.length), position[2]))
+        self._goal = TripGoal(position, None if stay is None else stay + _SETTLES_S)  # the body lags
+        self._queue = None if corridor is None else StationQueue(corridor, robot.config.period)
+        self.target = position
         self.watch = ProgressWatch(_STEP, _DETOUR)
         self.outcome = Outcome.UNDER_WAY
         self.passes = False
@@ -90,8 +89,14 @@ class Trip:
         self.blocker = ""
         self._is_closed = False  # the destination is in an area that will open again
         self._passed = 0.0  # s for which the setpoint has been there
-        self._positioning: Positioning | None = None
+        self._positioning: Positioning | Docking | None = None
         self._context: TickContext | None = None
+
+    @property
+    def goal(self) -> TripGoal:
+        """Where the robot heads for now."""
+        queue = self._queue
+        return self._goal if queue is None or queue.place is None or self.is_there else TripGoal(queue.place, 0.0)
 
     @property
     def obstacle(self) -> str:
@@ -100,14 +105,25 @@ class Trip:
             return ": ".join(filter(None, ("no path leads there", self.blocker)))
         return self.blocker or "no progress" if self.outcome is Outcome.BLOCKED else ""
 
+    @property
+    def is_handed_over(self) -> bool:
+        """Whether the user's docking controller may be driving."""
+        return self.destination.is_controlled and self.is_there and self.outcome is not Outcome.ARRIVED
+
     def restart(self) -> None:
         """Forget the progress so far, and the lack of it."""
         self.watch.restart()
         self.blocker = ""
 
-    def update(self, context: TickContext, is_trying: bool = True) -> None:
-        """Advance by one tick. Unless the robot `is_trying`, the tick does not count towards the patience."""
+    def update(self, context: TickContext, is_trying: bool = True, rivals: Collection[int] = ()) -> None:
+        """Advance by one tick. Unless the robot `is_trying`, the tick does not count towards the patience.
+
+        `rivals` are the other robots that are known to have the same destination.
+        """
         self._context = context
+        if self._queue is not None and not self.is_there:
+            self._queue.update(context, rivals)
+            is_trying = is_trying and not self._queue.is_behind_others
         if context.tick % self._robot.config.rate == 0 or math.isinf(self.remaining):
             self._plan(context)
         self._measure(context)
@@ -115,7 +131,7 @@ class Trip:
         if self.is_there and (positioning is None or positioning.is_done):
             self.restart()
         elif is_trying and not self._is_closed:
-            self._watch_progress(context, self.remaining if positioning is None else abs(positioning.angle))
+            self._watch_progress(context, self.remaining if positioning is None else positioning.remaining)
         if positioning is not None and positioning.is_done:
             self.outcome = Outcome.ARRIVED
         elif self.watch.idle <= self._patience:
@@ -124,7 +140,7 @@ class Trip:
             self.outcome = Outcome.BLOCKED if self._has_path(context) else Outcome.UNREACHABLE
 
     def _plan(self, context: TickContext) -> None:
-        robot, target = self._robot, self.destination.position.copy()
+        robot, target = self._robot, self._goal.position.copy()
         self._is_closed = bool(robot.planner.closed_at(float(target[0]), float(target[1])))
         if robot.active_orders.has_goal and robot.config.vehicle.dims == 3:
             target[2] = robot.planner.above_walls(target, robot.geofence.level)
@@ -147,6 +163,10 @@ class Trip:
         gap = math.dist(context.here.numbers[:dims], target)
         self.passes = gap < THERE
         self._passed = self._passed + config.period if self.passes else 0.0
+        if context.corridor is not None:  # a rover leaves any other corridor first
+            self.is_there = context.corridor == self.destination.corridor
+            self._positioning = self._positioning if self.is_there else None
+            return
         if gap > 2.0 * THERE + config.vehicle.offset or context.odometry is None:
             self.is_there = False
             self._positioning = None
@@ -178,16 +198,26 @@ class Trip:
         context, destination = self._context, self.destination
         if not self.is_there or context is None or context.odometry is None:
             return None
-        if self._positioning is None:
-            angles = destination.heading, destination.within_angle
-            self._positioning = Positioning(self._robot.config, destination.within, *angles)
+        config, pose, positioning = self._robot.config, VehiclePose(context.odometry), self._positioning
+        if positioning is None and destination.corridor is not None:
+            positioning = Docking(config, destination, destination.corridor)
+        elif positioning is None:
+            positioning = Positioning(config, destination.within, destination.heading, destination.within_angle)
+        self._positioning = positioning
+        if isinstance(positioning, Docking):
+            override = positioning.step(pose, situation.position, context.corridor is not None)
+            if positioning.awaits_controller:
+                self._robot.progress.handover = destination.name, context.tick
+            return override
         target = situation.position.copy()
         target[: self._dims] = self.target[: self._dims]
-        return self._positioning.step(VehiclePose(context.odometry), situation.position, target)
+        return positioning.step(pose, situation.position, target)
 
     def steer(self, situation: Situation) -> Override:
         """Return how to move, for a trip that the mission's behaviour does not drive."""
         if (override := self.override(situation)) is not None:
             return override
         way = replace(whole(situation), waypoint=self._robot.planner.ahead, beside=straight)
-        return Override(replace(go_to(way, self.target[: len(situation.position)]), arrived=False))
+        goal = self.goal
+        target = self.target if goal is self._goal else goal.position
+        return Override(replace(go_to(way, target[: len(situation.position)]), arrived=False))

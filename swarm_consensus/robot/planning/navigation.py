@@ -225,7 +225,7 @@ class PathPlanner:
         return floor
 
     def above_walls(self, goal: Array, level: Callable[[float], float]) -> float:
-        """Return the altitude of a goal, (3,) m, raised above a wall under it if the band allows; `level` clips to it."""
+        """Return the altitude of a goal, (3,) m, raised above a wall under it if `level`, the band, allows."""
         x, y, z = goal.tolist()
         floor = self.floor_at(x, y)
         return level(max(z, floor) if floor <= level(floor) else z)

@@ -33,6 +33,7 @@ class ProgressMonitor:
         self._unreachable = ""
         self._waits_for: int | None = None
         self.at_goal: bool | None = None  # whether it stands at an ordered goal; None: the behaviour tells
+        self.handover = "", -1  # the place and tick at which the robot last waited for the user's docking controller
 
     def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...]) -> None:
         """Update with this tick's preferred velocity, setpoint and active constraints."""

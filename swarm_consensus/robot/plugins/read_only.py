@@ -135,7 +135,7 @@ def _permitted(name: str) -> str:
 def context_for_user(robot: RobotContext) -> RobotContext:
     """Return the context of a user's system."""
     config = robot.config
-    for holder in (config, config.task, *config.obstacles, *config.blocking, *config.parking):
+    for holder in (config, config.task, *config.obstacles, *config.blocking, *config.parking, *config.places.values()):
         freeze(holder)
     parts = ("active_orders", "geofence", "planner", "progress", "fleet", "territories")
     views: dict[str, Any] = {name: ReadOnly(getattr(robot, name)) for name in parts}

@@ -192,7 +192,7 @@ class UnsignedTasks:
         if self._order is None or answer is not None:
             self._order, self._id, self._due = self._station.unsigned(answer), secrets.token_hex(8), now
         if isinstance(self._order, Order) and now >= self._due and (robot := self._station.contact()):
-            self._due, request = now + AGAIN_S, "submit" if self._order.action == "task" else "cancel"
+            self._due, request = now + AGAIN_S, "submit" if self._order.action == "task" else self._order.action
             if (robot, request) not in self._topics:
                 self._topics[robot, request] = self._node.create_publisher(String, f"/{robot}/{PREFIX}{request}", TEXTS)
                 self._node.create_subscription(String, f"/{robot}/{REPLY}", self._on_reply, TEXTS)

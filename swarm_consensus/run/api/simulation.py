@@ -72,9 +72,11 @@ class Steering:
         """What connects a robot to this object, for `TickLoop`."""
         return Equipment(_SteeredRobot, self, keeps_files=False)
 
-    def guarded(self, executor: Callable[[TaskAction], bool | None], request: TaskAction) -> bool | None:
+    def guarded(self, executor: Callable[[TaskAction], Any], request: TaskAction) -> Any:
         """Call the user's executor. If it raises, the action stays pending, and `error` keeps the exception."""
-        return self._answer(lambda: None if (result := executor(request)) is None else bool(result))
+        from swarm_consensus.run.api.tasks import answer_of  # noqa: PLC0415 - most worlds have no tasks
+
+        return self._answer(lambda: answer_of(executor(request)))
 
     def _answer(self, ask: Callable[[], _Answer]) -> _Answer | None:
         """Call the user's code, unless its answer is replayed, and record the answer: None if the call raises."""
@@ -152,6 +154,8 @@ class Simulation(Replayable):
     executor
         ``executor(request)`` runs the actions of tasks, in place of the built-in one. It returns True if the action is
         done, False if it has failed, or None to be asked again. Its result for a ``request.key`` is remembered.
+        It may also return a dictionary with ``error``, ``fault`` and ``loaded``, as on ``task/action_result``.
+        If ``request.abort`` is set, it should end the action, and then answer.
     gui
         Show PyBullet's window.
 
@@ -192,7 +196,7 @@ class Simulation(Replayable):
         duration: float | None = None,
         vehicle: str | None = None,
         policy: Policy | None = None,
-        executor: Callable[[TaskAction], bool | None] | None = None,
+        executor: Callable[[TaskAction], bool | Mapping[str, Any] | None] | None = None,
         gui: bool = False,
     ) -> None:
         options = Options(world, robots, seed, physics=physics, duration=duration, gui=gui, vehicle=vehicle)
@@ -340,6 +344,30 @@ class Simulation(Replayable):
         self._require_running()
         self._tasks.cancel(name)
         self._journal.add(("cancel", name))
+
+    def redirect(self, name: str, to: str | ArrayLike) -> None:
+        """Move the last stop of an open task to a named place or a point, m. Raises `InputError` if it cannot be."""
+        self._require_running()
+        place = to if isinstance(to, str) else rows(to, "to", [(2,), (3,)], "x and y in m")
+        self._tasks.redirect(name, place)
+        self._journal.add(("redirect", name, place))
+
+    def suspend(self, robot: str | int) -> None:
+        """Take a robot out of service. It delivers the load that it carries, and takes no further task."""
+        self._order("suspend", robot)
+
+    def reinstate(self, robot: str | int) -> None:
+        """Put a robot back into service, and stop waiting for an executor that does not answer an abort."""
+        self._order("reinstate", robot)
+
+    def empty(self, robot: str | int) -> None:
+        """Confirm that a robot's load has been taken off. A task that was delivering it fails."""
+        self._order("empty", robot)
+
+    def _order(self, action: str, robot: str | int) -> None:
+        self._require_running()
+        self._tasks.order(action, robot_index(robot, "robot is", self.state.names))
+        self._journal.add((action, robot))
 
     def tasks(self) -> list[TaskRow]:
         """Return the open tasks, the last 100 that have ended, and those that have not reached the log."""

@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 import msgspec
 
@@ -15,16 +15,19 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.systems.operators.device import GroundStations, SimulatedStation
+from swarm_consensus.systems.operators.order_syntax import order
+from swarm_consensus.systems.operators.roles import Order
 from swarm_consensus.systems.operators.schema import CommandSpec
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks.actions import TaskAction
+from swarm_consensus.systems.tasks.actions import Answer, TaskAction
 from swarm_consensus.systems.tasks.board import KEPT, TaskBoard
 from swarm_consensus.systems.tasks.component import TasksComponent
 from swarm_consensus.systems.tasks.device import TaskExecutor
 from swarm_consensus.systems.tasks.listing import TaskRow, require_tasks, rows
 from swarm_consensus.systems.tasks.schema import TaskSpec
-from swarm_consensus.systems.tasks.signed import cancellation, submission
+from swarm_consensus.systems.tasks.signed import cancellation, redirection, submission
 from swarm_consensus.systems.tasks.task import StoredTask
+from swarm_consensus.systems.tasks.topics import read_form
 
 _HANDED = 4  # requests that one robot or station has at a time, and delays if it is cut off
 _Part = TypeVar("_Part", bound=SystemComponent)
@@ -33,9 +36,17 @@ _Part = TypeVar("_Part", bound=SystemComponent)
 @dataclass(slots=True, eq=False)
 class _TaskRequest:
     name: str
-    spec: TaskSpec | None = None  # None: a cancellation
+    spec: TaskSpec | None = None  # None: a cancellation or a redirection
     task: StoredTask | None = None
+    moved: StoredTask | None = None  # of a redirection
     holder: Agent | SimulatedStation | None = None  # that proposes it
+
+
+def answer_of(result: object) -> Answer | bool | None:
+    """Interpret what a user's executor has returned. Raises `InputError` for a mapping that is no answer."""
+    if isinstance(result, Mapping) and result.keys() & set(Answer.__struct_fields__):
+        return read_form(dict(result), Answer, "the executor's answer")
+    return None if result is None else bool(result)
 
 
 def _part(agent: Agent, kind: type[_Part]) -> _Part:
@@ -51,7 +62,7 @@ class TaskRequests:
     station in range of all robots signs it as the first administrator whose key never expires.
     """
 
-    def __init__(self, loop: TickLoop, executor: Callable[[TaskAction], bool | None] | None) -> None:
+    def __init__(self, loop: TickLoop, executor: Callable[[TaskAction], Answer | bool | None] | None) -> None:
         require_tasks(loop.engine.scenario)
         self._loop, devices = loop, loop.engine.devices
         self._executor = next(each for each in devices if isinstance(each, TaskExecutor))
@@ -92,6 +103,23 @@ class TaskRequests:
         else:
             raise InputError([f"no open task is named {name!r}{nearest(str(name), self._board.named)}"])
 
+    def redirect(self, name: str, to: str | Sequence[float]) -> None:
+        if not isinstance(name, str) or name not in (*self._board.named, *[each.name for each in self._pending]):
+            raise InputError([f"no open task is named {name!r}{nearest(str(name), self._board.named)}"])
+        validator = _part(self._loop.agents[0], TasksComponent).validator
+        moved = validator.redirection({"name": name, "place" if isinstance(to, str) else "at_m": to})
+        self._pending.append(_TaskRequest(name, moved=moved))
+
+    def order(self, action: str, robot: int) -> None:
+        """Give a robot one of the `ROBOT_ORDERS`."""
+        agent = self._loop.agents[robot]
+        if self._stations is not None:
+            self._sign(self._stations, order(action, robots=[robot]))
+        elif self._loop.engine.alive[robot]:
+            _part(agent, TasksComponent).obey(action)
+        else:
+            raise InputError([f"{agent.names[robot]} has no power, so it cannot take the order {action}"])
+
     def report_find(self, robot: int, place: Sequence[float] | None) -> None:
         agent = self._loop.agents[robot]
         if not self._loop.engine.alive[robot]:
@@ -124,19 +152,26 @@ class TaskRequests:
             room -= each.holder is not None and (each.holder is leader or self._stations is not None)
 
     def _hand(self, request: _TaskRequest, leader: Agent) -> None:
-        engine, task, tasks = self._loop.engine, request.task, _part(leader, TasksComponent)
+        task, moved, tasks = request.task, request.moved, _part(leader, TasksComponent)
         if request.spec is not None:
             self._executor.hide(request.spec)
         if self._stations is not None:
-            name = next(e.name for e in engine.scenario.operators if e.role == "administrator" and not e.expires_s)
-            command = CommandSpec(engine.time, name, "task" if task else "cancel", list(leader.names))
-            request.holder = self._stations.send(command, submission(task) if task else cancellation(request.name))
+            body = submission(task) if task else redirection(moved) if moved else cancellation(request.name)
+            request.holder = self._sign(self._stations, body)
             return
         request.holder, settle = leader, partial(self._settle, request)
         try:
-            tasks.submit(task, settle) if task else tasks.cancel(request.name, settle)
+            if moved is not None:
+                tasks.redirect(moved, settle)
+            else:
+                tasks.submit(task, settle) if task else tasks.cancel(request.name, settle)
         except InputError as error:
             settle(str(error))
+
+    def _sign(self, stations: GroundStations, body: Order) -> SimulatedStation:
+        engine, action = self._loop.engine, cast("Any", body.action)
+        name = next(e.name for e in engine.scenario.operators if e.role == "administrator" and not e.expires_s)
+        return stations.send(CommandSpec(engine.time, name, action, list(self._loop.agents[0].names)), body)
 
     def _settle(self, request: _TaskRequest, why: str) -> None:
         """End a request. A robot that has crashed may have got it into the log, which then refuses the repetition."""

@@ -9,7 +9,18 @@ from functools import partial
 from itertools import islice
 
 from swarm_consensus.scenario import Expect, Scenario
-from swarm_consensus.scenario.checks import apart, control, fleet, missions, robots, site, sortie, starts, vehicles
+from swarm_consensus.scenario.checks import (
+    apart,
+    control,
+    fleet,
+    missions,
+    places,
+    robots,
+    site,
+    sortie,
+    starts,
+    vehicles,
+)
 from swarm_consensus.scenario.checks.paths import in_map_terms
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.partly import path_of, sure, without
@@ -28,7 +39,7 @@ def end_problems(scenario: Scenario) -> Iterator[str]:
 
 # The checks of each stage, and whether later stages must ignore the fields that a check refuses.
 _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
-    {vehicles.vehicle_problems: True, site.shape_problems: True},
+    {vehicles.vehicle_problems: True, site.shape_problems: True, places.form_problems: True},
     {
         robots.robot_problems: True,
         robots.limit_problems: False,
@@ -48,6 +59,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
         vehicles.stopping_problems: False,
         apart.apart_problems: False,
         missions.goal_problems: True,
+        places.site_problems: True,
         starts.start_problems: False,
         stacking_problems: False,
         missions.chain_problems: False,

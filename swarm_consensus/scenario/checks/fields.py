@@ -43,6 +43,14 @@ def point_problems(path: str, point: Sequence[float], spatial: bool = False) -> 
         yield f"{path} has {len(point)} numbers, must be [x, y]{' or [x, y, z]' * spatial}"
 
 
+def position_problems(path: str, point: Sequence[float], spatial: bool = False) -> Iterator[str]:
+    """As `point_problems`, for an entry that may name a place instead."""
+    if point:
+        yield from point_problems(path, point, spatial)
+    else:
+        yield f"{path} is missing; give it, or the name of a place as `place`"
+
+
 def angle_problems(path: str, angle: float) -> Iterator[str]:
     """Report an angle of more than a full turn, which is probably in degrees."""
     if abs(angle) > _TURN:

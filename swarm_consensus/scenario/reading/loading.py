@@ -17,6 +17,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import staged
 from swarm_consensus.scenario.limits import PROBLEMS, shortened
 from swarm_consensus.scenario.partly import path_of, without
+from swarm_consensus.scenario.places import locate, unlocate
 from swarm_consensus.scenario.reading.inclusion import with_map
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
@@ -106,13 +107,14 @@ def examine(
             unread = [key for key in ("bounds_m", "origin") if key not in content]
             content = {"bounds_m": []} | content
     metres = InMetres(content, "origin" in unread)
-    problems += metres.problems + form_problems(metres.content)
+    unplaced = locate(metres.content)
+    problems += [*metres.problems, *unplaced.values(), *form_problems(metres.content)]
     if len(problems) > PROBLEMS:
         raise InputError(_located(problems, source, node))
     scenario = valid_part(metres.content) if problems else msgspec.convert(metres.content, Scenario)
     cautious = scenario if problems else _with_cautious_presets(scenario)
     scenario = cautious if earlier else scenario
-    for path in (*unread, *metres.unread):
+    for path in (*unread, *metres.unread, *unplaced):
         scenario = without(scenario, path_of(path))
     found, formed = staged(scenario)
     if found and not (problems or metres.unread) and cautious != scenario and not staged(cautious)[0]:
@@ -135,7 +137,8 @@ def _located(problems: list[str], source: str, node: yaml.Node | None) -> list[s
 
 def dump(scenario: Scenario) -> str:
     """Return a scenario as YAML, which `parse` reads back exactly."""
-    return write(msgspec.to_builtins(scenario))
+    unlocate(content := msgspec.to_builtins(scenario))
+    return write(content)
 
 
 def _other_version(content: Any) -> bool:

@@ -56,6 +56,8 @@ def outcome(order: Obeyed, status: Status) -> str:
         case "altitude":
             is_level = order.altitude is not None and abs((status.altitude or math.inf) - order.altitude[0]) < LEVEL
             is_done, is_active = is_level, works
+        case "suspend" | "reinstate" | "empty":
+            is_done, is_active = True, False
         case _:  # resume, behaviour and formation
             is_done, is_active = state is LifeState.IN_SWARM and not status.is_stopped, rises
     return OBEYED if is_done else UNDER_WAY if is_active else ""

@@ -30,7 +30,7 @@ _UNCONTROLLED = (LifeState.PILOT, LifeState.FAILSAFE)
 _UNREADY = (LifeState.BOOTING, LifeState.PREFLIGHT)
 _SERIOUS = (Reason.LOW_BATTERY, Reason.GNSS, Reason.FAULT)
 _ORDERED = (Reason.HALTED, Reason.DISARMED, Reason.ORDERED_DOWN, Reason.LEFT)
-_IDLE = (Reason.ARRIVED, Reason.WAITING, Reason.NO_INPUT)
+_IDLE = (Reason.ARRIVED, Reason.WAITING, Reason.NO_INPUT, Reason.ACTING)
 _ROUTINE = (Reason.NONE, Reason.GIVING_WAY, Reason.PARTING, *_IDLE, *_ORDERED)
 
 
@@ -121,6 +121,10 @@ class RobotList:
             level, activity = level_of(name, status, speed), activity_of(status, speed)
             if (work := status.report_of(TaskStatus)) is not None and work.task is not None:
                 activity = f"{work.task.name}: {work.activity}{', loaded' * work.is_loaded} · {activity}"
+            elif work is not None and work.load:
+                activity = f"has the load of {work.load} · {activity}"
+            if work is not None and work.out_of_service:
+                activity = f"takes no tasks: {work.out_of_service} · {activity}"
         checks, via = self._checks.get(name, ()), picture.via.get(robot, robot)
         if all(passed for passed, _ in checks):  # otherwise they explain the robot's own result
             checks = [*_own_checks(status), *checks]
@@ -195,6 +199,7 @@ def concerns(name: str, status: Status) -> Iterator[Concern]:
     own = [each for each in status.reports if not isinstance(each, TaskStatus)]  # all robots report the same tasks
     if warnings := [text for report in own for text in report.warnings()]:
         yield Concern(name, "system", "warning", "; ".join(warnings))
+    yield from (Concern(name, "work", "error", each.alarm) for each in status.reports_of(TaskStatus) if each.alarm)
     if state in _UNCONTROLLED:
         yield Concern(name, state.value, "error", f"{state.value}: {status.text}")
     elif status.faulty or (reason in _SERIOUS and state not in _UNREADY):  # a receiver has no fix at power-on

@@ -1,4 +1,4 @@
-"""The console's side of tasks: the queue for the page, the alarms, and the orders ``task`` and ``cancel``."""
+"""The console's side of tasks: the queue for the page, the alarms, and the orders that concern a task."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from swarm_consensus.station.console.alarms import Concern
 from swarm_consensus.systems.operators.roles import Order
 from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard, TaskOutcome
 from swarm_consensus.systems.tasks.listing import rows
-from swarm_consensus.systems.tasks.signed import at, cancellation, submission
+from swarm_consensus.systems.tasks.signed import at, cancellation, redirection, submission
 from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.validation import TaskValidator
 
@@ -33,15 +33,18 @@ class TaskDesk:
         self._shown: tuple[TaskBoard | None, dict[str, Any]] = None, {}
 
     def order(self, action: str, text: str, robots: Sequence[str]) -> tuple[str, Order]:
-        """Return a task's name and the order that submits or cancels it; raise `InputError` if it is invalid.
+        """Return a task's name and the order that concerns it; raise `InputError` if it is invalid.
 
-        `text` is the task in JSON, or the name to cancel. Without operators, the order's data is JSON too.
+        `text` is the task or the redirection in JSON, or the name to cancel.
+        Without operators, the order's data is JSON too.
         """
         content: Any = {"name": text} if action == "cancel" else try_decode(_decoder, text.encode())
         if action == "cancel":
             order = cancellation(text)
         elif content is None:
             raise InputError(["a task must be a JSON object with the keys of a task in a world file"])
+        elif action == "redirect":
+            order = redirection(self.validator.redirection(content))
         else:
             content |= {"robots": list(robots)} if robots else {}
             order = submission(task := self.validator.parse_live(content))

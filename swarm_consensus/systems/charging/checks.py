@@ -16,7 +16,7 @@ from swarm_consensus.robot.devices import dock_device
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Battery, Scenario
-from swarm_consensus.scenario.checks.fields import label_problems, name_problems, point_problems, unknown_problems
+from swarm_consensus.scenario.checks.fields import label_problems, name_problems, position_problems, unknown_problems
 from swarm_consensus.scenario.checks.paths import is_reachable, start_regions
 from swarm_consensus.scenario.configuration import battery_of
 from swarm_consensus.scenario.models import model_of, models_of, widest
@@ -68,7 +68,13 @@ def dock_problems(scenario: Scenario) -> Iterator[str]:
     owners: dict[str, str] = {}
     for index, dock in enumerate(scenario.docks):
         yield from sure(lambda path, dock: name_problems(path, dock.name, owners), f"docks[{index}].name", dock)
-        yield from sure(lambda path, dock: point_problems(path, dock.position_m), f"docks[{index}].position_m", dock)
+        yield from sure(_position_problems, f"docks[{index}]", dock)
+
+
+def _position_problems(path: str, dock: Dock) -> Iterator[str]:
+    yield from position_problems(f"{path}.position_m", dock.position_m)
+    if dock.place and dock.places > 1:
+        yield f"{path}.places is {dock.places}, must be 1 at a named place; give each robot a dock of its own"
 
 
 def _permit_problems(scenario: Scenario, agreement: Agreement, given: Permits) -> Iterator[str]:
@@ -213,7 +219,8 @@ def _place_problems(scenario: Scenario, path: str, dock: Dock) -> Iterator[str]:
         )
     radius = max(radius, 0.0 if dock.places == 1 else dock.reach_m - reach - SLACK)
     gap = min([fence.exterior.distance(centre), *(wall.distance(centre) for wall in walls)])
-    if gap < radius + clear:
+    has_corridor = any(each.name == dock.place and each.approach_m for each in scenario.places)
+    if gap < radius + clear and not has_corridor:
         yield (
             f"{path} is {gap:.2f} m from a wall or the geofence, must be at least {radius + clear:.2f} m so that "
             "robots can reach its charging slots"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -15,6 +16,7 @@ from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.network.kinds import DOCK, PacketHandler
 from swarm_consensus.robot.devices import Devices
+from swarm_consensus.robot.guidance.trip import Outcome, Trip
 from swarm_consensus.robot.plugins.component import Override, Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -43,6 +45,7 @@ class ChargingComponent(SystemComponent):
         self.claims = None if settings is None else DockClaims(config.index, settings, self._devices)
         self.errand = ChargingTask()
         self.is_idle = False
+        self._trip: Trip | None = None  # to a dock at a named place, while the robot may enter it
         self._tick = 0
         self._place: Array | None = None  # (2,) m, where the robot is
 
@@ -112,6 +115,21 @@ class ChargingComponent(SystemComponent):
         self.charging.occupancy.territories = self._robot.territories.table.entries
         self._corridor.update(context)
         self.errand = self.charging.tick(context.tick, context.reference, charge, context.neighbours, context.view)
+        self._follow_trip(context)
+
+    def _follow_trip(self, context: TickContext) -> None:
+        """At a named place, the robot presents its token only once it is at rest at the pose."""
+        permit = self.charging.permit if self.errand.target is not None else None
+        destination = None if permit is None else self._robot.config.places.get(self.charging.docks[permit[0]].place)
+        if permit is None or destination is None:
+            self._trip = None
+            return
+        if self._trip is None or self._trip.destination is not destination:
+            self._trip = Trip(self._robot, destination)
+        self._trip.update(context)
+        if self._trip.outcome is not Outcome.ARRIVED:
+            what = f"driving to {self.charging.docks[permit[0]].name}"
+            self.errand = dataclasses.replace(self.errand, what=what, target=self._trip.target[:2], token=None)
 
     def reason_to_hold(self) -> str | None:
         """Wait for the first battery reading: the robot would otherwise assume a full battery and run it flat."""
@@ -122,6 +140,8 @@ class ChargingComponent(SystemComponent):
         errand = self.errand
         if not errand.what:
             return None
+        if self._trip is not None and (override := self._trip.override(situation)) is not None:
+            return override
         preferred, turn = self.charging.preferred(errand, situation), errand.turn if errand.token is None else None
         return Override(preferred, turn, waits=errand.target is None, hurries=True)
 

@@ -80,6 +80,7 @@ def docks_of(scenario: Scenario) -> tuple[docks.DockModel, ...]:
             power=dock.power_w,
             spots=spots(dock, reach),
             corridor=beyond_links(scenario, dock.position_m),
+            place=dock.place,
         )
         for dock in scenario.docks
     )

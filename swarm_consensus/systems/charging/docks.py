@@ -27,6 +27,7 @@ class DockModel:
     power: float  # W per robot
     spots: Array  # (places, 2) m, slot positions
     corridor: float = 0.0  # m that lie beyond the reach of any chain of links from the base
+    place: str = ""  # the name of the place whose pose a robot takes there
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,9 +20,10 @@ class Dock(Strict, frozen=True):
     """A charging dock. A robot is on it if its centre is within ``reach_m``."""
 
     name: str  # an identifier
-    position_m: Point  # its centre [x, y], in free space
+    position_m: Point = []  # unless `place` is given: its centre [x, y], in free space
     reach_m: Positive = 1.0  # its radius, which must be large enough for its places
     places: Annotated[int, Meta(ge=1, le=8)] = 1  # number of robots that it can charge at once
     power_w: Positive = 40.0  # charging power per robot, above battery.idle_w
+    place: str = ""  # the name of an entry of `places`, at whose pose one robot charges
 
     uncompared = "power_w"

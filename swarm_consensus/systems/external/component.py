@@ -6,10 +6,11 @@ Operators' orders take precedence over all inputs, and the safety filter runs af
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+import msgspec
 import numpy as np
 
 from swarm_consensus.arrays import Array
@@ -27,6 +28,7 @@ from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.external.goals import REPLACED, GoalProgress, GoalState, trip_to, unreachable
 from swarm_consensus.systems.external.status import ExternalStatus
 
+DOCKING = "docking"  # topic
 _NO_INPUT = Hold(Reason.NO_INPUT, "waiting for input")
 _STEP = 0.05  # m; poses that are closer together are dropped
 _POSES = 2000  # that `rest` returns, about 100 m or more
@@ -97,6 +99,7 @@ class ExternalControl(SystemComponent):
         self._context: TickContext | None = None
         self._command: VelocityCommand | None = None  # None: stale
         self._commanded = self._used = -math.inf  # ticks of the last command, and of the last input in force
+        self._has_controller = any(each.is_controlled for each in robot.config.places.values())
         self._plan: UserPlan | None = None
         self._trip: Trip | None = None
         self._arrived = False  # at its last goal
@@ -219,6 +222,17 @@ class ExternalControl(SystemComponent):
             return self._plan.rest(self._context.reference)
         trip = None if self._must_charge else self._trip
         return None if self._command is not None or trip is None or trip.is_there else trip.target[None, :2]
+
+    def publications(self) -> Mapping[str, Sequence[str]]:
+        """Ask the user's docking controller to drive, about twice a second while the robot waits for that."""
+        config, (name, tick) = self._robot.config, self._robot.progress.handover
+        if not self._has_controller:
+            return {}
+        if self._context is None or self._context.tick != tick or tick % max(config.rate // 2, 1):
+            return {DOCKING: ()}
+        place = config.places[name]
+        request = {"place": name, "at_m": place.position[:2].tolist(), "heading_rad": place.heading}
+        return {DOCKING: (msgspec.json.encode(request).decode(),)}
 
     def status(self) -> Mapping[str, Any]:
         source = "command" if self._command is not None else "goal" if self._trip is not None else "none"

@@ -11,7 +11,8 @@ import shapely
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.passage import passage_width
-from swarm_consensus.robot.guidance.trip import Destination, Trip
+from swarm_consensus.robot.destination import Destination
+from swarm_consensus.robot.guidance.trip import Trip
 from swarm_consensus.robot.messages import Goal
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 
@@ -65,5 +66,5 @@ def _place(goal: Goal, position: Array, robot: RobotContext) -> Array:
 
 
 def trip_to(goal: Goal, position: Array, robot: RobotContext, patience: float) -> Trip:
-    """Return the trip from `position`, (3,) m, to an accepted goal. It is blocked after `patience` s without progress."""
+    """Return the trip from `position`, (3,) m, to an accepted goal. `patience` is in s."""
     return Trip(robot, Destination(_place(goal, position, robot), goal.heading), patience=patience)

@@ -42,6 +42,7 @@ _REQUIRED = {
     "revoke": ("who",),
     "task": ("task",),
     "cancel": ("task",),
+    "redirect": ("task", "goal_m"),
 }  # required fields by order
 _OPTIONAL = {"behaviour": ("robot",), "fence": ("altitude_m",)}  # optional fields
 _ARGUMENTS = dict.fromkeys([field for fields in (*_REQUIRED.values(), *_OPTIONAL.values()) for field in fields])
@@ -60,7 +61,7 @@ def _command_problems(scenario: Scenario) -> Iterator[str]:
             yield f"{path}.heard_by is empty, must name at least one robot"
         yield from label_problems(f"{path}.heard_by", command.heard_by, robot_names(scenario))
         yield from label_problems(f"{path}.to", command.to, robot_names(scenario))
-        if command.to and command.order not in TO_SOME:
+        if command.to and command.order not in TO_SOME and command.behaviour != "tasks":
             yield (
                 f"{path}.to is given, but {command.order} always applies to all robots; only {', '.join(TO_SOME)} "
                 "can address individual robots"

@@ -64,8 +64,11 @@ ABOUT = {
     "arm": "arming",
     "disarm": "arming",
     "fence": "fence",
+    "suspend": "suspension",
+    "reinstate": "reinstatement",  # it ends older orders for good, so a later `suspend` must not replace it
+    "empty": "deck",
 }  # subject of each action: a newer order replaces an older one with the same subject
-RESTRAINTS = {ALWAYS, "land", "disarm", "fence"}
+RESTRAINTS = {ALWAYS, "land", "disarm", "fence", "suspend"}
 MOST = 1000  # journal lines in memory, from which the robot writes its audit log
 SHIPPED = 16  # those in a snapshot; few, because a returning robot stays stopped until it has received it
 FULL = 10_000  # journal lines at which versions up to 0.2.0 denied every request

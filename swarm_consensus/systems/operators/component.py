@@ -14,7 +14,7 @@ from swarm_consensus.motion.behaviours import SHIPPED, load_solvers, shipped
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import ORDER, PacketHandler
 from swarm_consensus.robot.active_orders import Area, TripGoal
-from swarm_consensus.robot.plugins.component import Priority, SystemComponent
+from swarm_consensus.robot.plugins.component import Override, Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.audit_log import KEPT, SPAN, AuditLog
@@ -147,6 +147,9 @@ class OperatorsComponent(SystemComponent):
     def observe(self, context: TickContext) -> None:
         self._present = context.neighbours.liveness.present
         self._goal.observe(context)
+
+    def prefer(self, situation: Situation) -> Override | None:
+        return self._goal.override(situation)
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         return self._goal.adjust(situation, preferred)

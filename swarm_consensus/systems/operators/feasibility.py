@@ -61,6 +61,11 @@ class Feasibility:
         """Return why an order is impossible, and the repair; '' if it is possible. `fence` is the geofence in force."""
         return next(self._problems(given, fence), "")
 
+    def entrance(self, point: Sequence[float]) -> Sequence[float]:
+        """Return where the approach corridor begins that ends at a point, m; the point itself if there is none."""
+        corridors = [each for each in self._config.corridors if math.dist((each.x, each.y), point[:2]) < 0.01]
+        return corridors[0].point(-corridors[0].length) if corridors else point
+
     def _problems(self, given: Order, fence: Fence | None) -> Iterator[str]:
         config, args = self._config, args_of(given)
         named = [robot for robot in range(len(config.roster)) if concerns(given, robot)]
@@ -95,7 +100,7 @@ class Feasibility:
                 if not low - _ROUND_OFF <= z <= high + _ROUND_OFF:
                     yield f"the altitude is {z:g} m, must be {_up(low):g} to {-_up(-high):g} m for {name}"
             for point in waypoints(args):
-                spot, where = shapely.Point(point[:2]), place_name(given, point)
+                spot, where = shapely.Point(self.entrance(point)[:2]), place_name(given, point)
                 apart = shapely.LinearRing(corners).distance(spot) if len(corners) else math.inf
                 if apart < size.clearance - _ROUND_OFF:
                     yield f"{where} is {apart:.2f} m from the fence, must be {_up(size.clearance):g} m for {name}"

@@ -11,12 +11,13 @@ from swarm_consensus.scenario.roster import goal_named
 
 
 def applying(report: OrdersStatus) -> list[Obeyed]:
-    """Return a robot's orders without `resume`, which only lifts another, and a landing that `arm` has ended."""
+    """Return a robot's orders without those that only end a state, and without a landing that `arm` has ended."""
     armed = max((order.index for order in report.obeyed if order.action == "arm"), default=0)
     return [
         order
         for order in report.obeyed
-        if order.action != "resume" and not (order.action in ("land", "home") and order.index < armed)
+        if order.action not in ("resume", "reinstate", "empty")
+        and not (order.action in ("land", "home") and order.index < armed)
     ]
 
 

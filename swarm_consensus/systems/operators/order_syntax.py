@@ -21,7 +21,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.safety.filter import CLEARANCE
 from swarm_consensus.systems.operators import polygons as fences
-from swarm_consensus.systems.operators.roles import Order, OrderToSome, StandingOrder, addressed
+from swarm_consensus.systems.operators.roles import ROBOT_ORDERS, Order, OrderToSome, StandingOrder, addressed
 
 FARTHEST = 1e6  # m
 NOWHERE = np.zeros((0, 2))
@@ -30,7 +30,7 @@ MOST_CORNERS = 16  # of a geofence
 MOST_WAYPOINTS = 16  # of a route, which then fits a log entry of the default size
 ON_ROUTE = ("rendezvous", "go_to")  # behaviours with which a robot follows a route
 _NAMED = ("goto", "halt", "resume", "land", "home", "arm", "disarm")  # in a ruling, whose text must never change
-TO_SOME = (*_NAMED, "route", "altitude")  # orders that can address a subset of the robots
+TO_SOME = (*_NAMED, "route", "altitude", *ROBOT_ORDERS)  # orders that can address a subset of the robots
 LEAST_BAND = 2.0 * VEHICLES["multirotor"].reach + 0.1  # m, narrowest altitude band that a multirotor can use
 Metres = Annotated[float, Meta(ge=-FARTHEST, le=FARTHEST)]
 Centimetres = Annotated[int, Meta(ge=-round(100 * FARTHEST), le=round(100 * FARTHEST))]

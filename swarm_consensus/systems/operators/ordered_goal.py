@@ -9,6 +9,7 @@ it back in turn. Robots therefore broadcast their next waypoint, and the one beh
 
 from __future__ import annotations
 
+import dataclasses
 import math
 from contextlib import suppress
 
@@ -26,7 +27,9 @@ from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.robot.active_orders import TripGoal
-from swarm_consensus.robot.guidance.trip import Destination, Trip
+from swarm_consensus.robot.destination import Destination
+from swarm_consensus.robot.guidance.trip import Outcome, Trip
+from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.order_syntax import ON_ROUTE, args_of, waypoints
@@ -39,6 +42,7 @@ BESIDE = 0.5  # m beyond their separation, within which two robots are next to e
 SETTLED_S = 1.5  # s without progress after which a robot in a crowd has arrived
 HELD_S = 5.0  # s without progress after which a link to a robot ahead makes it skip a waypoint
 DENSE = 0.5  # k robots in hexagonal packing fill this share of sqrt(k) spacings; beside walls, up to all of it
+_SAME = 0.01  # m, the resolution of a route
 EVERY_S = 0.2  # s between two looks at a crowd
 
 
@@ -99,7 +103,11 @@ class OrderedGoal:
         return progress
 
     def _aim(self) -> None:
-        self._trip, self._settled, self._ahead = Trip(self._robot, Destination(self._points[0])), False, set()
+        """An order has only coordinates. One that ends exactly at a named place takes the place's pose."""
+        point, places = self._points[0], self._robot.config.places.values() if len(self._points) == 1 else ()
+        named = next((each for each in places if math.dist(each.position[:2], point[:2]) < _SAME), None)
+        destination = Destination(point) if named is None else dataclasses.replace(named, position=point)
+        self._trip, self._settled, self._ahead = Trip(self._robot, destination), False, set()
         self._robot.progress.at_goal = False
 
     @property
@@ -122,7 +130,8 @@ class OrderedGoal:
         at_rest = self._settled or trip.watch.idle >= SETTLED_S
         if len(self._points) == 1:
             self._settled = at_rest and not trip.passes and self._is_crowded(context, trip.target, 1.0)
-            robot.progress.at_goal = trip.passes or self._settled
+            is_there = trip.outcome is Outcome.ARRIVED if trip.destination.has_pose else trip.passes
+            robot.progress.at_goal = is_there or self._settled
             return
         is_held = any(limit.kind in ("link", "sight") and limit.robot in self._ahead for limit in context.active)
         is_passed = trip.passes or self._is_crowded(context, trip.target, 1.0 if at_rest else DENSE)
@@ -152,6 +161,12 @@ class OrderedGoal:
         if distance > share * spacing * math.sqrt(max(nearer, 1)):
             return False
         return bool(self._robot.planner.guidance.sees(context.reference, point))
+
+    def override(self, situation: Situation) -> Override | None:
+        """Return how to come to rest at the pose of a named place."""
+        trip = self._trip
+        has_pose = trip is not None and trip.destination.has_pose and self._robot.components.aim() is None
+        return trip.override(situation) if trip is not None and has_pose else None
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Stop `go_to` from pushing on in a crowd. The robot still makes way for others."""

@@ -89,6 +89,7 @@ OBJECTION = 14  # bytes that an objection adds to a log entry, besides its reaso
 SPARE = OBJECTION + 18  # bytes that an order in `ONCE` leaves free: only an objection can deny it for its content
 AGAIN_S = 3  # s after which a repeated request without a ruling is proposed again
 _MOTION = {"goal", "altitude", "behaviour"}  # subjects that a landing ends
+_OUT_OF_SERVICE = {"goal", "behaviour", "suspension"}  # subjects that `reinstate` ends
 _TASK = {*_MOTION, "fence"}  # subjects that change the task
 _DESCENTS = {"land": Descent.HERE, "home": Descent.HOME}
 _encoder = msgspec.msgpack.Encoder()
@@ -422,6 +423,8 @@ class OrderDesk:
             ended = {
                 about for about in _MOTION & found.keys() if self.machine.brought(found[about].index) < self._landed
             }
+            if (last := found.get("reinstatement")) is not None:
+                ended |= {about for about in _OUT_OF_SERVICE & found.keys() if found[about].index < last.index}
             self._standing = self.machine.standing, {about: found[about] for about in found if about not in ended}
         return self._standing[1]
 
@@ -595,6 +598,7 @@ class OrderDesk:
         active_orders.uncertain, active_orders.released = self._is_uncertain or bool(self.log_fault), self.released
         if motion is not None and motion.action == "resume":
             active_orders.resume_at = max(active_orders.resume_at, self.released)
+        self._copy_service(active_orders)
         active_orders.arming_at = None if arming is None else self._arming_at
         active_orders.descent = Descent.NONE if motion is None else _DESCENTS.get(motion.action, Descent.NONE)
         is_newer = arming is not None and (motion is None or arming.index > motion.index)
@@ -610,6 +614,14 @@ class OrderDesk:
         halt = self.halts.holding
         halt_is_older = halt is None or halt.heard[0] < self._arming_at
         active_orders.halt_yields = bool(disarmed) and is_newer and halt_is_older and not active_orders.uncertain
+
+    def _copy_service(self, active_orders: ActiveOrders) -> None:
+        obeyed, brought = self._obeyed, self.machine.brought
+        active_orders.suspended = obeyed["suspension"][1].author if "suspension" in obeyed else ""
+        if "reinstatement" in obeyed:
+            active_orders.reinstated_at = brought(obeyed["reinstatement"][0].index)
+        if "deck" in obeyed:
+            active_orders.emptied_at = brought(obeyed["deck"][0].index)
 
     # reporting
 

@@ -36,6 +36,10 @@ ACTIONS = {
     "home": "operator",
     "task": "operator",
     "cancel": "operator",
+    "redirect": "operator",
+    "suspend": "operator",
+    "reinstate": "operator",
+    "empty": "operator",
     "arm": "commander",
     "disarm": "commander",
     "fence": "commander",
@@ -44,7 +48,8 @@ ACTIONS = {
     "grant": "administrator",
     "revoke": "administrator",
 }  # the lowest role that may perform each action
-DELEGATED = ("task", "cancel")  # another state machine carries these out
+DELEGATED = ("task", "cancel", "redirect")  # another state machine carries these out
+ROBOT_ORDERS = ("suspend", "reinstate", "empty")  # concern a robot's service and its load
 RELEASE = "release"  # frees the territory of a robot that is off the site
 ONCE = (*DELEGATED, RELEASE)  # their log entry carries them out; they never stand, and no robot has to obey them
 ALWAYS = "halt"  # always safe, so it is obeyed from any known operator, even with stale roles or an expired key
@@ -229,8 +234,8 @@ class Roles:
         person, least = self.people.get(author), ACTIONS.get(action)
         if person is None:
             return f"key {self.called(author)} has no role"
-        if least is None:  # stored logs have rulings from before the actions in `ONCE` existed
-            return f"action '{action}' does not exist{nearest(action, ACTIONS.keys() - ONCE)}"
+        if least is None:  # stored logs have rulings from before these actions existed
+            return f"action '{action}' does not exist{nearest(action, ACTIONS.keys() - {*ONCE, *ROBOT_ORDERS})}"
         if not includes(person.role, least):
             return f"{person.name} is {person.role}, '{action}' takes {least}"
         return self.expired(person.name, person.expires) if person.expires and action != ALWAYS else ""

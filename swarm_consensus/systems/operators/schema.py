@@ -41,10 +41,14 @@ class CommandSpec(Strict, frozen=True):
         "revoke",
         "task",
         "cancel",
+        "redirect",
+        "suspend",
+        "reinstate",
+        "empty",
     ]
     heard_by: list[str]  # robots or groups in radio range of the ground station
     until_s: Positive | None = None  # when the station gives up; default: never
-    goal_m: Point | None = None  # goto: the goal; without z, each multirotor keeps its altitude
+    goal_m: Point | None = None  # goto, redirect: the goal; without z, each multirotor keeps its altitude
     behaviour: str | None = None  # behaviour: the new behaviour
     robot: str | None = None  # behaviour: the leader of `follow` or base of `explore`; release: the territory's holder
     slots_m: list[Point] = []  # formation: offsets from the centre, one per robot except the base
@@ -52,11 +56,12 @@ class CommandSpec(Strict, frozen=True):
     altitude_m: tuple[Number, Number] | None = None  # fence: the altitude band; default: the world's
     who: str | None = None  # grant, revoke: the operator whose role changes
     role: str | None = None  # grant: the role to grant
-    to: list[str] = []  # addressed robots or groups, for orders that move, stop or arm robots; default: all
+    to: list[str] = []  # addressed robots or groups, for orders that can address single robots; default: all
     points_m: list[Point] = []  # route: 1 to 16 waypoints
     z_m: Number | None = None  # altitude: the new altitude of multirotors
-    task: str | None = None  # task, cancel: the name of an entry of ``tasks``
+    task: str | None = None  # task, cancel, redirect: the name of an entry of ``tasks``
     claim: Annotated[int, Meta(ge=0, le=1_000_000)] | None = None  # release: number of the robot's claim, from 0
+    place: str = ""  # goto, redirect: the name of an entry of ``places``, instead of `goal_m`
 
 
 class Attacker(Strict, frozen=True):

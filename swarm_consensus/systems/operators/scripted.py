@@ -61,6 +61,8 @@ def body_of(  # noqa: PLR0911 - one case for each order
         return order("route", Waypoints.through(command.points_m), to)
     if command.order == "altitude":
         return order("altitude", Altitude(command.z_m or 0.0), to)
+    if command.order == "behaviour" and command.behaviour == "tasks" and to:
+        return order("reinstate", robots=to)
     if command.order == "behaviour":
         about = None if command.robot is None else names.index(command.robot)
         return order("behaviour", Behave(command.behaviour or "", about))

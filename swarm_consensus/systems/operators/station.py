@@ -27,6 +27,7 @@ from swarm_consensus.scenario.checks.paths import start_regions
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import founders, group_secret, simulated_key, swarm_of, trust_of
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.places import unknown_place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import group_of, members, names_of
 from swarm_consensus.systems.operators.commands import Commands, Objection
@@ -65,7 +66,7 @@ from swarm_consensus.systems.shared_log.schema import Agreement
 NEAR = 0.1  # m, by which the polygon of a region may fall short of the free space at a corner
 Seal: TypeAlias = queries.Seal
 USAGE = {
-    "goto": "X Y [Z], m",
+    "goto": "X Y [Z], m, or the name of a place",
     "route": "X,Y or X,Y,Z of each waypoint, m",
     "altitude": "Z, m",
     "behaviour": "NAME [ROBOT]",
@@ -76,6 +77,9 @@ USAGE = {
     "home": "",
     "arm": "",
     "disarm": "",
+    "suspend": "",
+    "reinstate": "",
+    "empty": "",
     "fence": "X,Y of each corner, m, and optionally LOW..HIGH, altitudes in m",
     "release": "ROBOT CLAIM: the number of its claim is in the warning that the robot is overdue",
     "grant": f"WHO {'|'.join(ROLES)}",
@@ -114,7 +118,7 @@ class StationCheck:
         if (why := self._feasibility(given)) or not self._knows_starts:
             return why
         for point in waypoints(args_of(given)):
-            spot = shapely.Point(point[:2])
+            spot = shapely.Point(self._feasibility.entrance(point)[:2])
             for robot, name in enumerate(self._names):
                 moves = concerns(given, robot) and robot not in self._idle
                 if moves and not any(part.distance(spot) <= NEAR for part in self._parts[name]):
@@ -197,7 +201,7 @@ def desk(
     check = StationCheck(scenario, config, is_simulated=seal == "simulated")
 
     def asked(words: Sequence[str], to: Sequence[str]) -> Body:
-        body = body_from(words, names, lambda who: _identity(scenario, who, seal, keys), to)
+        body = body_from(_located(words, scenario), names, lambda who: _identity(scenario, who, seal, keys), to)
         if isinstance(body, Order) and (why := check(body)):
             raise InputError([why])
         taken, most = entry_size(sign(key, 2**45, body, name), body), (scenario.agreement or Agreement()).message_bytes
@@ -211,6 +215,19 @@ def desk(
     others = [each for index, each in enumerate(names) if sends and not concerns(sends, index)]
     followers = [each for each in others if follows_others(mission, each, mission.behaviour)]
     return OperatorStation(key, name, ears, body, asked, bool(scenario.control.apart_s), followers)
+
+
+def _located(words: Sequence[str], scenario: Scenario) -> Sequence[str]:
+    """Replace the names of places in a `goto` or `route` by their coordinates."""
+    places = {each.name: [repr(number) for number in each.at_m] for each in scenario.places}
+    if not places or words[0] not in ("goto", "route"):
+        return words
+    names = [word for word in words[1:] if "," not in word] if words[0] == "route" or len(words) == 2 else []
+    if unknown := [name for name in names if name not in places]:
+        raise InputError([f"'{name}': {unknown_place(name, list(places))}" for name in unknown])
+    if words[0] == "goto":
+        return ["goto", *places[names[0]]] if names else words
+    return ["route", *[",".join(places[word]) if word in names else word for word in words[1:]]]
 
 
 def listener(scenario: Scenario, names: Sequence[str], seal: Seal, keys: Path | None, swarm: str = "") -> FrameVerifier:
@@ -256,7 +273,7 @@ def body_from(  # noqa: PLR0911, PLR0912 - one case for each order
     InputError
         If the order is invalid.
     """
-    action, given = words[0], list(words[1:])
+    action, *given = ["reinstate"] if to and list(words) == ["behaviour", "tasks"] else words
     if action not in ORDERS:
         raise InputError([f"there is no order '{action}'{nearest(action, ORDERS)}; known are {', '.join(ORDERS)}"])
     robots = _addressees(to, names, action)
@@ -289,7 +306,7 @@ def body_from(  # noqa: PLR0911, PLR0912 - one case for each order
             return Grant(known.key.raw, who, role, known.expires)
         case "revoke", [who]:
             return Revoke(identity(who).key.raw)
-        case (("halt" | "resume" | "land" | "home" | "arm" | "disarm"), []):
+        case _, [] if not USAGE[action]:
             return order(action, robots=robots)
     usage = USAGE[action]
     raise InputError([f"'{action}' takes {usage}" if usage else f"'{action}' takes no arguments, but got '{given[0]}'"])

@@ -10,7 +10,8 @@ from typing import Any
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation, Task
 from swarm_consensus.robot.active_orders import TripGoal
-from swarm_consensus.robot.guidance.trip import THERE, Destination, Trip
+from swarm_consensus.robot.destination import Destination
+from swarm_consensus.robot.guidance.trip import THERE, Trip
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext

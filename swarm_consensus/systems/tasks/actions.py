@@ -6,17 +6,19 @@ that has taken the task over. It then has the same `key`, and a higher `token`.
 
 from __future__ import annotations
 
-from typing import TypeAlias
+from typing import Any, Literal, TypeAlias
 
 import msgspec
 
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.kinds import TASK
-from swarm_consensus.systems.tasks.commands import Place, Why
-from swarm_consensus.systems.tasks.task import Name
+from swarm_consensus.scenario import Strict
+from swarm_consensus.systems.tasks.commands import Place, Why, shortened
+from swarm_consensus.systems.tasks.task import Name, read_data
 
 TOPIC = "action"  # of the note in a robot's frame
+Fault: TypeAlias = Literal["", "robot", "station", "task"]  # what has caused an error; '': unknown
 
 
 class TaskAction(msgspec.Struct, array_like=True, frozen=True):
@@ -29,11 +31,20 @@ class TaskAction(msgspec.Struct, array_like=True, frozen=True):
     robot: Name
     token: Count  # fencing token: higher for each further holder of the task
     place_cm: Place
+    place_name: Name = ""
+    data_json: str = ""
+    attempt: Count = 0  # earlier ones at this stop that have failed or were aborted
+    abort: bool = False  # end the action safely, or do not begin it, and then answer as usual
 
     @property
     def key(self) -> str:
         """The same for every repetition of this action, and for no other action. Execute each key once."""
-        return f"{self.task}/{self.number}/{self.stop}"
+        return f"{self.task}/{self.number}/{self.stop}" + f"/{self.attempt}" * (self.attempt > 0)
+
+    @property
+    def data(self) -> dict[str, Any]:
+        """The task's ``data``."""
+        return read_data(self.data_json)
 
     @property
     def place(self) -> tuple[float, float]:
@@ -44,7 +55,21 @@ class TaskAction(msgspec.Struct, array_like=True, frozen=True):
 class ActionResult(msgspec.Struct, array_like=True, frozen=True, tag=0):
     key: str
     token: Count
-    error: Why = ""  # '' if the action has succeeded; otherwise the task fails
+    error: Why = ""  # '' if the action has succeeded
+    fault: Fault = ""
+    loaded: bool | None = None  # whether a load is on board now; None: an action that fails has moved none
+
+
+class Answer(Strict, frozen=True):
+    """A result as a user's executor gives it."""
+
+    error: str = ""
+    fault: Fault = ""
+    loaded: bool | None = None
+
+    def result(self, key: str, token: int = 0) -> ActionResult:
+        error = self.error or (self.fault and f"the {self.fault} is at fault")
+        return ActionResult(key, token, shortened(error), self.fault, self.loaded)
 
 
 class Detection(msgspec.Struct, array_like=True, frozen=True, tag=1):

@@ -21,7 +21,7 @@ from swarm_consensus.systems.charging.reserve import DETOUR
 from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard
 from swarm_consensus.systems.tasks.commands import Bid
 from swarm_consensus.systems.tasks.lanes import Lanes
-from swarm_consensus.systems.tasks.task import EXTENT, StoredTask
+from swarm_consensus.systems.tasks.task import EXTENT, UNLOAD, StoredTask
 from swarm_consensus.systems.tasks.validation import TaskValidator
 
 CANDIDATES = 8  # tasks for which a round computes the path
@@ -38,7 +38,7 @@ RETRY_S = 30.0  # for which a robot leaves a part to others after it was blocked
 class Bidder:
     def __init__(self, robot: RobotContext, board: TaskBoard, validator: TaskValidator) -> None:
         config = robot.config
-        self._robot, self._board, self._validator, self._name = robot, board, validator, config.names[config.index]
+        self._robot, self._board, self.validator, self._name = robot, board, validator, config.names[config.index]
         self.speed = pace(config.vehicle, config.roster[config.index].speed, config.rate)
         self._is_apart = bool(config.apart)  # parts are then whole lanes, since territories cannot touch
         self._can_do: dict[int, bool] = {}  # by number, for the tasks that were candidates
@@ -53,7 +53,7 @@ class Bidder:
     def lanes(self, entry: OpenTask) -> Lanes:
         if entry.number not in self._lanes:
             self._lanes = {number: each for number, each in self._lanes.items() if number in self._board.open}
-            self._lanes[entry.number] = self._validator.lanes(entry.task)
+            self._lanes[entry.number] = self.validator.lanes(entry.task)
         return self._lanes[entry.number]
 
     def avoid(self, number: int, end: int, tick: int) -> None:
@@ -70,7 +70,7 @@ class Bidder:
         """Return the bid for a task that begins at a distance, m."""
         return 1 + round(10.0 * (distance / self.speed + (0.0 if charge is None else EMPTY_S * (1.0 - charge))))
 
-    def bids(self, context: TickContext, spare: float) -> tuple[Bid, ...]:
+    def bids(self, context: TickContext, spare: float, is_loaded: bool = False) -> tuple[Bid, ...]:
         """Return the best bids first. `spare` is the energy that the robot may use, J."""
         board, (x, y, _), ranked = self._board, context.here.numbers, []
         if len(self._can_do) > 2 * len(board.open):
@@ -78,9 +78,11 @@ class Bidder:
         for entry in board.open.values():
             task, part, distance = entry.task, entry.parts[0], 0.0
             if task.area is None:
-                stop = task.stops[part.start]
+                stop = self.validator.moved(task.stops[part.start])
                 distance = math.hypot(stop.x / 100.0 - x, stop.y / 100.0 - y)
                 if not self._is_available(entry, part, self.cost(distance, context.charge), context.tick):
+                    continue
+                if is_loaded and not self._suits_load(task, part.start):
                     continue
                 if math.isfinite(spare) and self._energy(task, part.start, distance) > spare:
                     continue
@@ -93,7 +95,7 @@ class Bidder:
                 if has_built and entry.task.area is not None:  # lanes take milliseconds, so one survey per round
                     continue
                 has_built = has_built or entry.task.area is not None
-                self._can_do[number] = self._validator.can_do(self._name, entry.task)
+                self._can_do[number] = self.validator.can_do(self._name, entry.task)
             bid = self._bid(entry, context) if self._can_do[number] else None
             if bid is not None:
                 found.append((priority, bid.cost / 10.0 + AGEING_S * entry.ended_before, number, bid))
@@ -101,11 +103,16 @@ class Bidder:
         return tuple([bid for *_, bid in sorted(found)[:BIDS]])
 
     def _suits(self, entry: OpenTask) -> bool:
-        return self._can_do.get(entry.number, True) and self._validator.may_do(self._name, entry.task)
+        return self._can_do.get(entry.number, True) and self.validator.may_do(self._name, entry.task)
+
+    def _suits_load(self, task: StoredTask, served: int) -> bool:
+        """Return whether a loaded robot may take a task: it moves no load, or first unloads and is for this robot."""
+        handling = task.handling(served)
+        return not handling or (handling[0] == UNLOAD and self._name in task.robots)
 
     def _is_available(self, entry: OpenTask, part: Part, cost: int, tick: int) -> bool:
         """Return whether a part is free, or this robot can begin it much sooner than its holder."""
-        if part.robot == self._name or self._avoided.get((entry.number, part.end), 0) > tick:
+        if self._name in (part.robot, *part.failed_on) or self._avoided.get((entry.number, part.end), 0) > tick:
             return False
         since = (tick - part.renewed) / self._robot.config.rate  # s that the holder has come nearer
         return not part.robot or cost + 10.0 * (GAIN_S + since) < part.cost
@@ -121,7 +128,7 @@ class Bidder:
         if entry.task.area is not None:
             return self._share_of_survey(entry, context)
         part, here = entry.parts[0], context.reference
-        place = entry.task.stops[part.start].place()
+        place = self.validator.located(entry.task).stops[part.start].place()
         if entry.number > self.seen and self._count_nearer(entry.task, place, context) >= NEAREST:
             return None
         path = self._robot.planner.guidance.distance(place, here)  # backwards, so that one search serves all stops
@@ -204,5 +211,5 @@ class Bidder:
         return [
             name
             for index, name in enumerate(self._robot.config.names)
-            if name == self._name or (name not in held and index not in lost and self._validator.may_do(name, task))
+            if name == self._name or (name not in held and index not in lost and self.validator.may_do(name, task))
         ]

@@ -14,9 +14,21 @@ from hashlib import blake2b
 from typing import Literal, TypeAlias
 
 import msgspec
+from msgspec.structs import replace
 
-from swarm_consensus.systems.tasks.commands import Bid, Cancel, Expire, Fail, Find, Place, Submit, Update, read
-from swarm_consensus.systems.tasks.task import StoredTask
+from swarm_consensus.systems.tasks.commands import (
+    Bid,
+    Cancel,
+    Expire,
+    Fail,
+    Find,
+    Place,
+    Redirect,
+    Submit,
+    Update,
+    read,
+)
+from swarm_consensus.systems.tasks.task import StoredTask, TaskStop
 
 OPEN = 1000  # most open tasks
 KEPT = 100  # outcomes that are retained; older ones remain as counts
@@ -41,6 +53,8 @@ class Part(msgspec.Struct, array_like=True, omit_defaults=True):
     stranded: str = ""  # why a holder that keeps the part does not go on
     attempts: int = 0  # that ended blocked since the last progress
     due: int = 0  # as in the holder's latest `Update`
+    retries: int = 0  # likewise
+    failed_on: tuple[str, ...] = ()  # the robots on which the action of the next stop has failed
 
 
 class OpenTask(msgspec.Struct, array_like=True):
@@ -78,6 +92,7 @@ class _BoardState(msgspec.Struct, array_like=True):
     outcomes: list[TaskOutcome]
     filed: list[bytes]
     tick: int = 0
+    loads: dict[str, str] = {}
 
 
 _state_decoder = msgspec.msgpack.Decoder(_BoardState)
@@ -96,6 +111,8 @@ class TaskBoard:
         The open tasks in the order of submission, by number and by name.
     held
         Each robot's task and part, by its name.
+    loads
+        By robot, the name of the task whose load it may have on board. The task may have ended.
     outcomes
         The latest, oldest first.
     counts
@@ -122,6 +139,7 @@ class TaskBoard:
         self.named = {each.task.name: each for each in state.open}
         self.held = {part.robot: (each, part) for each in state.open for part in each.parts if part.robot}
         self._filed, self.tick = dict.fromkeys(state.filed), state.tick
+        self.loads = state.loads
 
     def apply(self, index: int, command: bytes) -> bytes:
         self._index, why = index, ""
@@ -130,6 +148,8 @@ class TaskBoard:
                 why = "; ".join(filter(None, [self.add(index, task, found.from_file) for task in found.tasks]))
             case Cancel():
                 why = self.cancel(index, found.name)
+            case Redirect():
+                why = self.redirect(found.name, found.stop)
             case Update():
                 self._update(found)
             case Expire():
@@ -137,7 +157,7 @@ class TaskBoard:
             case Fail() if found.task in self.open:
                 entry = self.open[found.task]
                 if not found.token or any(part.token == found.token for part in entry.parts):
-                    self._abandon(entry, "failed", found.why)
+                    self._abandon(entry, "failed", found.why, found.is_empty)
             case Find() if found.task in self.open and self.open[found.task].task.kind == "search":
                 self._end(self.open[found.task], "done", found.robot, found.place)
         return why.encode()
@@ -183,10 +203,26 @@ class TaskBoard:
         self._abandon(self.named[name], "cancelled", "")
         return ""
 
+    def redirect(self, name: str, to: TaskStop) -> str:
+        """Move the last stop of a task; return why that is refused, or ''."""
+        entry, carrier = self.named.get(name), next((robot for robot, load in self.loads.items() if load == name), "")
+        if entry is None and carrier:
+            return f"task {name!r} has ended, and {carrier} has its load; give that robot a task that unloads"
+        if entry is None or not entry.task.stops:
+            return f"no open task with stops is named {name!r}; `swarm task list` shows them"
+        *others, last = entry.task.stops
+        entry.task = replace(entry.task, stops=(*others, replace(to, action=last.action, stay_ms=last.stay_ms)))
+        entry.parts[0].attempts = 0
+        return ""
+
     # Leases
 
     def _update(self, update: Update) -> None:
         self.tick = update.proposed
+        if update.load:
+            self.loads[update.robot] = update.load
+        elif update.load is not None:
+            self.loads.pop(update.robot, None)
         if update.robot in self.held:
             entry, part = self.held[update.robot]
             if update.token == part.token and update.proposed >= part.renewed:  # not one from before a restart
@@ -196,7 +232,9 @@ class TaskBoard:
 
     def _advance(self, entry: OpenTask, part: Part, update: Update) -> None:
         if update.progress > part.start:
-            part.start, part.attempts = update.progress, 0
+            part.start, part.attempts, part.failed_on = update.progress, 0, ()
+        part.retries = update.retries
+        part.failed_on += (update.robot,) * (update.phase == "failed")
         part.renewed, part.place, part.due = update.proposed, update.place, update.due
         part.stranded = part.stranded if update.phase == "stranded" else ""
         part.cost = min(part.cost, update.cost) if update.phase == "approaching" else 0
@@ -208,7 +246,7 @@ class TaskBoard:
         elif update.phase == "blocked" and part.attempts + 1 >= ATTEMPTS:
             entry.why = f"{ATTEMPTS} attempts made no progress; {update.robot}: {update.why}"
             self._remove(entry, part)
-        elif update.phase in ("blocked", "releasing"):
+        elif update.phase in ("blocked", "releasing", "failed"):
             self._free(entry, part, update.phase == "blocked")
 
     def _award(self, bid: Bid, update: Update) -> bool:
@@ -227,7 +265,7 @@ class TaskBoard:
             del self.held[part.robot]
         self._token += 1
         taken = Part(start, end, update.robot, self._token, update.proposed, update.place, bid.cost)
-        taken.attempts = part.attempts
+        taken.attempts, taken.retries, taken.failed_on = part.attempts, part.retries, part.failed_on
         at, rest, part.end = entry.parts.index(part), Part(end, part.end), start
         entry.parts[at : at + 1] = [each for each in (part, taken, rest) if each.start < each.end]
         self.held[update.robot] = entry, taken
@@ -249,7 +287,8 @@ class TaskBoard:
 
     def _free(self, entry: OpenTask, part: Part, was_blocked: bool) -> None:
         del self.held[part.robot]
-        entry.parts[entry.parts.index(part)] = Part(part.start, part.end, attempts=part.attempts + was_blocked)
+        free = Part(part.start, part.end, attempts=part.attempts + was_blocked)
+        entry.parts[entry.parts.index(part)] = replace(free, retries=part.retries, failed_on=part.failed_on)
 
     # Endings
 
@@ -260,10 +299,10 @@ class TaskBoard:
             why = entry.why or ("nothing was found" if entry.task.kind == "search" else "")
             self._end(entry, "failed" if entry.why else "done", part.robot, None, why)
 
-    def _abandon(self, entry: OpenTask, ending: Ending, why: str) -> None:
+    def _abandon(self, entry: OpenTask, ending: Ending, why: str, is_empty: bool = False) -> None:
         """End a task early, and record where its load is."""
         carrier = next((part for part in entry.parts if part.is_loaded), None)
-        if carrier is None:
+        if carrier is None or is_empty:
             self._end(entry, ending, "", None, why)
         else:
             why = f"{why}{'; ' * bool(why)}{carrier.robot} may still have the load"
@@ -281,7 +320,7 @@ class TaskBoard:
     def snapshot(self) -> bytes:
         entries, filed = list(self.open.values()), list(self._filed)
         state = _BoardState(self.submitted, self._token, self.counts, entries, self.outcomes, filed, self.tick)
-        return msgspec.msgpack.encode(state)
+        return msgspec.msgpack.encode(replace(state, loads=self.loads))
 
     def restore(self, state: bytes) -> None:
         self._take(_state_decoder.decode(state))

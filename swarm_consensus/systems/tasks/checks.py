@@ -69,7 +69,9 @@ def path_problems(scenario: Scenario) -> Iterator[str]:
 
     def stop_problems(spec: TaskSpec, path: str) -> Iterator[str]:
         flies = next(sure(lambda: [any(model.dims == 3 for model in models_of(scenario))]), True)
-        for number, at in [(number, stop.at_m) for number, stop in enumerate(spec.stops[:STOPS]) if stop.at_m[1:]]:
+        for number, at in [
+            (number, stop.at_m) for number, stop in enumerate(spec.stops[:STOPS]) if stop.at_m[1:] and not stop.place
+        ]:
             alone, field = refusals(TaskSpec("stop", [StopSpec(at)]), ""), f"{path}.stops[{number}].at_m"
             if alone is None:  # a drone may be above an obstacle
                 alone = [f"{_ALONE} is {at}, {why}" for why in blocked(scenario, at, inf if flies else 0.0)]

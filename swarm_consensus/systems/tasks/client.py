@@ -10,16 +10,22 @@ from swarm_consensus.agreement.lease import Grantor, Holder, LeaseSettings
 from swarm_consensus.agreement.semaphore import PermitGrant, Place
 from swarm_consensus.errors import InputError
 from swarm_consensus.systems.tasks.board import OPEN, Part, TaskBoard
-from swarm_consensus.systems.tasks.commands import REASON, TASKS, Cancel, Command, Expire, Fail, Submit, Update, pack
+from swarm_consensus.systems.tasks.commands import (
+    TASKS,
+    Cancel,
+    Command,
+    Expire,
+    Fail,
+    Redirect,
+    Submit,
+    Update,
+    pack,
+    shortened,
+)
 from swarm_consensus.systems.tasks.task import StoredTask, pack_task
 
 _UNSURE = "the log has not confirmed this; see `swarm task list` before you repeat it"
 _SKIPPED = 64  # tasks of the world file that are looked up in one tick
-
-
-def shortened(why: str) -> str:
-    """Cut a reason to what fits into a command."""
-    return why.encode(errors="replace")[:REASON].decode(errors="ignore")
 
 
 class TaskClient(LogClient):
@@ -84,7 +90,7 @@ class TaskClient(LogClient):
         self._updated = self._tick if is_sent else self._updated
         return is_sent
 
-    def queue(self, command: Submit | Cancel, reply: Callable[[str], None]) -> None:
+    def queue(self, command: Submit | Cancel | Redirect, reply: Callable[[str], None]) -> None:
         """Propose a command until it is applied or the robot restarts; `reply` then gets why it was refused, or ''.
 
         Raises `InputError` if it waits already, or too many do.

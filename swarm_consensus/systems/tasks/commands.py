@@ -9,13 +9,14 @@ from msgspec import Meta
 
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.errors import try_decode
-from swarm_consensus.systems.tasks.task import Centimetres, Name, StoredTask
+from swarm_consensus.systems.tasks.task import Centimetres, Name, StoredTask, TaskStop, pack_task
 
 TASKS = "tasks"  # name of the state machine
 REASON = 160  # most characters of a reason
 Place: TypeAlias = tuple[Centimetres, Centimetres]
 # While a robot is approaching, a better bid takes its task. While it is loaded or stranded, no other robot can get it.
-Phase: TypeAlias = Literal["approaching", "working", "releasing", "blocked", "loaded", "stranded"]
+# A robot whose action has failed returns the task for the others.
+Phase: TypeAlias = Literal["approaching", "working", "releasing", "blocked", "loaded", "stranded", "failed"]
 Why: TypeAlias = Annotated[str, Meta(max_length=REASON)]
 
 
@@ -55,6 +56,8 @@ class Update(msgspec.Struct, array_like=True, frozen=True, tag=2, omit_defaults=
     bids: Annotated[tuple[Bid, ...], Meta(max_length=8)] = ()
     why: Why = ""  # it is blocked
     due: Count = 0  # tick up to which it may be out of radio range with its part; 0: it stays
+    load: Name | None = None  # the task whose load it has or is about to take, or ''; None up to version 0.4.0
+    retries: Count = 0  # attempts at the action of its next stop that have failed or were aborted
 
 
 class Expire(msgspec.Struct, array_like=True, frozen=True, tag=3):
@@ -70,6 +73,7 @@ class Fail(msgspec.Struct, array_like=True, frozen=True, tag=4, omit_defaults=Tr
     task: Count
     why: Why
     token: Count = 0
+    is_empty: bool = False  # the holder has none of its load
 
 
 class Find(msgspec.Struct, array_like=True, frozen=True, tag=5):
@@ -80,11 +84,26 @@ class Find(msgspec.Struct, array_like=True, frozen=True, tag=5):
     place: Place
 
 
-Command: TypeAlias = Submit | Cancel | Update | Expire | Fail | Find
+class Redirect(msgspec.Struct, array_like=True, frozen=True, tag=6):
+    """Moves the last stop of a task. Its action and its stay remain."""
+
+    name: Name
+    stop: TaskStop
+
+
+Command: TypeAlias = Submit | Cancel | Update | Expire | Fail | Find | Redirect
 _decoder: msgspec.msgpack.Decoder[Command] = msgspec.msgpack.Decoder(Command)
 
 
+def shortened(why: str, beside: str = "") -> str:
+    """Cut a reason to what fits into a command `beside` another text."""
+    return why.encode(errors="replace")[: max(REASON - len(beside.encode()), 0)].decode(errors="ignore")
+
+
 def pack(command: Command) -> bytes:
+    if isinstance(command, Submit):
+        tasks = [msgspec.Raw(pack_task(task)) for task in command.tasks]
+        return msgspec.msgpack.encode([command.__struct_config__.tag, tasks, command.from_file])
     return msgspec.msgpack.encode(command)
 
 

@@ -21,6 +21,7 @@ from swarm_consensus.robot.devices import EXECUTOR
 from swarm_consensus.robot.plugins.component import Override, Subscriber, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.scenario import LARGEST, Scenario
 from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.operators.component import OperatorsComponent
@@ -28,9 +29,10 @@ from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.tasks.actions import TOPIC, ActionResult, TaskAction, read_reply
 from swarm_consensus.systems.tasks.allocation import Bidder
 from swarm_consensus.systems.tasks.board import TaskBoard
-from swarm_consensus.systems.tasks.client import TaskClient, shortened
-from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Fail, Find, Submit
-from swarm_consensus.systems.tasks.execution import Execution, StopsExecution, SurveyExecution
+from swarm_consensus.systems.tasks.client import TaskClient
+from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Find, Redirect, Submit
+from swarm_consensus.systems.tasks.deck import Deck
+from swarm_consensus.systems.tasks.execution import SurveyExecution
 from swarm_consensus.systems.tasks.signed import SignedTasks, at
 from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.task import NAME, StoredTask, centimetres
@@ -39,6 +41,8 @@ from swarm_consensus.systems.tasks.validation import TaskValidator
 from swarm_consensus.systems.tasks.worker import TaskWorker
 
 AGAIN_S = 0.2  # between two requests for one action
+ABORT_S = 10.0  # without an answer to an abort, after which an operator is needed
+SUSPENDED = "suspended"
 SHOWN = 3  # outcomes, and stranded loads, in the status
 _RENEWAL, _LEASE = 2, 6  # election timeouts between two renewals, and in a lease
 
@@ -76,13 +80,13 @@ class TasksComponent(SystemComponent):
         scripted = [each.at_s for each in settings.scenario.commands if each.order == "task"]
         self._client.announced = round(max(scripted) * config.rate) + lease.lease_ticks if scripted else -1
         bidder = Bidder(robot, self.board, self.validator)
-        self._worker = TaskWorker(robot, self.board, self._client, bidder)
+        self._deck = Deck(robot.disk)
+        self._worker = TaskWorker(robot, self.board, self._client, bidder, self._deck)
         log.machines[TASKS], log.clients[TASKS] = self.board, self._client
-        log.anew.append(bidder.begin_anew)
+        log.anew += [bidder.begin_anew, self._deck.forget_tasks]
         self._context: TickContext | None = None
         self._tick = 0
         self._asked: tuple[TaskAction | None, int] = None, 0  # the last request in a frame, and its tick
-        self._failed: Execution | None = None  # whose action has failed
         self.triggers: Sequence[Any] = ()  # of the camera, in this tick
         self._trigger_count = 0
         self._topics = TaskTopics(self, config.rate)
@@ -111,6 +115,23 @@ class TasksComponent(SystemComponent):
             raise InputError([f"no open task has a name of more than {NAME} characters"])
         self._client.queue(Cancel(name), reply)
 
+    def redirect(self, moved: StoredTask, reply: Callable[[str], None] = lambda _: None) -> None:
+        """Move the last stop of a task to that of `moved`, which is from `validator.redirection`."""
+        self._client.queue(Redirect(moved.name, moved.stops[0]), reply)
+
+    def obey(self, order: str) -> None:
+        """Carry out `suspend`, `reinstate` or `empty`, in a swarm without operators."""
+        orders = self._robot.active_orders
+        if order == "suspend":
+            orders.reinstated_at = -1
+            self._deck.withdraw(SUSPENDED)
+        elif order == "reinstate":
+            orders.reinstated_at = self._tick + 1
+        elif self._deck.state.action is not None:
+            raise InputError([f"an action is running on {self._name}; cancel its task, or wait until it has ended"])
+        else:
+            orders.emptied_at = self._tick + 1
+
     def report_find(self, place: Sequence[float] | None = None) -> None:
         """End the search that this robot works on, or else the oldest. `place` is [x, y], m; None: where it is."""
         execution, context = self._worker.execution, self._context
@@ -130,22 +151,14 @@ class TasksComponent(SystemComponent):
 
     @property
     def action(self) -> TaskAction | None:
-        """The action that waits for its result."""
-        execution = self._worker.execution
-        return None if execution is None or execution is self._failed else execution.action
+        """The request for the executor. That of a halted robot is not repeated, unless it is to be aborted."""
+        request, execution = self._deck.request, self._worker.execution
+        return request if request is not None and (request.abort or (execution and execution.wants_action)) else None
 
-    def finish_action(self, key: str, error: str = "") -> None:
-        """Take the result of the pending action; that of any other is ignored. An `error` fails the task."""
-        request, execution = self.action, self._worker.execution
-        if request is None or request.key != key or not isinstance(execution, StopsExecution):
-            return
-        if error:
-            self._failed = execution
-            why = shortened(f"{request.action!r} has failed on {self._name}: {error}")
-            self._client.queued.append(Fail(request.number, why, request.token))
-            self._worker.rounds.end()
-        else:
-            execution.advance()
+    def finish_action(self, result: ActionResult) -> None:
+        """Take the result of the running action; that of any other is ignored."""
+        if self._deck.request is not None:
+            self._deck.finish(result)
 
     def subscriptions(self) -> Mapping[str, Subscriber]:
         return self._topics.subscriptions()
@@ -163,8 +176,8 @@ class TasksComponent(SystemComponent):
         signed = self._log.devices.heard(EXECUTOR, packet, self._tick // self._robot.config.rate)
         reply = None if signed is None else read_reply(signed)
         if isinstance(reply, ActionResult):
-            if self.action is not None and self.action.token == reply.token:
-                self.finish_action(reply.key, reply.error)
+            if (action := self._deck.request) is not None and action.token == reply.token:
+                self.finish_action(reply)
         elif reply is not None and reply.robot == self._name and reply.task in self.board.named:
             self._find(Find(self.board.named[reply.task].number, self._name, reply.place))
 
@@ -172,19 +185,34 @@ class TasksComponent(SystemComponent):
         self._tick, self.triggers = tick, ()
         self._topics.begin(tick)
 
+    def act(self, position: Array | None) -> None:
+        orders = self._robot.active_orders
+        self._deck.begin(self._tick, orders.emptied_at, orders.reinstated_at)
+        self._hold()
+
+    def _hold(self) -> None:
+        action, hold = self._deck.state.action, None
+        if action is not None:
+            what = "waits for the executor to abort" if action.abort else "runs"
+            hold = Hold(Reason.ACTING, f"{what} {action.action!r} of {action.task}")
+        self._robot.active_orders.acting = hold
+
     def trip_goal(self) -> TripGoal | None:
         return self._worker.goal
 
     def observe(self, context: TickContext) -> None:
         worker, self._context = self._worker, context
         worker.observe(context)
+        self._hold()
         if isinstance(worker.execution, SurveyExecution) and worker.is_working:
             self.triggers = worker.execution.follower.triggers
             self._trigger_count += len(self.triggers)
 
     def prefer(self, situation: Situation) -> Override | None:
         execution, self._worker.asked_at = self._worker.steering, situation.tick
-        return None if execution is None else execution.override(situation)
+        if execution is not None:
+            return execution.override(situation)
+        return self._worker.parking.override(situation) if self._worker.activity == "idle" else None
 
     def route(self) -> Array | None:
         execution = self._worker.steering
@@ -198,7 +226,7 @@ class TasksComponent(SystemComponent):
         return note(TOPIC, msgspec.msgpack.encode(request))
 
     def status(self) -> Mapping[str, Any]:
-        board, execution = self.board, self._worker.execution
+        board, execution, deck = self.board, self._worker.execution, self._deck.state
         stranded = [
             f"task {entry.task.name} is stranded on {part.robot} {at(part.place)}: {part.stranded}"
             for entry, part in board.held.values()
@@ -213,11 +241,25 @@ class TasksComponent(SystemComponent):
             cancelled=board.counts["cancelled"],
             outcomes=tuple(board.outcomes[-SHOWN:]),
             stranded=tuple(stranded[:SHOWN]),
+            load=deck.load,
+            out_of_service=self._worker.out_of_service,
+            alarm=self._alarm(),
         )
         if execution is not None:
             report.task, report.number, report.token = execution.task, execution.number, execution.token
             report.progress, report.end, report.is_loaded = execution.progress, execution.end, execution.is_loaded
         return {"reports": (report,)}
+
+    def _alarm(self) -> str:
+        """Return what an operator must do for this robot, or ''."""
+        deck, execution = self._deck.state, self._worker.execution
+        if deck.action is not None and self._deck.aborting_for > ABORT_S * self._robot.config.rate:
+            return f"the executor has not ended {deck.action.action!r}; make the robot safe, and order reinstate"
+        if deck.withdrawn not in ("", SUSPENDED):
+            return f"out of service: {deck.withdrawn}; repair it, and order reinstate"
+        if deck.load and execution is None and deck.load not in self.board.named and self._client.is_current:
+            return f"it has the load of {deck.load}; give it a task that unloads, or unload it and order empty"
+        return ""
 
     def leave(self) -> bool:
         """Hand the task back, so that another robot need not wait for the lease to end. A load stays on board."""

@@ -13,7 +13,7 @@ from swarm_consensus.scenario.identities import verifier_of, voice_of
 from swarm_consensus.simulation.device import Device, Now, Site
 from swarm_consensus.systems.tasks.actions import (
     TOPIC,
-    ActionResult,
+    Answer,
     Detection,
     Reply,
     TaskAction,
@@ -21,10 +21,11 @@ from swarm_consensus.systems.tasks.actions import (
     read_request,
 )
 from swarm_consensus.systems.tasks.schema import SearchSpec, TaskSpec
-from swarm_consensus.systems.tasks.task import centimetres
+from swarm_consensus.systems.tasks.task import LOAD, UNLOAD, centimetres, handling_of
 
 KEYS = 4096  # results that are retained
 _LEVEL = 1.0  # m from the altitude of a search, within which a drone's detector works
+_HAS_MOVED: dict[bool | None, str] = {True: LOAD, False: UNLOAD}  # by whether a load is on board
 _WANTED = TOPIC.encode()
 
 
@@ -36,11 +37,16 @@ class ActionEffect:
     request: TaskAction
 
 
+def _at_once(request: TaskAction) -> Answer:
+    """An action that is to be aborted, and has no result, was never begun."""
+    return Answer("it was not begun", loaded=handling_of(request.action) == UNLOAD) if request.abort else Answer()
+
+
 class TaskExecutor(Device):
     """Confirms each action at once. It checks no token, so that the verdict sees what an unguarded executor would.
 
-    `callback` decides instead, if it is set. It is called for each request until it returns True (done) or False
-    (failed) for that key, so None means that the action is still running.
+    `callback` decides instead, if it is set. It is called for each request until it returns True (done), False
+    (failed) or an `Answer` for that key, so None means that the action is still running.
     """
 
     def __init__(self, site: Site) -> None:
@@ -51,8 +57,8 @@ class TaskExecutor(Device):
             scenario.radio.loss,
             [each.name for each in site.robots],
         )
-        self.callback: Callable[[TaskAction], bool | None] = lambda _: True
-        self._results: dict[str, bool] = {}  # by key
+        self.callback: Callable[[TaskAction], Answer | bool | None] = _at_once
+        self._results: dict[str, Answer] = {}  # by key
         self._searches: dict[str, SearchSpec] = {}  # those with a target, by name
         self._replies: list[tuple[int, Reply]] = []  # for the next tick, each with its robot
         self._effects: list[ActionEffect] = []  # of this tick
@@ -84,16 +90,18 @@ class TaskExecutor(Device):
                     self._replies.append((robot, Detection(name, self._names[robot], (centimetres(x), centimetres(y)))))
 
     def _execute(self, robot: int, request: TaskAction) -> None:
-        result = self._results[request.key] if request.key in self._results else self.callback(request)
-        if result is None:
+        answer = self._results[request.key] if request.key in self._results else self.callback(request)
+        if answer is None:
             return
-        self._results[request.key] = bool(result)
+        answer = answer if isinstance(answer, Answer) else Answer("" if answer else "the executor says so")
+        result = answer.result(request.key, request.token)
+        if not (request.abort and result.error):  # a robot that takes the task over may still do the action
+            self._results[request.key] = answer
         if len(self._results) > KEYS:
             del self._results[next(iter(self._results))]
-        self._replies.append(
-            (robot, ActionResult(request.key, request.token, "" if result else "the executor says so"))
-        )
-        self._effects += [ActionEffect(robot, request)] if result else []
+        self._replies.append((robot, result))
+        is_done = not result.error or (request.abort and handling_of(request.action) == _HAS_MOVED.get(result.loaded))
+        self._effects += [ActionEffect(robot, request)] if is_done else []
 
     def seen(self) -> Mapping[str, Any]:
         return {"observations": tuple(self._effects)}

@@ -17,7 +17,7 @@ from swarm_consensus.systems.tasks.board import TaskOutcome
 from swarm_consensus.systems.tasks.coverage import SurveyCoverage
 from swarm_consensus.systems.tasks.device import ActionEffect
 from swarm_consensus.systems.tasks.status import Activity, TaskStatus
-from swarm_consensus.systems.tasks.task import LOAD, StoredTask
+from swarm_consensus.systems.tasks.task import LOAD, StoredTask, handling_of
 
 WITHIN = 0.6  # m from a stop, besides the vehicle's own errors: the arrival tolerance, and a stop near a wall
 COVERED = 0.85  # least covered share of a survey that counts as done; ``expect.covered_share`` asks for more
@@ -86,11 +86,14 @@ class TasksJudge(Judge):
         if truth.coverage is not None:
             truth.coverage.add(robot, position, report.activity == "surveying")
             return
-        truth.token = max(truth.token, report.token)
         own = [each for each in record.observed(ActionEffect) if each.robot == robot]
+        own = [each for each in own if each.request.number == report.number]
+        truth.token = max(truth.token, report.token)
+        if not any(each.request.abort for each in own) and report.activity != "acting":  # it may be redirected
+            truth.task = task
         for request in [each.request for each in own]:
-            first = truth.loaders.setdefault(request.stop, robot) if request.action == LOAD else robot
-            if first != robot or request.token < truth.token:
+            first = truth.loaders.setdefault(request.stop, robot) if handling_of(request.action) == LOAD else robot
+            if first != robot or (request.token < truth.token and not request.abort):
                 what = f"{request.robot} has run {request.action!r} of {task.name}, which another robot has taken"
                 self._duplicates.setdefault((report.number, request.stop), f"{what}, at {self._time:.2f} s")
         while truth.served < len(task.stops) and self._serves(robot, truth, position, own):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from pathlib import Path
-from typing import Literal
+from typing import Any, Literal
 
 import msgspec
 from rich.table import Table
@@ -21,9 +21,21 @@ from swarm_consensus.systems.operators.orders import COMMANDS
 from swarm_consensus.systems.operators.roles import DELEGATED, Order, body_of
 from swarm_consensus.systems.shared_log.reading import read_log
 from swarm_consensus.systems.tasks.board import OpenTask, TaskBoard
-from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Expire, Fail, Find, Place, Submit, Update, read
+from swarm_consensus.systems.tasks.commands import (
+    TASKS,
+    Cancel,
+    Expire,
+    Fail,
+    Find,
+    Place,
+    Redirect,
+    Submit,
+    Update,
+    read,
+)
 from swarm_consensus.systems.tasks.schema import StopSpec
 from swarm_consensus.systems.tasks.signed import SignedTasks, at, name_in, printable
+from swarm_consensus.systems.tasks.task import TaskStop, read_data
 
 
 class TaskRow(msgspec.Struct, frozen=True):
@@ -42,6 +54,7 @@ class TaskRow(msgspec.Struct, frozen=True):
     robot: str = ""  # that finished it, made the find, or has its load
     place_m: tuple[float, float] | None = None  # of the find or the load
     reason: str = ""
+    data: dict[str, Any] = {}  # of an open task
 
 
 def rows(board: TaskBoard) -> list[TaskRow]:
@@ -56,10 +69,15 @@ def rows(board: TaskBoard) -> list[TaskRow]:
 def _row(entry: OpenTask) -> TaskRow:
     task, part = entry.task, entry.parts[0]
     owners = tuple([each.robot for each in entry.parts if each.robot])
-    stops = [StopSpec(s.place().tolist()[: 2 if s.z is None else 3], s.stay_ms / 1000.0, s.action) for s in task.stops]
+    stops = list(map(_spec_of, task.stops))
     outline, *holes = [[]] if task.area is None else [ring.tolist() for ring in task.area.corners]
     row = TaskRow(task.name, entry.state, task.kind, task.priority, owners, entry.share_done, stops, outline, holes)
+    row = msgspec.structs.replace(row, data=read_data(task.data))
     return _explained(row, part.robot, part.place, part.stranded) if part.stranded else row
+
+
+def _spec_of(stop: TaskStop) -> StopSpec:
+    return StopSpec(stop.place().tolist()[: 2 if stop.z is None else 3], stop.stay_ms / 1000.0, stop.action, stop.name)
 
 
 def _explained(row: TaskRow, robot: str, place: Place | None, why: str) -> TaskRow:
@@ -69,9 +87,12 @@ def _explained(row: TaskRow, robot: str, place: Place | None, why: str) -> TaskR
 
 def tasks_table(board: TaskBoard) -> Table:
     counts = ", ".join([f"{len(board.open)} open", *(f"{count} {ending}" for ending, count in board.counts.items())])
-    table = Table("task", "kind", "state", "priority", "robots", "done", "places", "why", caption=counts)
+    left = [f"{robot} has the load of {task}" for robot, task in board.loads.items() if task not in board.named]
+    caption = Text(printable("; ".join([counts, *left])))
+    table = Table("task", "kind", "state", "priority", "robots", "done", "places", "why", caption=caption)
     for row in rows(board):
-        places = [_point(stop.at_m, stop.action) for stop in row.stops] + [_point(each) for each in row.polygon_m]
+        places = [f"{stop.place or _point(stop.at_m)} {stop.action}".strip() for stop in row.stops]
+        places += [_point(each) for each in row.polygon_m]
         where = _point(row.place_m) if row.place_m else ", ".join(places[:4] + ["..."] * (len(places) > 4))
         share = f"{row.share_done:.0%}" if row.kind else ""
         robots, priority = ", ".join(row.owners) or row.robot, str(row.priority or "")
@@ -81,8 +102,8 @@ def tasks_table(board: TaskBoard) -> Table:
     return table
 
 
-def _point(point: Iterable[float], action: str = "") -> str:
-    return f"[{', '.join(f'{each:g}' for each in point)}] {action}".strip()
+def _point(point: Iterable[float]) -> str:
+    return f"[{', '.join(f'{each:g}' for each in point)}]"
 
 
 def require_tasks(scenario: Scenario) -> None:
@@ -131,9 +152,12 @@ def describe(machine: str, data: bytes) -> str:  # noqa: PLR0911 - one case for 
             return f"submit {', '.join(task.name for task in tasks)}{' from the world file' * from_file}"
         case Cancel(name):
             return f"cancel {name}"
+        case Redirect(name, stop):
+            return f"redirect {name} to {stop.name or _point(stop.place()[:2])}"
         case Update() as said:
             held = f", {said.phase} with token {said.token}, progress {said.progress}" if said.token else ""
             held += f", apart until tick {said.due}" if said.due else ""
+            held += f", with the load of {said.load}" if said.load else ""
             bids = ", ".join(f"no. {bid.task} ({bid.cost / 10.0:g} s)" for bid in said.bids)
             return (
                 f"{said.robot} {at(said.place)}{held}{said.why and f': {said.why}'}{bids and f', bids for task {bids}'}"

@@ -1,6 +1,6 @@
 """The world-file section ``tasks``. A task that is submitted later has the same keys."""
 
-from typing import Annotated
+from typing import Annotated, Any
 
 from msgspec import Meta
 
@@ -10,9 +10,10 @@ from swarm_consensus.scenario import NotNegative, Number, Point, Positive, Stric
 class StopSpec(Strict, frozen=True):
     """A place that the robot goes to. It waits there, and then runs the action."""
 
-    at_m: Point  # a point within 0.25 m of where a robot can be; [x, y] keeps a drone's start altitude
+    at_m: Point = []  # unless `place` is given: a point within 0.25 m of where a robot can be
     stay_s: NotNegative = 0.0  # time to wait there before the action
-    action: str = ""  # up to 64 characters for your executor; `load` and `unload` mark a carried load
+    action: str = ""  # up to 64 characters for your executor; `load` or `pick`, and `unload` or `drop`, move a load
+    place: str = ""  # the name of an entry of `places`, instead of `at_m`
 
 
 class SurveySpec(Strict, frozen=True):
@@ -42,3 +43,4 @@ class TaskSpec(Strict, frozen=True):
     priority: Annotated[int, Meta(ge=-100, le=100)] = 0  # a free robot takes a task with a higher one first
     robots: list[str] = []  # robots or groups that may do it; default: all but the base, relays and external robots
     at_s: NotNegative = 0.0  # when a simulation submits it; real robots submit every task at their first start
+    data: dict[str, Any] = {}  # for your executor, such as a pallet's number; up to 200 bytes as JSON

@@ -18,12 +18,17 @@ def submission(task: StoredTask) -> Order:
     return Order("task", pack_task(task))
 
 
+def redirection(moved: StoredTask) -> Order:
+    """`moved` has the name of the task, and its new last stop."""
+    return Order("redirect", pack_task(moved))
+
+
 def cancellation(name: str) -> Order:
     return Order("cancel", name.encode(errors="replace")[: 4 * NAME])
 
 
 def name_in(order: Order) -> str:
-    """Return the name of the task that an order submits or cancels; '' if it is malformed."""
+    """Return the name of the task that an order concerns; '' if it is malformed."""
     if order.action == "cancel":
         return order.data.decode(errors="replace")
     task = read_task(order.data)
@@ -48,7 +53,7 @@ class SignedTasks:
         commands.delegate, board.on_change = self, self._journal
 
     def objection(self, order: Order) -> str:
-        task = read_task(order.data) if order.action == "task" else None
+        task = read_task(order.data) if order.action != "cancel" else None
         return "" if task is None else self._objection(task)
 
     def title(self, order: Order) -> str:
@@ -58,9 +63,12 @@ class SignedTasks:
         self._is_ordered = True
         if order.action == "cancel":
             why = self._board.cancel(index, name_in(order))
+        elif (task := read_task(order.data)) is None or (order.action == "redirect" and len(task.stops) != 1):
+            why = "the task cannot be read"
+        elif order.action == "redirect":
+            why = self._board.redirect(task.name, task.stops[0])
         else:
-            task = read_task(order.data)
-            why = "the task cannot be read" if task is None else self._board.add(index, task)
+            why = self._board.add(index, task)
         self._is_ordered = False
         return why
 

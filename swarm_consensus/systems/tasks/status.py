@@ -33,6 +33,10 @@ class TaskStatus(StatusReport):
     cancelled: int = 0
     outcomes: tuple[TaskOutcome, ...] = ()  # the latest few, oldest first
     stranded: tuple[str, ...] = ()  # a sentence for each of the first few stranded loads
+    # The robot itself
+    load: str = ""  # the task whose load is on board; it may have ended
+    out_of_service: str = ""  # why it takes no tasks until it is reinstated
+    alarm: str = ""  # what an operator must do
 
     def entries(self) -> dict[str, str]:
         name = "" if self.task is None else self.task.name
@@ -43,7 +47,7 @@ class TaskStatus(StatusReport):
 
     def warnings(self) -> tuple[str, ...]:
         failed = [f"task {each.name} has failed: {each.why}" for each in self.outcomes if each.ending == "failed"]
-        return (*self.stranded, *failed)
+        return (*filter(None, [self.alarm]), *self.stranded, *failed)
 
 
 _decoder = msgspec.json.Decoder(TaskStatus)

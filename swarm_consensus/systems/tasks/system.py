@@ -7,7 +7,7 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.plugins.system import System
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.systems.tasks.schema import TaskSpec
+from swarm_consensus.systems.tasks.schema import StopSpec, TaskSpec
 
 
 class TasksSystem(System):
@@ -31,7 +31,7 @@ class TasksSystem(System):
 
         if self._settings is None or self._settings.scenario is not scenario:
             self._settings = TasksConfig(scenario)
-        return Equipment(TasksComponent, self._settings, keeps_files=False)
+        return Equipment(TasksComponent, self._settings)
 
     def devices(self, site: Any) -> Iterator[Any]:
         from swarm_consensus.systems.tasks.device import TaskExecutor
@@ -64,11 +64,14 @@ class TasksSystem(System):
         return printable(describe(machine, data))
 
     def order_data(self, scenario: Scenario, command: Any) -> bytes:
-        from swarm_consensus.systems.tasks.signed import cancellation, submission
+        from swarm_consensus.systems.tasks.signed import cancellation, redirection, submission
+        from swarm_consensus.systems.tasks.task import StoredTask, stop_of
         from swarm_consensus.systems.tasks.validation import TaskValidator
 
         if command.order == "cancel":
             return cancellation(command.task).data
+        if command.order == "redirect":
+            return redirection(StoredTask(command.task, (stop_of(StopSpec(command.goal_m, place=command.place)),))).data
         return submission(TaskValidator(scenario).parse(next(e for e in scenario.tasks if e.name == command.task))).data
 
 

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Annotated, TypeAlias
+from collections.abc import Mapping
+from typing import Annotated, Any, TypeAlias
 
 import msgspec
 import numpy as np
 import shapely
 from msgspec import Meta
+from msgspec.structs import astuple
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
@@ -16,7 +18,9 @@ from swarm_consensus.systems.tasks.schema import SearchSpec, StopSpec, SurveySpe
 NAME = 64  # most characters of a task's, an action's or a robot's name
 STOPS = 32  # most stops of a task
 EXTENT = 60_000  # the progress of a survey runs from 0 to this, in proportion to the length of its lanes
+DATA = 200  # most bytes of a task's data, as JSON
 LOAD, UNLOAD = "load", "unload"
+_HANDLING = {LOAD: LOAD, "pick": LOAD, UNLOAD: UNLOAD, "drop": UNLOAD}  # VDA 5050 says pick and drop
 Name: TypeAlias = Annotated[str, Meta(max_length=NAME)]
 Centimetres: TypeAlias = Annotated[int, Meta(ge=-(10**9), le=10**9)]
 Size: TypeAlias = Annotated[int, Meta(ge=0, le=10**9)]
@@ -28,12 +32,18 @@ def centimetres(metres: float) -> int:
     return round(100.0 * metres)
 
 
+def handling_of(action: str) -> str:
+    """Return `LOAD` or `UNLOAD` if an action moves a load, however it is capitalised, and else ''."""
+    return _HANDLING.get(action.strip().lower(), "")
+
+
 class TaskStop(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
     x: Centimetres
     y: Centimetres
     action: Name = ""
     stay_ms: Size = 0
     z: Centimetres | None = None
+    name: Name = ""  # of a place, which was at these coordinates when the task was submitted
 
     def place(self, altitude: float = 0.0) -> Array:
         """Return the position, (3,) m; at `altitude` if the stop has none."""
@@ -68,6 +78,7 @@ class StoredTask(msgspec.Struct, array_like=True, frozen=True, omit_defaults=Tru
     priority: Annotated[int, Meta(ge=-100, le=100)] = 0
     robots: Annotated[tuple[Name, ...], Meta(max_length=64)] = ()
     area: SurveyArea | None = None
+    data: Annotated[str, Meta(max_length=DATA)] = ""  # a JSON object
 
     @property
     def kind(self) -> str:
@@ -81,15 +92,21 @@ class StoredTask(msgspec.Struct, array_like=True, frozen=True, omit_defaults=Tru
 
     def carries(self, served: int) -> bool:
         """Return whether a robot has a load on board once it has served this many stops."""
-        actions = [stop.action for stop in self.stops[:served] if stop.action in (LOAD, UNLOAD)]
-        return actions[-1:] == [LOAD]
+        return self.handling(0, served)[-1:] == [LOAD]
+
+    def handling(self, start: int, end: int = STOPS) -> list[str]:
+        """Return `LOAD` or `UNLOAD` for each stop in a range that moves a load."""
+        return [each for stop in self.stops[start:end] if (each := handling_of(stop.action))]
 
 
 _decoder = msgspec.msgpack.Decoder(StoredTask)
+_data_decoder: Any = msgspec.json.Decoder(dict[str, Any])
 
 
 def pack_task(task: StoredTask) -> bytes:
-    return msgspec.msgpack.encode(task)
+    """Leave out unused place names and data, so that every task that fitted a log entry of version 0.4.0 still does."""
+    stops = [stop if stop.name else astuple(stop)[:-1] for stop in task.stops]
+    return msgspec.msgpack.encode([task.name, stops, task.priority, task.robots, task.area, *filter(None, [task.data])])
 
 
 def read_task(data: bytes) -> StoredTask | None:
@@ -101,12 +118,21 @@ def task_of(spec: TaskSpec, angle: float = 0.0) -> StoredTask:
     """Convert a valid submission. `angle`, rad, is that of the lanes if it has none."""
     survey = spec.survey or spec.search
     area = None if survey is None else _area_of(survey, angle)
-    return StoredTask(spec.name, tuple(map(_stop_of, spec.stops)), spec.priority, tuple(spec.robots), area)
+    stops = tuple(map(stop_of, spec.stops))
+    return StoredTask(spec.name, stops, spec.priority, tuple(spec.robots), area, pack_data(spec.data))
 
 
-def _stop_of(stop: StopSpec) -> TaskStop:
+def stop_of(stop: StopSpec) -> TaskStop:
     x, y, *z = map(centimetres, stop.at_m)
-    return TaskStop(x, y, stop.action, round(1000.0 * stop.stay_s), *z)
+    return TaskStop(x, y, stop.action, round(1000.0 * stop.stay_s), z[0] if z else None, stop.place)
+
+
+def pack_data(data: Mapping[str, Any]) -> str:
+    return msgspec.json.encode(data).decode() if data else ""
+
+
+def read_data(text: str) -> dict[str, Any]:
+    return try_decode(_data_decoder, text.encode()) or {}
 
 
 def _area_of(survey: SurveySpec, angle: float) -> SurveyArea:

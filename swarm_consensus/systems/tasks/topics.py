@@ -15,7 +15,8 @@ from swarm_consensus.scenario import Point, Strict
 from swarm_consensus.scenario.checks.fields import point_problems
 from swarm_consensus.scenario.limits import shortened
 from swarm_consensus.scenario.syntax.form import problems
-from swarm_consensus.systems.tasks.actions import TaskAction
+from swarm_consensus.systems.operators.roles import ROBOT_ORDERS
+from swarm_consensus.systems.tasks.actions import Answer, TaskAction
 from swarm_consensus.systems.tasks.task import NAME
 
 if TYPE_CHECKING:
@@ -32,16 +33,19 @@ class _Cancellation(Strict, frozen=True):
     name: str
 
 
-class _ActionOutcome(Strict, frozen=True):
+class _ActionOutcome(Answer, frozen=True, kw_only=True):
     key: str
-    error: str = ""
+
+
+class _RobotOrder(Strict, frozen=True):
+    name: str = ""  # repeated in the reply
 
 
 class _Sighting(Strict, frozen=True):
     at_m: Point | None = None
 
 
-def _read(content: Any, form: type[_Form], path: str) -> _Form:
+def read_form(content: Any, form: type[_Form], path: str) -> _Form:
     if found := list(problems(content, msgspec.inspect.type_info(form), path)):
         raise InputError(found)
     return msgspec.convert(content, form)
@@ -62,7 +66,7 @@ class TaskTopics:
         self._published: TaskAction | None = None  # so recently that it is not due again
 
     def subscriptions(self) -> Mapping[str, Subscriber]:
-        requests = ("submit", "cancel", "action_result", "find")
+        requests = ("submit", "cancel", "redirect", *ROBOT_ORDERS, "action_result", "find")
         return {PREFIX + request: partial(self._receive, request) for request in requests}
 
     def begin(self, tick: int) -> None:
@@ -73,8 +77,10 @@ class TaskTopics:
         """Return this tick's messages; `task` is the name of the one that the robot holds."""
         actions, request = [], self._tasks.action
         if request is not None and request != self._published:
-            fields = {name: getattr(request, name) for name in ("key", "action", "task", "stop", "robot", "token")}
-            actions.append(_text(fields | {"at_m": request.place}))
+            fields = {
+                name: getattr(request, name) for name in ("key", "action", "task", "stop", "robot", "token", "abort")
+            }
+            actions.append(_text(fields | {"at_m": request.place, "place": request.place_name, "data": request.data}))
         triggers = [_text({"task": task, **structs.asdict(each)}) for each in self._tasks.triggers]
         return {REPLY: self._replies, ACTION: actions, TRIGGER: triggers}
 
@@ -98,10 +104,10 @@ class TaskTopics:
     def _carry_out(self, request: str, content: dict[str, Any], reply: Callable[[str], None]) -> None:
         tasks = self._tasks
         if request == "action_result":
-            outcome = _read(content, _ActionOutcome, request)
-            tasks.finish_action(outcome.key, outcome.error)
+            outcome = read_form(content, _ActionOutcome, request)
+            tasks.finish_action(outcome.result(outcome.key))
         elif request == "find":
-            place = _read(content, _Sighting, request).at_m
+            place = read_form(content, _Sighting, request).at_m
             if place is not None and (found := list(point_problems("find.at_m", place, spatial=True))):
                 raise InputError(found)
             tasks.report_find(place)
@@ -109,7 +115,13 @@ class TaskTopics:
         elif tasks.needs_signature:  # a topic is not authenticated
             raise InputError(["this swarm has operators and takes only signed orders: use `swarm task --operator`"])
         elif request == "cancel":
-            tasks.cancel(_read(content, _Cancellation, request).name, reply)
+            tasks.cancel(read_form(content, _Cancellation, request).name, reply)
+        elif request == "redirect":
+            tasks.redirect(tasks.validator.redirection(content), reply)
+        elif request in ROBOT_ORDERS:
+            read_form(content, _RobotOrder, request)
+            tasks.obey(request)
+            reply("")
         else:
             tasks.submit(tasks.validator.parse_live(content), reply)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from copy import deepcopy
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import islice
@@ -10,6 +11,7 @@ from typing import Any
 
 import msgspec
 import shapely
+from msgspec.structs import replace
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.excursion import round_trip
@@ -19,31 +21,35 @@ from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.fields import angle_problems, label_problems, point_problems
+from swarm_consensus.scenario.checks.fields import angle_problems, label_problems, point_problems, position_problems
 from swarm_consensus.scenario.checks.paths import SiteConfig, beyond_links, blocked, half_width, start_regions
+from swarm_consensus.scenario.checks.places import objection as place_objection
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import cruise_altitude
+from swarm_consensus.scenario.places import SLACK, corridor_of, locate, unknown_place
 from swarm_consensus.scenario.roster import is_external, is_listed, is_worker, names_of, robot_names
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import problems as form_problems
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.systems.shared_log.schema import Agreement
 from swarm_consensus.systems.tasks.lanes import MOST_LANES, Lanes, best_angle, lane_count
-from swarm_consensus.systems.tasks.schema import SurveySpec, TaskSpec
+from swarm_consensus.systems.tasks.schema import StopSpec, SurveySpec, TaskSpec
 from swarm_consensus.systems.tasks.signed import OVERHEAD
 from swarm_consensus.systems.tasks.task import (
+    DATA,
     NAME,
     STOPS,
     StoredTask,
     SurveyArea,
     TaskStop,
+    pack_data,
     pack_task,
     read_task,
+    stop_of,
     task_of,
 )
 
-SLACK = 0.25  # m, from a stop to the nearest point that the robot can reach
 CORNERS = 200  # most corners of a survey, with its holes
 REACHED = 0.9  # least share of a survey's area that its lanes must cover
 _ENTRY = 48  # bytes that a log entry adds to a task that is not signed
@@ -67,6 +73,9 @@ class TaskValidator:
         around = OVERHEAD if scenario.operators else _ENTRY
         self.largest = (scenario.agreement or Agreement()).message_bytes - around  # bytes of an encoded task
         self._spaces: dict[tuple[VehicleModel, int], shapely.Geometry] = {}
+        self._places = {each.name: each for each in scenario.places}
+        self._stops = {each.name: stop_of(StopSpec(each.at_m)) for each in scenario.places}
+        self._refusals: dict[tuple[str, _Mobility], str] = {}  # by the name of a place
 
     @cached_property
     def workers(self) -> dict[str, _Mobility]:
@@ -84,7 +93,28 @@ class TaskValidator:
         metres = InMetres({"origin": msgspec.to_builtins(self._scenario.origin), "tasks": [content]})
         _refuse(problem.replace("tasks[0]", path, 1) for problem in metres.problems)
         _refuse(form_problems(metres.content["tasks"][0], _SPEC, path))
-        return msgspec.convert(metres.content["tasks"][0], TaskSpec)
+        places = [{"name": each.name, "at_m": list(each.at_m)} for each in self._scenario.places]
+        located = deepcopy(metres.content["tasks"][0])
+        _refuse(each.replace("tasks[0]", path, 1) for each in locate({"places": places, "tasks": [located]}).values())
+        return msgspec.convert(located, TaskSpec)
+
+    def redirection(self, content: Mapping[str, Any]) -> StoredTask:
+        """Return a task whose only stop is where `content` sends the task of its ``name``, or raise `InputError`."""
+        if unknown := sorted(content.keys() - {"name", "place", "at_m"}):
+            raise InputError([f"redirect has the key {spell(unknown[0])}, must have name, and place or at_m"])
+        stop = {key: value for key, value in content.items() if key != "name"}
+        try:
+            return self.parse({"name": content.get("name", ""), "stops": [stop]}, "redirect")
+        except InputError as error:
+            raise InputError([each.replace(".stops[0]", "") for each in error.problems]) from None
+
+    def moved(self, stop: TaskStop) -> TaskStop:
+        """Return a stop at the coordinates that its place has now."""
+        now = self._stops.get(stop.name)
+        return stop if now is None else replace(stop, x=now.x, y=now.y, z=now.z)
+
+    def located(self, task: StoredTask) -> StoredTask:
+        return replace(task, stops=tuple(map(self.moved, task.stops))) if self._stops else task
 
     def parse_live(self, content: Any, path: str = "task") -> StoredTask:
         """As `parse`, for a running swarm, which has no use for the keys of a simulation."""
@@ -103,7 +133,16 @@ class TaskValidator:
             _refuse(_outline_problems(task.area, f"{path}.{task.kind}"))
             task = task_of(content, best_angle(task.area.shape, survey.swath_m))
         _refuse(iter(self.problems(task, path)))
+        _refuse(self._altitudes_of_rovers(content, task, path))
         return task
+
+    def _altitudes_of_rovers(self, spec: TaskSpec, task: StoredTask, path: str) -> Iterator[str]:
+        """A third number is probably a heading, or a decimal comma. Stored tasks that have one stay valid."""
+        if all(each.model.dims == 2 for each in self._eligible(task)):
+            repair = "give [x, y] with decimal points; for a heading, name an entry of places that has heading_rad"
+            for index, stop in enumerate(spec.stops):
+                if stop.at_m[2:] and stop.at_m[2] and not stop.place:
+                    yield f"{path}.stops[{index}].at_m is {stop.at_m}, but a rover has no altitude; {repair}"
 
     @staticmethod
     def form_problems(spec: TaskSpec, path: str) -> Iterator[str]:
@@ -115,8 +154,9 @@ class TaskValidator:
         if len(spec.stops) > STOPS:
             yield f"{path}.stops has {len(spec.stops)} stops, must have at most {STOPS}; divide the task"
         for index, stop in enumerate(spec.stops[:STOPS]):
-            yield from point_problems(f"{path}.stops[{index}].at_m", stop.at_m, spatial=True)
+            yield from position_problems(f"{path}.stops[{index}].at_m", stop.at_m, spatial=True)
             yield from _text_problems(f"{path}.stops[{index}].action", stop.action, 0)
+        yield from _data_problems(spec.data, f"{path}.data")
         for key in {"survey", "search"} & {*given}:
             yield from _survey_problems(getattr(spec, key), f"{path}.{key}")
         if spec.search is not None and spec.search.target_m is not None:
@@ -124,7 +164,7 @@ class TaskValidator:
 
     def problems(self, task: StoredTask, path: str = "task") -> list[str]:
         """Return why no robot of this world can do a task, which may have come from the radio."""
-        data = pack_task(task)
+        data, task = pack_task(task), self.located(task)
         found = [
             *_text_problems(f"{path}.name", task.name, 1),
             *label_problems(f"{path}.robots", task.robots, self.names),
@@ -199,15 +239,40 @@ class TaskValidator:
     def _objection(self, mobility: _Mobility, task: StoredTask, path: str) -> str:
         """Return why a robot cannot serve the stops of a task, or ''."""
         regions, flies = mobility.regions, mobility.model.dims == 3
-        for index, stop in enumerate(task.stops):
+        for index, given in enumerate(task.stops):
+            stop = self._entrance(mobility, given)
             x, y, z = stop.place(mobility.altitude).tolist()
             point, where = shapely.Point(x, y), f"{path}.stops[{index}].at_m is [{x:g}, {y:g}]"
+            if stop.name:
+                where = f"{path}.stops[{index}].place is {stop.name!r}"
+                if why := self._place_objection(mobility, stop.name):
+                    return f"{where}, {why}"
             regions = tuple([region for region in regions if shapely.dwithin(region, point, SLACK)])
             if flies and stop.z is not None and (why := self._altitude_objection(mobility, z)):
                 return f"{where} at an altitude of {z:g} m, {why}"
             if not regions or (flies and not shapely.dwithin(self._space(mobility, z), point, SLACK)):
                 return f"{where}, {self._explanation(mobility, stop)}"
         return ""
+
+    def _entrance(self, mobility: _Mobility, stop: TaskStop) -> TaskStop:
+        """Return the point to which a robot needs a path: the start of the approach, if the stop has one."""
+        corridor = corridor_of(self._places[stop.name], mobility.model) if stop.name in self._places else None
+        if corridor is None:
+            return self.moved(stop)
+        return replace(stop_of(StopSpec(list(corridor.point(-corridor.length)))), name=stop.name)
+
+    def _place_objection(self, mobility: _Mobility, name: str) -> str:
+        if name not in self._places:
+            return unknown_place(name, list(self._places))
+        if (name, mobility) not in self._refusals:
+            free = (
+                self._space(mobility, mobility.altitude)
+                if mobility.model.dims == 2
+                else shapely.union_all(mobility.regions)
+            )
+            why = place_objection(self._scenario, self._places[name], mobility.model, free)
+            self._refusals[name, mobility] = why and f"and places[{list(self._places).index(name)}]{why}"
+        return self._refusals[name, mobility]
 
     def _altitude_objection(self, mobility: _Mobility, altitude: float) -> str:
         (low, high), headroom = self._scenario.altitude_m, mobility.model.headroom
@@ -252,6 +317,16 @@ def _refuse(problems: Iterator[str]) -> None:
 def _text_problems(path: str, text: str, least: int) -> Iterator[str]:
     if not (least <= len(text) <= NAME and text.isprintable()):
         yield f"{path} is {spell(text)}, must be {least} to {NAME} printable characters"
+
+
+def _data_problems(data: Mapping[str, Any], path: str) -> Iterator[str]:
+    try:
+        size = len(pack_data(data).encode())
+    except (TypeError, ValueError, OverflowError, RecursionError):
+        yield f"{path} cannot be written as JSON; use only text, numbers, lists and mappings"
+        return
+    if size > DATA:
+        yield f"{path} takes {size} bytes as JSON, must take at most {DATA}; pass a key to a record of your own"
 
 
 def _ring_path(path: str, index: int) -> str:

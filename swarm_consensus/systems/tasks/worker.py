@@ -4,23 +4,26 @@ from __future__ import annotations
 
 import math
 
-import numpy as np
+from msgspec.structs import replace
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.arrays import Vector
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.robot.active_orders import TripGoal
-from swarm_consensus.robot.guidance.trip import Destination, Trip
+from swarm_consensus.robot.messages import Descent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.tasks.allocation import Bidder
-from swarm_consensus.systems.tasks.board import Part, TaskBoard
-from swarm_consensus.systems.tasks.client import TaskClient, shortened
-from swarm_consensus.systems.tasks.commands import Bid, Phase, Update
-from swarm_consensus.systems.tasks.execution import Execution, StopsExecution, SurveyExecution
+from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard
+from swarm_consensus.systems.tasks.client import TaskClient
+from swarm_consensus.systems.tasks.commands import Bid, Phase, Update, shortened
+from swarm_consensus.systems.tasks.deck import Deck
+from swarm_consensus.systems.tasks.execution import Execution, SurveyExecution
+from swarm_consensus.systems.tasks.parking import Parking
 from swarm_consensus.systems.tasks.rounds import Rounds
+from swarm_consensus.systems.tasks.serving import StopsExecution
 from swarm_consensus.systems.tasks.status import Activity
-from swarm_consensus.systems.tasks.task import LOAD, centimetres
+from swarm_consensus.systems.tasks.task import LOAD, centimetres, handling_of
 
 BEHAVIOUR = "tasks"
 BID_S = 1.0  # between two rounds of bids of an idle robot
@@ -31,14 +34,16 @@ FIRST_TASK_S = 60.0  # for which a drone waits for the first task of a flight
 TOPPED_UP = 0.6  # state of charge up to which a robot that has gone to a dock stays there
 FULL = 0.8  # state of charge from which a robot takes any task, since waiting would gain little
 _AT_STOP = ("staying", "acting")
+_GIVING_UP = ("releasing", "blocked", "failed")
 
 
 class TaskWorker:
     """Call `observe` in each tick. `execution` is the work on the part that the robot holds, if any."""
 
-    def __init__(self, robot: RobotContext, board: TaskBoard, client: TaskClient, bidder: Bidder) -> None:
+    def __init__(self, robot: RobotContext, board: TaskBoard, client: TaskClient, bidder: Bidder, deck: Deck) -> None:
         config = robot.config
         self._robot, self._board, self._client, self._bidder = robot, board, client, bidder
+        self._deck = deck
         self._name, self._rate = config.names[config.index], config.rate
         self.charging: ChargingComponent | None = None
         self.execution: Execution | None = None
@@ -47,46 +52,60 @@ class TaskWorker:
         self.is_working = False  # in this tick, `execution` moves the robot
         self.asked_at = -math.inf  # last tick in which the robot was free to follow its mission
         self.is_leaving = False  # the robot shuts down
-        self._reported: tuple[int, int, Phase, int] | None = None  # token, stops served, phase and due, as last sent
+        self._reported: tuple[int, Phase, int, int, int, str] | None = None  # the token, phase and so on, as last sent
         self._may_have_loaded = False  # in a round before its restart
-        self._home: Array | None = None  # (3,) m, where it parks
-        self._parking: Trip | None = None  # the way there
+        self.parking = Parking(robot, deck)
         self._idle, self._next_bid = 0, 0  # ticks without work, and the tick of its next bids
         self._has_seen_work = False  # in this flight
 
     def observe(self, context: TickContext) -> None:
         orders, charging = self._robot.active_orders, self.charging
-        part = self._follow_log()
+        part = self._follow_log(context.here.numbers)
         execution, rounds = self.execution, self.rounds
         is_together = self._robot.planner.excursion.phase is ExcursionPhase.TOGETHER
-        if rounds.waits and not is_together and not 0 < rounds.due < context.tick:  # the excursion steers or stops it
+        is_acting = self._deck.state.action is not None
+        is_handed_over = isinstance(execution, StopsExecution) and execution.trip.is_handed_over
+        if (
+            is_acting or is_handed_over or (rounds.waits and not is_together and not 0 < rounds.due < context.tick)
+        ):  # those stop or steer it
             self.asked_at = context.tick
         is_free = orders.task.behaviour == BEHAVIOUR and orders.cruises and orders.stop is None and not self.is_leaving
         is_free = is_free and context.tick - self.asked_at <= HELD_S * self._rate
-        is_at_stop = execution is not None and self.activity in _AT_STOP
+        is_at_stop = execution is not None and (is_acting or self.activity in _AT_STOP)
         must_charge = charging is not None and charging.must_charge and not is_at_stop
-        is_available = is_free and not must_charge
-        token, _, phase, _ = self._reported or (0, 0, "working", 0)
+        is_committed = execution is not None and (is_acting or execution.is_loaded)
+        is_available = is_free and not must_charge and (is_committed or not self.out_of_service)
+        token, phase = self._reported[:2] if self._reported else (0, "working")
         # the log may have given the part to another robot since
-        has_given_up = execution is not None and execution.token == token and phase in ("releasing", "blocked")
+        has_given_up = execution is not None and execution.token == token and phase in _GIVING_UP
         self.is_working = is_available and execution is not None and not has_given_up
         if self._robot.config.apart:
-            rounds.update(context, execution if self.is_working else None, part, self._home)
+            rounds.update(context, execution if self.is_working else None, part, self.parking.home)
         if execution is not None and part is not None and self.is_working and not rounds.waits:
             execution.is_reserved = 0 < rounds.due == part.due
             has_lease = execution.is_reserved or self._client.has_lease(part)
             execution.update(context, part, has_lease, context.tick - self.asked_at <= 1)
-        elif execution is not None:
-            execution.action = None
+        is_halted = orders.stop is not None and orders.descent is Descent.NONE
+        if execution is None or not (execution.wants_action or is_halted):
+            self._deck.abort()
         if execution is not None and self.is_working:
             self.activity = "waiting" if rounds.waits else execution.activity
         else:
             is_docking = charging is not None and charging.is_docking
             self.activity = "paused" if not is_free else "charging" if is_docking else "idle"
         if not self._client.is_updating:
-            self._report(context, is_available and not has_given_up, is_together)
+            may_bid = is_together and not self.out_of_service and self._deck.state.action is None
+            self._report(context, is_available and not has_given_up, may_bid)
         self._idle = self._idle + 1 if execution is None and orders.cruises else 0
         self._rest(context)
+
+    @property
+    def out_of_service(self) -> str:
+        """Why the robot takes no new tasks until an operator reinstates it; '' if it does."""
+        orders = self._robot.active_orders
+        if orders.suspended or self._deck.state.withdrawn:
+            return self._deck.state.withdrawn or f"suspended by {orders.suspended}"
+        return "" if orders.task.behaviour == BEHAVIOUR else "it follows an order"
 
     @property
     def steering(self) -> Execution | None:
@@ -101,11 +120,14 @@ class TaskWorker:
             return None
         if self.is_working and not self.rounds.waits and isinstance(self.execution, StopsExecution):
             return self.execution.trip.goal
-        return None if self._parking is None or self._parking.obstacle else self._parking.goal
+        return self.parking.goal
 
-    def _follow_log(self) -> Part | None:
+    def _follow_log(self, here: Vector) -> Part | None:
         """Begin or end the execution as the log says, and return the part that this robot holds."""
         held = self._board.held.get(self._name) if self._client.is_current else None
+        is_blank = self._deck.state.is_blank and self._client.is_current
+        if is_blank:
+            self._deck.adopt(self._logged_load(held))
         if held is None:
             self.execution = None
             return None
@@ -113,21 +135,52 @@ class TaskWorker:
         if self.execution is None or self.execution.token != part.token:
             self._has_seen_work, self._may_have_loaded = True, part.is_loaded
             if entry.task.area is None:
-                self.execution = StopsExecution(entry, part, self._robot, self._board)
+                self.execution = StopsExecution(
+                    entry, part, self._robot, self._board, self._deck, self._bidder.validator
+                )
             else:
                 self.execution = SurveyExecution(entry, part, self._robot, self._bidder.lanes(entry))
-        self.execution.end = part.end
+        execution = self.execution
+        execution.end, execution.wants_action = part.end, False
+        if isinstance(execution, StopsExecution):
+            execution.follow(entry, part)
+            if is_blank:
+                execution.recover(part, here)
+        if execution.failure is not None and execution.failure not in self._client.queued:
+            self._client.queued.append(execution.failure)
+        if execution.failure is not None or execution.has_failed:
+            self.rounds.end()
         return part
+
+    def _logged_load(self, held: tuple[OpenTask, Part] | None) -> str:
+        """Return the task whose load the log has on this robot. That of a held task follows from its progress."""
+        load = self._board.loads.get(self._name, "")
+        if held is None or load not in ("", held[0].task.name):
+            return load
+        return held[0].task.name if held[0].task.carries(held[1].start) else ""
+
+    def _possible_load(self) -> str | None:
+        """Return the task whose load is on board or about to be; None if the robot does not know."""
+        deck, execution = self._deck.state, self.execution
+        if deck.is_blank or deck.load:
+            return deck.load or None
+        if deck.action is not None and handling_of(deck.action.action) == LOAD:
+            return deck.action.task
+        return execution.task.name if execution is not None and execution.is_loaded and not execution.failure else ""
 
     def _phase(self, execution: Execution, is_available: bool) -> Phase:
         # The log learns of a load that is taken apart only afterwards, or never if the robot restarts.
-        unserved = execution.task.stops[execution.progress :] if self.rounds.due or self._may_have_loaded else ()
-        is_loaded = execution.is_loaded or any(stop.action == LOAD for stop in unserved)
+        may_load = bool(self.rounds.due or self._may_have_loaded) and LOAD in execution.task.handling(
+            execution.progress
+        )
+        is_loaded = execution.is_loaded or may_load or self._deck.state.load == execution.task.name
+        if execution.has_failed:
+            return "failed"
         if execution.blocked:
             return "stranded" if is_loaded else "blocked"
         if is_loaded:
             return "loaded"
-        if not is_available:
+        if not is_available and self._deck.state.action is None and execution.failure is None:
             return "releasing"
         is_far = execution.remaining > NEAR_S * self._bidder.speed
         return "approaching" if is_far and not self.rounds.due else "working"
@@ -136,22 +189,27 @@ class TaskWorker:
         """Send an update if the state has changed, the lease needs a renewal, or the robot has a bid."""
         execution, client, (x, y, _) = self.execution, self._client, context.here.numbers
         sender = self._name, max(context.tick, 1), (centimetres(x), centimetres(y))
+        load = self._possible_load()
         if execution is None:
             is_due = context.tick >= self._next_bid or self._bidder.seen != self._board.submitted
             bids = self._bids(context) if is_available and may_bid and client.is_current and is_due else ()
-            if bids or not client.is_current:
-                client.update(Update(*sender, bids=bids))
+            if bids or not client.is_current or load != self._board.loads.get(self._name, ""):
+                client.update(Update(*sender, bids=bids, load=load))
             return
         phase = self._phase(execution, is_available)
-        state = execution.token, execution.progress if execution.task.area is None else 0, phase, self.rounds.due
+        served = execution.progress if execution.task.area is None else 0
+        state = execution.token, phase, served, execution.retries, self.rounds.due, load or ""
         if state == self._reported and not client.is_renewal_due and not execution.is_done:
             return
         if phase == "blocked":
             self._bidder.avoid(execution.number, execution.end, context.tick)
         cost = self._bidder.cost(min(execution.remaining, 1e6), context.charge) if phase == "approaching" else 0
         bids = self._bids(context) if is_available and may_bid and execution.is_done else ()
-        why = shortened(execution.blocked and "; ".join(filter(None, [self.rounds.obstacle, execution.blocked])))
-        if client.update(Update(*sender, execution.token, execution.progress, phase, cost, bids, why, self.rounds.due)):
+        why = shortened(
+            execution.blocked and "; ".join(filter(None, [self.rounds.obstacle, execution.blocked])), load or ""
+        )
+        update = Update(*sender, execution.token, execution.progress, phase, cost, bids, why, self.rounds.due)
+        if client.update(replace(update, load=load, retries=execution.retries)):
             self._reported = state
 
     def _bids(self, context: TickContext) -> tuple[Bid, ...]:
@@ -159,25 +217,19 @@ class TaskWorker:
         if charging is not None and charging.is_docking and charge < TOPPED_UP:
             bids: tuple[Bid, ...] = ()
         else:
-            bids = self._bidder.bids(context, math.inf if charging is None or charge >= FULL else charging.spare)
+            spare = math.inf if charging is None or charge >= FULL else charging.spare
+            bids = self._bidder.bids(context, spare, bool(self._deck.state.load))
         self._next_bid = context.tick + (0 if bids else round(BID_S * self._rate))
         return bids
 
     def _rest(self, context: TickContext) -> None:
         """Let an idle robot clear the way and charge, and end a drone's flight once no work is left for it."""
         orders, config = self._robot.active_orders, self._robot.config
-        if self._home is None and orders.cruises:
-            home = config.roster[config.index].home
-            self._home = config.task.above(context.reference if home is None else np.array(home), context.reference)
         is_idle = self._idle > IDLE_S * self._rate
         if self.charging is not None:
             self.charging.is_idle = is_idle
-        if not is_idle or self._home is None:
-            self._parking = None
-        elif self._parking is None:
-            self._parking = Trip(self._robot, Destination(self._home))
-        elif not (self._parking.is_there or self._parking.obstacle):  # a robot that cannot get there stays where it is
-            self._parking.update(context, self.activity == "idle")
+        is_trying = self.activity == "idle"
+        self.parking.update(context, is_idle and orders.task.behaviour == BEHAVIOUR, is_trying, self._board.held)
         if orders.motors == "disarmed" or orders.task.behaviour != BEHAVIOUR:
             orders.is_finished = self._has_seen_work = False
         elif config.vehicle.dims == 3 and context.tick % self._rate == 0 and self._client.is_current:

@@ -16,9 +16,9 @@ a patrol does not plan around one lost robot:
   new: tolerated = 1
   origin: reverts ebe16f2a
 an idle robot keeps pushing towards its start:
-  file: systems/tasks/worker.py
-  old: self._parking is None or self._parking.blocked else
-  new: self._parking is None else
+  file: systems/tasks/parking.py
+  old: self._trip is None or self._trip.obstacle else
+  new: self._trip is None else
   origin: reverts 41e2d9e0
 two poses of one tick discredit the twist:
   file: robot/tracking/tracking.py

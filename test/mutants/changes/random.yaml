@@ -295,11 +295,9 @@ random 1.42:
                         pass
   origin: drawn with seed 1
 random 1.43:
-  file: systems/tasks/execution.py
-  old: |2
-            return any(math.dist(part.place, place) < 100.0 * (THERE + SLACK) for part in others)
-  new: |2
-            return any(math.dist(part.place, place) < 101.0 * (THERE + SLACK) for part in others)
+  file: systems/tasks/serving.py
+  old: within = 100.0 * (
+  new: within = 101.0 * (
   origin: drawn with seed 1
   equivalent: The distance within which a robot counts as working at a stop grows from 55 cm by 5.5 mm, less than the centimetre to which places are rounded. It only decides whether waiting counts as a lack of progress.
 random 1.44:
@@ -318,10 +316,8 @@ random 1.45:
   origin: drawn with seed 1
 random 1.46:
   file: systems/tasks/allocation.py
-  old: |2
-            if part.robot == self._name or self._avoided.get((entry.number, part.end), 0) > tick:
-  new: |2
-            if part.robot == self._name or (self._avoided.get((entry.number, part.end), 0) <= tick):
+  old: 'self._avoided.get((entry.number, part.end), 0) > tick:'
+  new: 'self._avoided.get((entry.number, part.end), 0) <= tick:'
   origin: drawn with seed 1
 random 1.47:
   file: systems/tasks/rounds.py

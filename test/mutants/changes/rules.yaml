@@ -55,7 +55,7 @@ links constrain nothing:
   guarantee: S1
 walls constrain nothing:
   file: safety/filter.py
-  old: self._space.keep_clear(into, own, self.clearance, self.horizon, self._gain)
+  old: self._space.keep_clear(into, own, clearance, self.horizon, self._gain)
   new: pass
   origin: docs/specification/guarantees.md
   guarantee: S2
@@ -266,9 +266,9 @@ a loaded task is given to another robot:
   origin: docs/specification/tasks.md
   guarantee: no load is taken twice
 a load is taken before the log knows:
-  file: systems/tasks/execution.py
-  old: return part.is_loaded and (self._stop.action
-  new: return (self._stop.action
+  file: systems/tasks/serving.py
+  old: return part.is_loaded and (is_known
+  new: return (is_known
   origin: docs/specification/tasks.md
   guarantee: no load is taken twice
 a blocked robot gives its load back:
@@ -451,3 +451,64 @@ a newcomer gets no advertisement of a lost robot:
   old: ' or robot in self._lost'
   new: ''
   origin: docs/specification/guarantees.md
+a loaded robot bids for another load:
+  file: systems/tasks/allocation.py
+  old: 'if is_loaded and not self._suits_load(task, part.start):'
+  new: 'if False:'
+  origin: docs/specification/stations.md
+  guarantee: Loads
+an old order empties a later load:
+  file: systems/tasks/deck.py
+  old: emptied_at > state.loaded_at
+  new: emptied_at >= 0
+  origin: docs/specification/stations.md
+  guarantee: Loads
+a new disk forgets the load:
+  file: systems/tasks/worker.py
+  old: self._deck.adopt(self._logged_load(held))
+  new: self._deck.adopt("")
+  origin: docs/specification/stations.md
+  guarantee: Loads
+a robot drives off during an action:
+  file: robot/stops.py
+  old: |2
+        (_acting, False),
+  new: ''
+  origin: docs/specification/stations.md
+  guarantee: Actions
+an action begins on the way:
+  file: systems/tasks/serving.py
+  old: 'elif trip.outcome is Outcome.ARRIVED:'
+  new: 'else:'
+  origin: docs/specification/stations.md
+  guarantee: Trips
+a robot delivers a load that was taken off:
+  file: systems/tasks/serving.py
+  old: 'self.task.carries(self.progress) and not deck.state.load:'
+  new: 'False:'
+  origin: docs/specification/stations.md
+  guarantee: Loads
+an interrupted action counts as not begun:
+  file: systems/tasks/deck.py
+  old: 'result.error and action.key == self._interrupted:'
+  new: 'False:'
+  origin: docs/specification/stations.md
+  guarantee: Actions
+a robot that keeps failing stays in service:
+  file: systems/tasks/deck.py
+  old: 'if self.state.strikes >= STRIKES:'
+  new: 'if False:'
+  origin: docs/specification/stations.md
+  guarantee: Actions
+a corridor has no sides and no end:
+  file: safety/filter.py
+  old: self.corridor.keep(into, own, self._gain)
+  new: pass
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+a corridor has no speed limit:
+  file: safety/filter.py
+  old: else min(self._speed, SPEED)
+  new: else self._speed
+  origin: docs/specification/guarantees.md
+  guarantee: S2

@@ -97,7 +97,9 @@ def test_an_action_is_repeated_until_its_own_result_comes() -> None:
     wires.send("action_result", {"key": "parcel/1/1"}, 1)
     wires.until(lambda: wires.sim.state.time >= began + 2)
     request = {"key": "parcel/1/0", "action": "ring", "task": "parcel", "stop": 0, "robot": "b", "at_m": [1, 0]}
-    assert actions == [request | {"token": 1}] * 5  # the first, and two a second
+    assert (
+        actions == [request | {"token": 1, "abort": False, "place": "", "data": {}}] * 5
+    )  # the first, and two a second
     wires.send("action_result", {"key": "parcel/1/0", "error": "no bell"}, 1)
     wires.until(lambda: states(wires.sim) == {"parcel": "failed"})
     assert (len(actions), wires.sim.tasks()[0].reason) == (5, "'ring' has failed on b: no bell")

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 import swarm_consensus as sc
-from swarm_consensus.systems.routes import leg
+from swarm_consensus.robot.guidance import trip
 from swarm_consensus.systems.routes.status import SkippedWaypoints, read
 
 pytestmark = pytest.mark.release
@@ -40,7 +40,7 @@ def test_drones_take_turns_at_a_shared_waypoint() -> None:
 
 
 def test_robot_does_not_skip_a_waypoint_at_which_another_takes_its_turn(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(leg, "BLOCKED_S", 2.0)  # 8 s of waiting
+    monkeypatch.setattr(trip, "BLOCKED_S", 2.0)  # 8 s of waiting
     mission = {"behaviour": "go_to", "stay_s": 14, "routes_m": {"a": [[0, 0], [0, 3]], "b": [[0, 0], [0, -3]]}}
     sim = simulation({"a": ("rover", [-1, 0]), "b": ("rover", [2, 0])}, 38, mission=mission)
     visited, skipped = counts(sim)
@@ -48,7 +48,7 @@ def test_robot_does_not_skip_a_waypoint_at_which_another_takes_its_turn(monkeypa
 
 
 def test_waypoint_under_a_failed_robot_is_skipped(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(leg, "BLOCKED_S", 2.0)
+    monkeypatch.setattr(trip, "BLOCKED_S", 2.0)
     robots = {"a": ("rover", [-3, 0]), "b": ("rover", [0, 0]), "c": ("rover", [0, 5])}
     mission = {"behaviour": "go_to", "routes_m": {"a": [[0, 0], [-3, 1]]}, "goals_m": {"b": [0, 0], "c": [0, 5]}}
     assert counts(simulation(robots, 35, mission=mission, faults=[{"robot": "b", "crash_s": 1}])) == ([1], [1])
@@ -76,4 +76,4 @@ def test_body_of_a_drone_with_inertia_passes_each_corner() -> None:
     sim, nearest = simulation({"a": ("copter_450", [0, 0, 8])}, 30, mission=mission, altitude_m=[2, 20]), np.inf
     while not sim.done:
         nearest = np.minimum(nearest, np.linalg.norm(corners - sim.step().positions[0], axis=1))
-    assert np.max(nearest) < leg.THERE
+    assert np.max(nearest) < trip.THERE

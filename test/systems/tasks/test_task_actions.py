@@ -32,7 +32,7 @@ def loading():
     """Return a run at the tick in which its robot first requests ``load``, and that robot's worker."""
     sim = unrecorded(world([delivery("order", [1, 1.2], [3, 1.2], robots=["bot_1"])], duration_s=40))
     worker = sim._loop.agents[0].part(TasksComponent)._worker
-    step_until(sim, lambda: worker.execution and worker.execution.action)
+    step_until(sim, lambda: worker._deck.request)
     return sim, worker
 
 

@@ -112,6 +112,7 @@ class Escort:
         elif now - self._slack > TAUT_S:
             self.rejoins, self.is_straight = True, False
             self._watch.restart()
+            self._watch.move(spatial(here))
         return there
 
     def _approaches(self, here: Array, there: Array) -> bool:

@@ -4,6 +4,7 @@ import { get, listed, make, write } from "./dom.js";
 
 const MOST_POINTS = 16; // of a route or a geofence: MOST_WAYPOINTS and MOST_CORNERS in systems/operators/order_syntax.py
 const metres = (name, label, more) => ({ name, label, type: "number", step: "any", ...more });
+const SNAP_M = 0.4; // a click this near to a named place means that place
 const OPTIONAL_ALTITUDE = metres("altitude", "Altitude (m)", { placeholder: "unchanged" });
 
 // By the order's first word. `words` returns the others.
@@ -20,6 +21,7 @@ const ORDERS = {
     ask: (who) => `Send ${who} to a goal?`,
     pulls: true,
     points: { least: 1, most: 1, hint: "Click the goal on the map." },
+    snaps: true,
     fields: [OPTIONAL_ALTITUDE],
     words: ([goal], { altitude }) => (altitude ? [...goal, altitude] : goal),
   },
@@ -43,6 +45,15 @@ const ORDERS = {
   home: { label: "Home", ask: (who) => `Send ${who} home?`, pulls: true },
   land: { label: "Land", ask: (who) => `Land ${who}?`, forDrones: true },
   disarm: { label: "Disarm", ask: (who) => `Disarm ${who}?`, droneHint: "A flying drone lands first.", confirm: true },
+  suspend: { label: "Suspend", forTasks: true, ask: (who) => `Take ${who} out of service?`, hint: "A loaded robot first delivers." },
+  reinstate: {
+    label: "Reinstate",
+    forTasks: true,
+    ask: (who) => `Put ${who} back into service?`,
+    hint: "This ends Go to and Suspend. A robot whose executor does not answer an abort will drive off.",
+    confirm: true,
+  },
+  empty: { label: "Empty", forTasks: true, ask: (who) => `Is no load left on ${who}?`, hint: "The next load is put on top of any that is.", confirm: true },
   fence: {
     label: "Fence",
     ask: (who) => `Set the geofence of ${who}?`,
@@ -55,6 +66,17 @@ const ORDERS = {
     },
   },
 };
+
+function placeAt({ places = [] }, [x, y]) {
+  const away = ({ at }) => Math.hypot(at[0] - x, at[1] - y);
+  return places.filter((place) => away(place) < SNAP_M).sort((a, b) => away(a) - away(b))[0];
+}
+
+function stopAt(plan, point, altitude) {
+  if (altitude) return { at_m: [...point, Number(altitude)] };
+  const place = placeAt(plan, point);
+  return place ? { place: place.name } : { at_m: point };
+}
 
 const area = (kind, label) => ({
   label,
@@ -76,8 +98,8 @@ const TASKS = {
       fields: [{ name: "action", label: "action", suggestions: "stop-actions" }, { name: "stay", label: "stay (s)", type: "number", step: "any", min: 0 }],
     },
     fields: [],
-    content: (points, { altitude }, each) => ({
-      stops: points.map((point, i) => ({ at_m: altitude ? [...point, Number(altitude)] : point, action: each[i].action.trim(), stay_s: Number(each[i].stay) })),
+    content: (points, { altitude }, each, plan) => ({
+      stops: points.map((point, i) => ({ ...stopAt(plan, point, altitude), action: each[i].action.trim(), stay_s: Number(each[i].stay) })),
     }),
   },
   survey: area("survey", "Survey"),
@@ -121,9 +143,9 @@ export class Orders {
   fitButtons() {
     const { names, drones } = this.scope();
     for (const button of get("order-buttons").children) {
-      const { label, flying, forDrones } = ORDERS[button.dataset.do];
+      const { label, flying, forDrones, forTasks } = ORDERS[button.dataset.do];
       write(button, flying && drones === names.length ? flying : label);
-      button.hidden = Boolean(forDrones) && !this.scope({ forAll: true }).drones;
+      button.hidden = forTasks ? !this.plan.tasks : Boolean(forDrones) && !this.scope({ forAll: true }).drones;
       button.disabled = Boolean(forDrones) && !drones;
     }
   }
@@ -150,7 +172,8 @@ export class Orders {
       fields: drones ? order.fields : [], // all are altitudes
       points: proposed ? { ...order.points, given: [proposed], hint: "Proposed from RViz." } : order.points,
       send: (points, values) => {
-        const words = [name, ...(order.words?.(points, values, this.plan.altitude) ?? [])].map(String);
+        const snapped = order.snaps ? points.map((point) => placeAt(this.plan, point)?.at ?? point) : points;
+        const words = [name, ...(order.words?.(snapped, values, this.plan.altitude) ?? [])].map(String);
         this.link.send({ order: words, to: all ? [] : names });
         if (proposed) this.link.send({ dismiss: proposed });
       },
@@ -173,7 +196,7 @@ export class Orders {
         ...(drones ? [{ ...OPTIONAL_ALTITUDE, placeholder: "as at start" }] : []),
       ],
       send: (places, values, each) => {
-        const task = { name: values.task.trim(), priority: Number(values.priority), ...content(places, values, each) };
+        const task = { name: values.task.trim(), priority: Number(values.priority), ...content(places, values, each, this.plan) };
         this.link.send({ order: ["task", JSON.stringify(task)], to: all ? [] : names });
       },
     });
@@ -182,6 +205,16 @@ export class Orders {
   cancelTask(name) {
     const send = () => this.link.send({ order: ["cancel", name], to: [] });
     this.prompt.open({ question: `Cancel the task ${name}?`, hint: "A robot keeps any load that it carries.", verb: "Yes, cancel it", confirm: true, send });
+  }
+
+  redirectTask(name) {
+    this.prompt.open({
+      question: `Move the last stop of ${name}?`,
+      verb: "Redirect",
+      confirm: true,
+      points: { least: 1, most: 1, hint: "Click the new place on the map." },
+      send: ([point]) => this.link.send({ order: ["redirect", JSON.stringify({ name, ...stopAt(this.plan, point) })], to: [] }),
+    });
   }
 
   release({ name, claim, area }) {

@@ -26,7 +26,7 @@ let newestOrder = ""; // progress of this console's newest order, as last shown 
 export const map = new GroundMap(get("map"), onMapTouched);
 const link = new Link(receive, showLogin);
 const prompt = new Prompt(map);
-const queue = new TaskQueue((name) => orders.cancelTask(name));
+const queue = new TaskQueue((name) => orders.cancelTask(name), (name) => orders.redirectTask(name));
 const orders = new Orders(map.chosen, prompt, link, (kind) => queue.freeName(kind));
 const holders = new HolderList((holder) => orders.release(holder));
 const list = new RobotList(map.chosen, onSelection);

@@ -16,7 +16,8 @@ function noteOf(task, isWhole) {
   const who = [task.robot || listed(task.owners), place].filter(Boolean).join(" ");
   const stops = task.stops.length;
   const survey = isWhole ? `${task.kind}, ${percent(task.share_done)}` : task.kind;
-  const progress = stops ? `${Math.round(task.share_done * stops)} of ${stops} stops` : survey;
+  const route = task.stops.map((stop) => stop.place).filter(Boolean).join(" → ");
+  const progress = stops ? `${Math.round(task.share_done * stops)} of ${stops} stops${route && `, ${route}`}` : survey;
   return [who, task.kind && progress, task.priority && `priority ${task.priority}`, task.reason].filter(Boolean).join(" · ");
 }
 
@@ -24,9 +25,10 @@ export class TaskQueue {
   #latest = { rows: [], counts: {}, problem: "" };
   #items = new Map(); // by name
 
-  /** `cancel` is called with a task's name. */
-  constructor(cancel) {
+  /** `cancel` and `redirect` are called with a task's name. */
+  constructor(cancel, redirect) {
     this.cancel = cancel;
+    this.redirect = redirect;
     get("task-filter").addEventListener("input", () => this.update(this.#latest));
   }
 
@@ -59,17 +61,19 @@ export class TaskQueue {
     this.#items = items;
     tasks.forEach((task, i) => {
       const item = items.get(task.name);
-      const [title, note, button] = item.children;
+      const [title, note, button, redirect] = item.children;
       if (list.children[i] !== item) list.insertBefore(item, list.children[i]);
       mark(item, LEVELS[stateOf(task)] ?? "");
       write(title.firstChild, stateOf(task));
       write(note, noteOf(task, isWhole));
       button.hidden = !OPEN.includes(task.state);
+      redirect.hidden = button.hidden || !task.stops.length;
     });
   }
 
   #item(name) {
     const button = make("button", { className: "quiet", ariaLabel: `Cancel ${name}`, onclick: () => this.cancel(name) }, "Cancel");
-    return make("li", {}, make("span", {}, make("span", { className: "state" }), name), make("small"), button);
+    const redirect = make("button", { className: "quiet redirect", ariaLabel: `Redirect ${name}`, onclick: () => this.redirect(name) }, "Redirect");
+    return make("li", {}, make("span", {}, make("span", { className: "state" }), name), make("small"), button, redirect);
   }
 }

@@ -1,0 +1,122 @@
+"""A rover's way into and out of the approach corridor of a station."""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+import numpy as np
+from msgspec.structs import replace
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.progress import ProgressWatch
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.destination import Destination
+from swarm_consensus.robot.guidance.positioning import Positioning, Steering, commanded
+from swarm_consensus.robot.messages import STOP, VelocityCommand
+from swarm_consensus.robot.plugins.component import Override
+from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, SPEED, Corridor
+from swarm_consensus.safety.reasons import Hold, Reason
+
+_LINED_UP: Final = 0.05  # m from the entrance, at which a rover turns into the corridor
+_FACING: Final = 0.25  # rad from its direction, at which it asks to enter
+_CREEP: Final = 0.015  # m by which it aims beyond the pose, so that it gets there in finite time
+_STUCK_S: Final = 2.0  # without progress, after which it is as far in as it can get
+_HANDOVER: Final = 0.08  # m beyond the entrance, at which a user's docking controller takes over
+_LOOKAHEAD: Final = 0.15  # m, least distance over which a lateral error is corrected
+
+
+class Docking:
+    """From near the entrance to rest at the pose. A rover that misses its tolerance tries again."""
+
+    def __init__(self, config: AgentConfig, destination: Destination, corridor: Corridor) -> None:
+        self._config = config
+        self._destination = destination
+        self._corridor = corridor
+        self._within = min(destination.within, HALF_WIDTH)
+        self._steering = Steering(config)
+        self._watch = ProgressWatch(0.005)
+        self._stopping: Positioning | None = None  # at the end
+        self._is_lined_up = False
+        self._backs_out = False
+        self.remaining = math.inf  # m
+        self.awaits_controller = False
+
+    @property
+    def is_done(self) -> bool:
+        return self._stopping is not None and self._stopping.is_done
+
+    def step(self, pose: VehiclePose, setpoint: Array, is_inside: bool) -> Override:
+        """Advance by one tick, and return how to move. `is_inside`: the shield has admitted it to the corridor."""
+        corridor, stopping, self.awaits_controller = self._corridor, self._stopping, False
+        ahead, left = corridor.coordinates(pose.position[0], pose.position[1])
+        self.remaining = math.hypot(ahead, left)
+        if not is_inside:
+            self._stopping = None
+            self._backs_out = False
+            return self._line_up(pose, ahead + corridor.length, left)
+        if self._backs_out:
+            return leaving(self._config, corridor, pose)
+        if self._destination.is_controlled and stopping is None and ahead > _HANDOVER - corridor.length:
+            return replace(self._await_controller(pose, ahead), corridor=corridor)
+        if stopping is None:
+            return replace(self._drive_in(pose, ahead), corridor=corridor)
+        was_done, override = stopping.is_done, stopping.step(pose, setpoint, np.array((corridor.x, corridor.y)))
+        if stopping.is_done and not was_done and not self._destination.is_controlled:
+            self._check(*corridor.coordinates(*stopping.rest.position[:2].tolist()))
+        return replace(override, corridor=corridor)
+
+    def _check(self, ahead: float, left: float) -> None:
+        """Try again if the rover has come to rest outside its tolerance, `ahead` and `left` of the pose, m."""
+        if math.hypot(ahead, left) > self._within:
+            self._stopping = None
+            self._backs_out = abs(left) > 0.7 * self._within or ahead > 0.0 or self._watch.idle > _STUCK_S
+            self._is_lined_up = False
+
+    def _line_up(self, pose: VehiclePose, ahead: float, left: float) -> Override:
+        """Drive to the entrance and face the corridor. The rover is `ahead` and `left` of the entrance, m."""
+        corridor, tolerance = self._corridor, _LINED_UP * (2.0 if self._is_lined_up else 1.0)
+        self._is_lined_up = abs(left) < tolerance and abs(ahead) < tolerance + _LINED_UP
+        self._watch.restart()
+        if not self._is_lined_up:
+            return commanded(self._steering.towards(pose, corridor.point(-corridor.length)), pose.heading)
+        angle = _course_error(self._steering, corridor, pose, 1.0, 0.0)
+        override = commanded(self._steering.command(0.0, angle, 0.0), pose.heading)
+        is_facing = abs(math.remainder(corridor.heading - pose.heading, math.tau)) < _FACING or abs(angle) < _FACING
+        return replace(override, corridor=corridor) if is_facing else override
+
+    def _await_controller(self, pose: VehiclePose, ahead: float) -> Override:
+        """Stand. The user's commands take precedence, so the controller is silent whenever this runs."""
+        if ahead > -min(HALF_WIDTH + self._config.vehicle.localisation[0], 0.5 * self._corridor.length):
+            self._stopping = Positioning(self._config, math.inf, None, math.inf, is_close=True)
+        self.awaits_controller, name = self._stopping is None, self._destination.name
+        cause = Hold(Reason.NO_INPUT, f"waiting for the docking controller at {name}", name)
+        return replace(commanded(STOP, pose.heading), cause=cause if self.awaits_controller else None)
+
+    def _drive_in(self, pose: VehiclePose, ahead: float) -> Override:
+        vehicle, angle = self._config.vehicle, _course_error(self._steering, self._corridor, pose, 1.0, 0.0)
+        self._watch.elapse(self._config.period)
+        self._watch.approach(abs(angle) - ahead)
+        coasting = math.hypot(*pose.velocity) * (vehicle.lag + self._config.period)
+        if ahead + coasting > 0.0 or self._watch.idle > _STUCK_S:
+            angles = self._corridor.heading, self._destination.within_angle
+            self._stopping = Positioning(self._config, math.inf, *angles, is_close=True)
+        return commanded(self._steering.command(_CREEP - ahead - coasting, angle, SPEED), pose.heading)
+
+
+def leaving(config: AgentConfig, corridor: Corridor, pose: VehiclePose) -> Override:
+    """Return how a rover leaves a corridor: backwards, unless its scanners would not see the way."""
+    steering, scanners = Steering(config), config.vehicle.scanners
+    reverses = not scanners or sum([each.field_of_view for each in scanners]) >= 0.99 * math.tau
+    angle = _course_error(steering, corridor, pose, -1.0, 0.0 if reverses else math.pi)
+    distance = corridor.coordinates(pose.position[0], pose.position[1])[0] + corridor.length + 2.0 * MOUTH
+    command: VelocityCommand = steering.command(-distance if reverses else distance, angle, SPEED)
+    return commanded(command, pose.heading)
+
+
+def _course_error(steering: Steering, corridor: Corridor, pose: VehiclePose, way: float, turned: float) -> float:
+    """Return the turn that leads to the centre line, rad, on the `way` in (1) or out (-1), `turned` by an angle."""
+    _, left = corridor.coordinates(pose.position[0], pose.position[1])
+    lookahead = max(2.0 * SPEED / steering.gain, _LOOKAHEAD)  # for a damping ratio of 0.7
+    return math.remainder(corridor.heading + turned - way * math.atan2(left, lookahead) - pose.heading, math.tau)

@@ -1,0 +1,98 @@
+"""The approach corridor of a station, in which a rover may come closer to walls than its wall clearance.
+
+A rover is *in* a corridor from a request or a placement there, until it has left through the entrance. Meanwhile its
+segment stays in the corridor's rectangle, its speed is limited, and it keeps its radius from walls, but no margin for
+its errors. Other robots are avoided as everywhere. See "Approach corridors" in docs/specification/guarantees.md.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from typing import Final
+
+from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
+
+CONTACT_SPEED: Final = 0.3  # m/s, that no command exceeds in a corridor
+SPEED: Final = CONTACT_SPEED / RESERVE  # m/s, of the setpoint
+HALF_WIDTH: Final = 0.12  # m
+MOUTH: Final = 0.2  # m, by which the rectangle extends behind the entrance
+_OVERRUN: Final = 0.02  # m, by which it extends beyond the pose, besides the localisation error
+_EDGE: Final = 0.05  # m beyond the rectangle, within which a placed robot counts as inside
+_LIMIT: Final = Limit("corridor")
+
+
+@dataclass(frozen=True, slots=True)
+class Corridor:
+    """The straight way of `length`, m, that ends at (x, y), m, with a `heading`, rad."""
+
+    x: float
+    y: float
+    heading: float
+    length: float
+
+    def coordinates(self, x: float, y: float) -> tuple[float, float]:
+        """Return how far a point is beyond the end, and to the left of the centre line, m."""
+        cosine, sine = math.cos(self.heading), math.sin(self.heading)
+        return (x - self.x) * cosine + (y - self.y) * sine, (y - self.y) * cosine - (x - self.x) * sine
+
+    def point(self, ahead: float) -> tuple[float, float]:
+        """Return the point of the centre line at a distance beyond the end, m."""
+        return self.x + ahead * math.cos(self.heading), self.y + ahead * math.sin(self.heading)
+
+
+class CorridorRule:
+    """One rover's state. Set `requested` in each tick, and call `update` before the constraints are collected.
+
+    Attributes
+    ----------
+    active
+        The corridor that the rover is in, or None.
+    clearance
+        The distance between its setpoint and walls there, m.
+    """
+
+    def __init__(self, corridors: tuple[Corridor, ...], vehicle: VehicleModel) -> None:
+        self.corridors = corridors
+        self._end: float = vehicle.offset + _OVERRUN + vehicle.localisation[0]  # m beyond the pose, of the setpoint
+        self.clearance: float = vehicle.radius - vehicle.offset
+        self.requested: Corridor | None = None
+        self.active: Corridor | None = None
+        self._is_placed = False  # since the last update
+
+    def note_placement(self) -> None:
+        self._is_placed = True
+
+    def update(self, own: RobotPlace, has_room: bool) -> None:
+        """`has_room`: the scanners, if any, show the usual clearance about the segment `own` to be free."""
+        if self._is_placed:
+            inside = [each for each in self.corridors if self._contains(each, own, _EDGE, 0.0)]
+            self.active = inside[0] if inside else None
+            self._is_placed = False
+        active, requested = self.active, self.requested
+        if active is None:
+            if requested in self.corridors and requested is not None and self._contains(requested, own, 0.0, MOUTH):
+                self.active = requested
+        elif requested != active and has_room and max([ahead for ahead, _ in _ends(active, own)]) <= -active.length:
+            self.active = None
+
+    def _contains(self, corridor: Corridor, own: RobotPlace, edge: float, behind: float) -> bool:
+        first, last = -corridor.length - behind, self._end + edge
+        return all(first < ahead <= last and abs(left) <= HALF_WIDTH + edge for ahead, left in _ends(corridor, own))
+
+    def keep(self, into: Constraints, own: RobotPlace, gain: float) -> None:
+        """Keep the setpoint between the sides and before the end. The tail follows it within that convex set."""
+        corridor = self.active
+        assert corridor is not None
+        ahead, left = corridor.coordinates(own.x, own.y)
+        cosine, sine = math.cos(corridor.heading), math.sin(corridor.heading)
+        into.add(cosine, sine, 0.0, 0.0, gain * max(self._end - ahead, 0.0), _LIMIT)
+        into.add(-sine, cosine, 0.0, 0.0, gain * max(HALF_WIDTH - left, 0.0), _LIMIT)
+        into.add(sine, -cosine, 0.0, 0.0, gain * max(HALF_WIDTH + left, 0.0), _LIMIT)
+
+
+def _ends(corridor: Corridor, own: RobotPlace) -> list[tuple[float, float]]:
+    return [corridor.coordinates(own.x, own.y), corridor.coordinates(own.u, own.v)]
