@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import re
 import signal
 import subprocess
@@ -88,6 +89,81 @@ def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
     capfd.readouterr()
     assert main(["replay", str(tmp_path)]) == 0
     assert capfd.readouterr().out.count("are identical") == 4
+
+
+SLOW_EXECUTOR = """
+import json, sys, rclpy
+from pathlib import Path
+from std_msgs.msg import String
+
+def on_action(message):  # an action ends when the test creates a file with the robot's name
+    request, gate = json.loads(message.data), Path(sys.argv[1], "go_" + json.loads(message.data)["robot"])
+    print(message.data, flush=True)
+    if gate.exists():
+        replies[request["robot"]].publish(String(data=json.dumps({"key": request["key"], "error": gate.read_text()})))
+
+rclpy.init()
+node = rclpy.create_node("executors")
+replies = {name: node.create_publisher(String, f"/{name}/task/action_result", 10) for name in sys.argv[2:]}
+for name in replies:
+    node.create_subscription(String, f"/{name}/task/action", on_action, 10)
+rclpy.spin(node)
+"""
+
+
+@pytest.mark.release
+def test_three_nodes_dock_are_cancelled_in_mid_action_and_restart_with_a_load(tmp_path: Path) -> None:
+    rows = {"rover_0": -3, "rover_1": -1, "rover_2": 1}  # m; each has a conveyor 5 cm from its station
+    pose = {"heading_rad": 0, "within_m": 0.03, "within_rad": 0.03, "approach_m": 0.5}
+    places = [{"name": f"belt_{name}", "at_m": [-5.8, y], **pose} for name, y in rows.items()]
+    belts = [{"polygon_m": [[-5.5, y - 0.4], [-5, y - 0.4], [-5, y + 0.4], [-5.5, y + 0.4]]} for y in rows.values()]
+    stops = {
+        n: [{"place": f"belt_{n}", "action": "pick"}, {"at_m": [-8, y], "action": "drop"}] for n, y in rows.items()
+    }
+    tasks = [
+        {"name": f"for_{name}", "robots": [name], "stops": stops[name], "data": {"y": rows[name]}} for name in rows
+    ]
+    tasks.append({"name": "next", "robots": ["rover_1"], "stops": stops["rover_1"], "priority": -1})
+    log = tmp_path / "executor.log"
+
+    def requests(robot: str) -> list[dict]:
+        return [each for each in map(json.loads, log.read_text().split("\n")[:-1]) if each["robot"] == robot]
+
+    def reported(robot: str) -> dict:
+        return json.loads(site.statuses[robot].get("tasks", "{}"))
+
+    with yard(described(3, places=places, obstacles=belts, tasks=tasks), tmp_path) as site, log.open("w") as output:
+        command = [sys.executable, "-c", SLOW_EXECUTOR, tmp_path, *site.names]
+        site.processes["executor"] = subprocess.Popen(command, stdout=output)
+        for name in site.names:
+            site.start(name)
+        site.until(lambda: all(map(requests, site.names)))
+        docked = dict(site.places)
+        for name, y in rows.items():
+            assert abs(docked[name] - complex(-5.8, y)) < 0.03
+            assert abs(math.remainder(site.headings[name], math.tau)) < 0.03
+            assert (requests(name)[0]["place"], requests(name)[0]["data"]) == (f"belt_{name}", {"y": y})
+
+        swarm(site, "cancel for_rover_0 for_rover_1 --scenario world.yaml")
+        site.until(lambda: all(sum(each["abort"] for each in requests(name)) > 4 for name in ("rover_0", "rover_1")))
+        assert site.places == docked
+        for name, error in {"rover_0": "aborted", "rover_1": "", "rover_2": ""}.items():  # too late for rover_1
+            (tmp_path / "gate").write_text(error)
+            (tmp_path / "gate").rename(tmp_path / f"go_{name}")
+        site.moves(*site.names)
+        site.stop(*site.names, number=signal.SIGKILL)
+
+        for name in site.names:
+            site.start(name, "rejoin:=true")
+        site.until(lambda: reported("rover_2").get("done") == 1 and reported("rover_1").get("alarm"))
+        assert [reported(name)["load"] for name in site.names] == ["", "for_rover_1", ""]
+        assert {each["task"] for each in requests("rover_1")} == {"for_rover_1"}
+        assert swarm(site, "empty rover_1 --scenario world.yaml") == "empty rover_1: accepted\n"
+        site.until(lambda: reported("rover_1").get("task"))
+        assert swarm(site, "redirect next belt_rover_1 --scenario world.yaml") == "redirect next: accepted\n"
+        site.until(lambda: reported("rover_1").get("done") == 2)
+    assert [key.partition("/")[0] for key in {each["key"] for each in requests("rover_2")}] == ["for_rover_2"] * 2
+    assert requests("rover_1")[-1]["place"] == "belt_rover_1"
 
 
 @pytest.mark.release

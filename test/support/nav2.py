@@ -1,4 +1,4 @@
-"""Nav2's Python packages, which have no wheels: from a sourced ROS distribution, or from the prefix ``SWARM_NAV2``."""
+"""Nav2's packages and tf2_msgs, which have no wheels: from a sourced distribution, or the prefix ``SWARM_NAV2``."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import pytest
 
 
 def import_nav2(module: str, monkeypatch: pytest.MonkeyPatch) -> ModuleType:
-    """Import a module of Nav2 and make it available to child processes, or skip the test."""
+    """Import such a module and make it available to child processes, or skip the test."""
     if prefix := os.environ.get("SWARM_NAV2"):
         libraries = Path(prefix, "lib")
         (packages,) = libraries.glob("python3*/*-packages")

@@ -65,7 +65,8 @@ class Yard:
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.statuses: dict[str, dict[str, str]] = {name: {} for name in self.names}
         self.places = {name: complex(-7 + 2 * (at // 4), -3 + 2 * (at % 4)) for at, name in enumerate(self.names)}
-        self._headings = dict.fromkeys(self.names, 0.0)
+        self.odom_origin: complex | None = None  # m; with one, odometry is in the frame `odom`, which begins there
+        self.headings = dict.fromkeys(self.names, 0.0)
         self._commands = dict.fromkeys(self.names, (0.0, 0.0, -math.inf))  # m/s, rad/s, and when it came
         self._steps, self._rng = 0, np.random.default_rng(0)
         node = self.node = Node("bases", start_parameter_services=False)
@@ -132,10 +133,11 @@ class Yard:
         for name, publisher in self._odom.items():
             forward, turn, told = self._commands[name]
             forward, turn = (forward, turn) if time.monotonic() - told < 0.25 else (0.0, 0.0)
-            heading = self._headings[name] = self._headings[name] + turn / RATE
+            heading = self.headings[name] = self.headings[name] + turn / RATE
             place = self.places[name] = self.places[name] + cmath.rect(forward / RATE, heading)
             message = publisher.msg_type()
-            message.header.stamp, message.header.frame_id = stamp, "map"
+            message.header.stamp, message.header.frame_id = stamp, "map" if self.odom_origin is None else "odom"
+            place -= self.odom_origin or 0
             pose, twist = message.pose.pose, message.twist.twist
             pose.position.x, pose.position.y = place.real, place.imag
             pose.orientation.z, pose.orientation.w = math.sin(heading / 2.0), math.cos(heading / 2.0)
@@ -147,7 +149,7 @@ class Yard:
     def _send_scan(self, name: str, stamp: Any) -> None:
         """Publish the distances to the room's walls, with noise, which does not compress."""
         place, step = self.places[name], math.tau / BEAMS
-        beams = np.exp(1j * (self._headings[name] - math.pi + step * np.arange(BEAMS) + 1e-9))
+        beams = np.exp(1j * (self.headings[name] - math.pi + step * np.arange(BEAMS) + 1e-9))
         across = (np.copysign(ROOM[0], beams.real) - place.real) / beams.real
         ranges = np.minimum(across, (np.copysign(ROOM[1], beams.imag) - place.imag) / beams.imag)
         ranges = np.where(ranges < 12.0, ranges + self._rng.normal(0.0, 0.005, BEAMS), np.inf)

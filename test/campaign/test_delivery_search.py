@@ -1,0 +1,13 @@
+"""Cancels, failing and slow executors, broken robots and restarts cause no second load and no empty delivery."""
+
+from __future__ import annotations
+
+import pytest
+from campaign.deliveries.search import run
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(4)
+@pytest.mark.parametrize("seed", range(1, 101))
+def test_loads_are_handled_safely(seed: int) -> None:
+    assert not run(seed)

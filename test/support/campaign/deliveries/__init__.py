@@ -1,0 +1,1 @@
+"""A search for faults of deliveries, judged by the physical loads."""
