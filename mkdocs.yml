@@ -134,6 +134,7 @@ nav:
       - specification/agreement.md
       - specification/trust.md
       - specification/tasks.md
+      - specification/stations.md
       - specification/traffic.md
       - specification/autopilots.md
       - specification/flight-tests.md
