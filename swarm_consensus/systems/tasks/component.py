@@ -257,7 +257,8 @@ class TasksComponent(SystemComponent):
             return f"the executor has not ended {deck.action.action!r}; make the robot safe, and order reinstate"
         if deck.withdrawn not in ("", SUSPENDED):
             return f"out of service: {deck.withdrawn}; repair it, and order reinstate"
-        if deck.load and execution is None and deck.load not in self.board.named and self._client.is_current:
+        is_idle = execution is None and deck.action is None and self._client.is_current
+        if deck.load and is_idle and deck.load not in self.board.named:
             return f"it has the load of {deck.load}; give it a task that unloads, or unload it and order empty"
         return ""
 

@@ -131,6 +131,17 @@ def test_a_cancel_aborts_the_action_and_the_robot_stands_until_the_answer(answer
         assert report(sim).load == load
 
 
+def test_no_alarm_asks_for_the_load_to_be_taken_off_while_an_action_runs():
+    executor = Executor(unload=[None])
+    with depot([order("a")], executor) as sim:
+        until(sim, lambda: len(executor.asked) == 2)
+        sim.cancel("a")
+        wait(sim, 3)
+        assert (report(sim).load, report(sim).alarm) == ("a", "")
+        with pytest.raises(InputError, match="an action is running"):
+            sim.empty("bot_0")
+
+
 @BOTH_WAYS
 def test_reinstate_overrides_only_an_abort_and_the_robot_then_counts_as_loaded(keys):
     executor = Executor(load=[None])
