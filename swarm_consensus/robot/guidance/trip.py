@@ -37,6 +37,7 @@ BLOCKED_S: Final = 30.0  # without progress, after which a trip is blocked
 _SETTLES_S: Final = 3.0  # for which the setpoint must be there if the body cannot get as near, as in wind
 _STEP: Final = 0.1  # m by which the remaining path must shrink to count as progress
 _DETOUR: Final = 0.5  # m in any direction that count as progress, the first time; Nav2's default
+_TURNING: Final = 0.2  # rad/s, beyond the noise of odometry
 _WAITING: Final = 0.25  # weight of the time for which a robot waits for right of way, unless it waits for a lost robot
 
 
@@ -91,6 +92,7 @@ class Trip:
         self._passed = 0.0  # s for which the setpoint has been there
         self._positioning: Positioning | Docking | None = None
         self._context: TickContext | None = None
+        self._steered = -1  # tick of the last override
 
     @property
     def goal(self) -> TripGoal:
@@ -120,6 +122,8 @@ class Trip:
 
         `rivals` are the other robots that are known to have the same destination.
         """
+        if self._positioning is not None and self._may_have_moved(context):
+            self._positioning = None
         self._context = context
         if self._queue is not None and not self.is_there:
             self._queue.update(context, rivals)
@@ -138,6 +142,13 @@ class Trip:
             self.outcome = Outcome.UNDER_WAY
         elif self.outcome is Outcome.UNDER_WAY:
             self.outcome = Outcome.BLOCKED if self._has_path(context) else Outcome.UNREACHABLE
+
+    def _may_have_moved(self, context: TickContext) -> bool:
+        """Return whether something else has driven the robot, so that it must come to rest at the pose anew."""
+        if self._context is None or self._context.tick < context.tick - self._robot.config.rate:
+            return True
+        turns = context.odometry is not None and abs(context.odometry.angular_velocity[2]) > _TURNING
+        return self._steered < self._context.tick and (turns or any(context.moves))
 
     def _plan(self, context: TickContext) -> None:
         robot, target = self._robot, self._goal.position.copy()
@@ -204,6 +215,7 @@ class Trip:
         elif positioning is None:
             positioning = Positioning(config, destination.within, destination.heading, destination.within_angle)
         self._positioning = positioning
+        self._steered = context.tick
         if isinstance(positioning, Docking):
             override = positioning.step(pose, situation.position, context.corridor is not None)
             if positioning.awaits_controller:

@@ -84,10 +84,8 @@ class RouteComponent(SystemComponent):
 
     def _queues(self, context: TickContext) -> bool:
         """Return whether another robot is taking its turn at the waypoint."""
-        places, there = (
-            context.neighbours.places,
-            self._trip.destination.position[: self._robot.config.vehicle.dims].tolist(),
-        )
+        places = context.neighbours.places
+        there = self._trip.destination.position[: self._robot.config.vehicle.dims].tolist()
         for other in context.neighbours.placed:
             place = places.x[other], places.y[other], places.z[other]
             if other != self._occupant and math.dist(place[: len(there)], there) < THERE:

@@ -65,9 +65,8 @@ class TaskWorker:
         is_together = self._robot.planner.excursion.phase is ExcursionPhase.TOGETHER
         is_acting = self._deck.state.action is not None
         is_handed_over = isinstance(execution, StopsExecution) and execution.trip.is_handed_over
-        if (
-            is_acting or is_handed_over or (rounds.waits and not is_together and not 0 < rounds.due < context.tick)
-        ):  # those stop or steer it
+        is_on_excursion = rounds.waits and not is_together and not 0 < rounds.due < context.tick
+        if is_acting or is_handed_over or is_on_excursion:  # its work stops or steers it
             self.asked_at = context.tick
         is_free = orders.task.behaviour == BEHAVIOUR and orders.cruises and orders.stop is None and not self.is_leaving
         is_free = is_free and context.tick - self.asked_at <= HELD_S * self._rate
@@ -170,10 +169,8 @@ class TaskWorker:
 
     def _phase(self, execution: Execution, is_available: bool) -> Phase:
         # The log learns of a load that is taken apart only afterwards, or never if the robot restarts.
-        may_load = bool(self.rounds.due or self._may_have_loaded) and LOAD in execution.task.handling(
-            execution.progress
-        )
-        is_loaded = execution.is_loaded or may_load or self._deck.state.load == execution.task.name
+        unserved = execution.task.handling(execution.progress) if self.rounds.due or self._may_have_loaded else []
+        is_loaded = execution.is_loaded or LOAD in unserved or self._deck.state.load == execution.task.name
         if execution.has_failed:
             return "failed"
         if execution.blocked:
@@ -205,9 +202,8 @@ class TaskWorker:
             self._bidder.avoid(execution.number, execution.end, context.tick)
         cost = self._bidder.cost(min(execution.remaining, 1e6), context.charge) if phase == "approaching" else 0
         bids = self._bids(context) if is_available and may_bid and execution.is_done else ()
-        why = shortened(
-            execution.blocked and "; ".join(filter(None, [self.rounds.obstacle, execution.blocked])), load or ""
-        )
+        causes = [self.rounds.obstacle, execution.blocked] if execution.blocked else []
+        why = shortened("; ".join(filter(None, causes)), load or "")
         update = Update(*sender, execution.token, execution.progress, phase, cost, bids, why, self.rounds.due)
         if client.update(replace(update, load=load, retries=execution.retries)):
             self._reported = state

@@ -16,6 +16,7 @@ from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.corridor import CONTACT_SPEED, HALF_WIDTH
 from swarm_consensus.scenario.reading.loading import dump, parse
+from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.validation import TaskValidator
 
 CONTROLLED = {"external": {"takeover": ["bot"], "release_s": 0.5}}
@@ -84,6 +85,18 @@ def test_a_docking_controller_drives_the_last_stretch():
         until(sim, lambda: sim.tasks()[0].state == "done")
     assert abs(arrivals[0].distance - left_at) < 0.025
     assert arrivals[0].speed < 0.02
+
+
+@pytest.mark.parametrize("command", [[-0.1, 0, 0, 0], [0, 0, 0, 0.4]])
+def test_a_rover_that_is_driven_off_its_pose_takes_it_again_before_the_action(command):
+    arrivals, world = [], station_world("jackal", 0) | CONTROLLED
+    world["tasks"][0]["stops"][0]["stay_s"] = 1
+    with Simulation(world, physics="kinematic", executor=lambda _: arrivals.append(arrival_of(sim)) or True) as sim:
+        until(sim, lambda: sim.state.status[0].report_of(TaskStatus).activity == "staying")
+        end = sim.state.time + 2
+        until(sim, lambda: sim.state.time > end, commands={"bot": command})
+        until(sim, lambda: arrivals)
+    assert_docked(arrivals[0])
 
 
 def test_a_rover_charges_at_the_pose_of_a_place():
