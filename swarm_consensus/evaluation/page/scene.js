@@ -58,7 +58,7 @@ export function drawTasks(pen, tasks) {
     for (const [x, y] of ahead) stops.set(`${x},${y}`, isHeld || stops.get(`${x},${y}`));
     if (!((isHeld && isFewHeld) || isFew) || !(ahead[0] ?? outline[0])) continue;
     pen.line(ahead, { ...style, opacity: 0.6 });
-    label(`task ${name}`, name, ahead[0] ?? outline[0]);
+    label(`task ${name}`, name, ahead[0] ?? outline[0], { far: isHeld }); // its robot may stand on the stop
   }
   for (const [place, isHeld] of stops) {
     const [left, top] = pen.view.pixel(...place.split(",").map(Number));

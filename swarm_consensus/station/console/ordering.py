@@ -13,7 +13,7 @@ from swarm_consensus.station.console.alarms import Concern
 from swarm_consensus.station.console.outcomes import OBEYED, is_halted, outcome
 from swarm_consensus.station.console.robot_list import activity_of
 from swarm_consensus.systems.operators.commands import ABOUT, RESTRAINTS
-from swarm_consensus.systems.operators.in_force import applying
+from swarm_consensus.systems.operators.in_force import RELEASING, applying
 from swarm_consensus.systems.operators.order_syntax import order as make_order
 from swarm_consensus.systems.operators.roles import ALL, ALWAYS, ONCE, Body, Order, Ruling, addressed, concerns
 from swarm_consensus.systems.shared_log.status import LogStatus
@@ -46,7 +46,7 @@ class GivenOrder:
     def record_in(self, status: Status, operator: str) -> Obeyed | None:
         """Return this order as a robot reports it in force. A robot obeys a halt before its log has it."""
         index, orders = 0 if self.ruling is None else self.ruling.index, status.orders or OrdersStatus("", (), 0)
-        for each in [*applying(orders), *(each for each in orders.obeyed if each.action == "resume")]:
+        for each in [*applying(orders), *(each for each in orders.obeyed if each.action in RELEASING)]:
             is_ahead = _is_halt(self.body) and (each.action, each.author) == (ALWAYS, operator)
             if each.index == index != 0 or (is_ahead and 0 in (index, each.index)):
                 return each

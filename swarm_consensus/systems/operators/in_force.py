@@ -9,15 +9,16 @@ from swarm_consensus.robot.messages import Obeyed, OrdersStatus
 from swarm_consensus.scenario import Mission
 from swarm_consensus.scenario.roster import goal_named
 
+RELEASING = ("resume", "reinstate", "empty")  # these only end a state, so none is listed as in force
+
 
 def applying(report: OrdersStatus) -> list[Obeyed]:
-    """Return a robot's orders without those that only end a state, and without a landing that `arm` has ended."""
+    """Return a robot's orders without the `RELEASING` ones, and without a landing that `arm` has ended."""
     armed = max((order.index for order in report.obeyed if order.action == "arm"), default=0)
     return [
         order
         for order in report.obeyed
-        if order.action not in ("resume", "reinstate", "empty")
-        and not (order.action in ("land", "home") and order.index < armed)
+        if order.action not in RELEASING and not (order.action in ("land", "home") and order.index < armed)
     ]
 
 

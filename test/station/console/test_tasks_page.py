@@ -95,6 +95,48 @@ def test_clicked_stops_are_refused_corrected_served_and_cancelled(in_browser: An
                 assert await browser.value("document.querySelectorAll('img').length") == 0
 
 
+def test_a_robot_is_sent_away_reinstated_and_redirected_to_a_named_place(in_browser: Any) -> None:
+    stops = [{"at_m": [-2.0, 0.5], "action": "load"}, {"at_m": [-1.0, 0.5], "stay_s": 500}]
+    keys = {
+        "places": [{"name": "<i>bay", "at_m": [-2.0, -1.0]}],
+        "tasks": [{"name": "one", "robots": ["c"], "stops": stops}],
+    }
+    session = Session(Options(task_world() | keys, physics="kinematic"))
+    station = session.station
+
+    @in_browser
+    async def _(browser: Browser) -> None:
+        async def advance_until(selector: str, text: str, is_shown: bool = True) -> None:
+            for _ in range(60):  # simulated seconds
+                await asyncio.to_thread(session.advance, 1.0)
+                await browser.until(f"(async () => {MAP}.moment.time >= {session.engine.time - 0.01})()")
+                if (text in await browser.text(selector)) == is_shown:
+                    return
+            pytest.fail(f"{text}; {await browser.value('document.body.innerText')}")
+
+        with closing(session):
+            async with visit(browser, ConsoleServer(station.picture.map, station, CODE)):
+                await advance_until(row(2), "loaded")
+                await select(browser, 2)
+                await browser.click("[data-do=goto]")
+                await click_map(browser, -2.0, 1.5)
+                await advance_until(row(2), "takes no tasks: it follows an order")
+                await browser.click("[data-do=reinstate]")
+                await browser.click("#confirm")
+                await advance_until(row(2), "takes no tasks", is_shown=False)
+                await advance_until("#given", "reinstate for c: allowed · obeyed by c")
+                await browser.click("#queue button.redirect")
+                await click_map(browser, -1.8, -0.9)
+                await browser.click("#confirm")
+                await advance_until("#queue", "1 of 2 stops, <i>bay")
+                assert "<i>bay" in await browser.value(LABELS)
+                await browser.click("[data-do=suspend]")
+                await advance_until(row(2), "takes no tasks: suspended by")
+                await browser.click("[data-do=empty]")
+                await browser.click("#confirm")
+                await advance_until("#queue", "its load is no longer on c")
+
+
 @pytest.mark.parametrize("size", [(390, 844), (1280, 800)])
 def test_an_area_is_drawn_and_any_of_a_thousand_tasks_is_cancelled(in_browser: Any, size: tuple[int, int]) -> None:
     station = ScriptedStation(["one", "two"])
