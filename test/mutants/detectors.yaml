@@ -9,8 +9,8 @@ a claim holds without a grant: test/safety/test_territory_rules.py::test_a_claim
 a claim ignores other claims: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
 a claim ignores robots inside it: test/safety/test_territory_rules.py::test_a_claim_that_contains_another_robot_is_not_held
 a command passes without a check of its arc: test/robot/test_pass_through.py::test_arc_into_a_wall_is_slowed_although_the_heading_is_parallel_to_it
-a corridor has no sides and no end: test/systems/tasks/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor
-a corridor has no speed limit: test/systems/tasks/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor
+a corridor has no sides and no end: test/systems/tasks/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
+a corridor has no speed limit: test/systems/tasks/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
 a decision needs only a majority: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[small_quorum]
 a different world file is accepted: test/robot/test_world_check.py::test_both_sides_stay_and_name_the_robot_and_the_setting_until_the_file_is_corrected[open-file]
 a dock accepts an old release: test/agreement/test_claim.py::test_delayed_release_from_before_a_crash_is_ignored
@@ -46,13 +46,13 @@ a link crosses one wall at most: test/safety/test_shield_rules.py::test_a_link_t
 a link ignores the tails: test/safety/test_segment_distances.py::test_links_are_kept
 a link through walls has any length: test/safety/test_shield_rules.py::test_a_link_through_walls_stays_within_the_range_through_them[1-5.843]
 a link trusts old data: test/safety/test_shield_rules.py::test_old_data_ends_the_freedom_to_approach_a_robot_and_to_leave_it[1.5-False]
-a load is taken before the log knows: test/systems/tasks/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
-a loaded robot bids for another load: test/systems/tasks/test_loads.py::test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty
+a load is taken before the log knows: test/systems/tasks/test_loads.py::test_no_load_is_requested_while_the_log_cannot_record_it
+a loaded robot bids for another load: test/systems/tasks/test_loads.py::test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty[actions0-unsigned]
 a loaded task is given to another robot: test/systems/tasks/test_task_board.py::test_load_is_stranded_with_its_place_and_goes_on_when_the_robot_returns
 a member commits without a prepare quorum: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[certificate_first]
 a member votes for every proposal: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[one_vote]
 a minority is a quorum: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
-a new disk forgets the load: test/systems/tasks/test_loads.py::test_a_load_outlasts_its_task_and_a_restart_and_a_task_can_unload_it
+a new disk forgets the load: test/systems/tasks/test_loads.py::test_a_load_outlasts_its_task_and_a_restart_and_a_task_can_unload_it[True]
 a newcomer gets no advertisement of a lost robot: test/worlds/test_returners.py::test_restarted_robot_goes_around_a_failed_robot
 a newcomer shrinks the region of a lost robot: test/safety/test_base_case.py::test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_travel
 a parcel that many have relayed does not yield: test/network/test_mesh.py::test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped[8-new]
@@ -77,7 +77,7 @@ a returning voter campaigns: test/systems/shared_log/test_fleet_log.py::test_for
 a robot admits itself: test/robot/test_membership_ledger.py::test_a_robot_that_returns_is_a_member_only_once_it_is_admitted
 a robot delivers a load that was taken off: test/systems/tasks/test_loads.py::test_a_task_whose_load_was_taken_off_fails_instead_of_delivering_nothing
 a robot does not wait after its lease has lapsed: test/safety/test_shield_rules.py::test_a_robot_whose_lease_has_lapsed_waits_until_the_reports_of_its_silence_have_expired
-a robot drives off during an action: test/systems/tasks/test_loads.py::test_a_cancel_aborts_the_action_and_the_robot_stands_until_the_answer
+a robot drives off during an action: test/systems/tasks/test_loads.py::test_a_cancel_aborts_the_action_and_the_robot_stands_until_the_answer[True-a]
 a robot forgets that it left: test/robot/test_membership.py::test_a_robot_that_has_left_restarts_as_a_joiner
 a robot goes on before its mark is durable: test/robot/test_near_zone_store.py::test_nothing_enters_the_zone_before_the_mark_is_durable
 a robot grants one that its disk calls silent: test/safety/test_restarted_witness.py::test_robot_that_returns_gets_no_grant_while_the_disk_may_say_that_it_is_silent[slow]
@@ -87,7 +87,7 @@ a robot moves without a lease: test/safety/test_shield_rules.py::test_a_robot_th
 a robot starts without a confirmed view: test/robot/test_roll_call.py::test_robots_that_leave_their_start_all_know_each_other
 a robot stays below a descending drone: test/worlds/test_landings.py::test_the_column_below_a_failsafe_landing_is_cleared[-failures0]
 a robot that is behind keeps asking for reads: test/systems/shared_log/test_reads_while_behind.py::test_reads_that_cannot_be_served_are_asked_for_rarely[500-6]
-a robot that keeps failing stays in service: test/systems/tasks/test_loads.py::test_a_broken_robot_leaves_service_and_no_order_fails
+a robot that keeps failing stays in service: test/systems/tasks/test_loads.py::test_a_broken_robot_leaves_service_and_no_order_fails[False-3]
 a robot without a link stays where it is: test/worlds/test_known_contacts.py::test_link_that_was_taut_before_an_outage_forms_again[0]
 a rover may land blind: test/safety/test_columns.py::test_rover_never_moves_without_its_lease
 a rover that starts alone reverses: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
@@ -108,9 +108,9 @@ advertisements of any epoch count: test/safety/test_topology_control.py::test_li
 an action begins on the way: test/systems/tasks/test_loads.py::test_an_action_begins_at_rest_and_gets_the_data_and_the_name_of_the_place
 an echo has four reports at most: test/safety/test_motion_lease.py::test_the_echo_passes_on_many_different_reports
 an idle robot keeps pushing towards its start: test/systems/tasks/test_task_runs.py::test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying
-an interrupted action counts as not begun: test/systems/tasks/test_loads.py::test_after_a_restart_in_mid_action_the_executor_tells_what_has_happened
+an interrupted action counts as not begun: test/systems/tasks/test_loads.py::test_after_a_restart_in_mid_action_the_executor_tells_what_has_happened[False-False-failed-1]
 an invalid beam counts as free: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
-an old order empties a later load: test/systems/tasks/test_loads.py::test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty
+an old order empties a later load: test/systems/tasks/test_loads.py::test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty[actions0-unsigned]
 an old scan stays current: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[5.0-60-False]
 an old state outlasts a shutdown: test/safety/test_restarted_witness.py::test_place_of_a_clean_shutdown_replaces_an_older_state
 an order from before the landing arms a drone: test/robot/test_arm_orders.py::test_an_order_counts_only_if_it_is_newer_than_the_last_landing

@@ -124,7 +124,7 @@ def test_a_robot_is_sent_away_reinstated_and_redirected_to_a_named_place(in_brow
                 await browser.click("[data-do=reinstate]")
                 await browser.click("#confirm")
                 await advance_until(row(2), "takes no tasks", is_shown=False)
-                await advance_until("#given", "reinstate for c: allowed · obeyed by c")
+                await advance_until("#given", "reinstate for c: allowedobeyed by c")
                 await browser.click("#queue button.redirect")
                 await click_map(browser, -1.8, -0.9)
                 await browser.click("#confirm")

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+from unittest.mock import patch
+
 import numpy as np
 import pytest
 
 from swarm_consensus import InputError, Simulation
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.systems.tasks.client import TaskClient
 from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.worker import TaskWorker
 
 SIGNED = {"security": {"seal": "group"}, "operators": [{"name": "ada", "role": "administrator"}]}
 BOTH_WAYS = pytest.mark.parametrize("keys", [{}, SIGNED], ids=["unsigned", "signed"])
@@ -94,9 +98,10 @@ def test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty(keys
     with depot([order("a", *actions, priority=1), order("b", *actions)], executor, **keys) as sim:
         until(sim, lambda: report(sim).load)
         sim.cancel("a")
-        wait(sim, 15)
+        for _ in range(15):
+            wait(sim, 1)
+            assert row(sim, "b").state == "waiting"
         assert executor.asked == [("a", actions[0])]
-        assert row(sim, "b").state == "waiting"
         assert "order empty" in report(sim).alarm
         sim.empty("bot_0")
         becomes(sim, "b", "done")  # the order does not concern the next load
@@ -129,6 +134,31 @@ def test_a_cancel_aborts_the_action_and_the_robot_stands_until_the_answer(answer
         executor.answers["load"] = [answer]
         until(sim, lambda: np.linalg.norm(sim.state.positions[0] - place) > 0.3)
         assert report(sim).load == load
+
+
+def test_a_delivery_goes_on_from_a_log_without_loads_and_a_disk_without_a_deck():
+    """Version 0.4.0 has stored neither."""
+    executor, task = Executor(), order("a", robots=["bot_0"])
+    task["stops"].insert(1, {"at_m": [2.5, 2], "stay_s": 8})
+    fault = {"robot": "bot_0", "crash_s": 18, "restart_s": 20, "new_computer": True}
+    with depot([task], executor, 3, faults=[fault]) as sim:
+        with patch.object(TaskWorker, "_possible_load", return_value=None):
+            until(sim, lambda: sim.state.time > 19)
+        assert executor.asked == [("a", "load")]
+        until(sim, lambda: report(sim).load == "a")
+        becomes(sim, "a", "done")
+    assert [each.action for each in executor.requests] == ["load", "unload"]
+
+
+def test_no_load_is_requested_while_the_log_cannot_record_it():
+    executor, task = Executor(), order("a", robots=["bot_0"])
+    task["stops"][0]["stay_s"] = 3
+    with depot([task], executor, 3) as sim:
+        until(sim, lambda: report(sim).activity == "staying")
+        with patch.object(TaskClient, "update", return_value=False):
+            wait(sim, 5)
+        assert (report(sim).activity, executor.requests) == ("waiting", [])
+        until(sim, lambda: executor.requests)
 
 
 def test_no_alarm_asks_for_the_load_to_be_taken_off_while_an_action_runs():
