@@ -456,50 +456,49 @@ a loaded robot bids for another load:
   old: 'if is_loaded and not self._suits_load(task, part.start):'
   new: 'if False:'
   origin: docs/specification/stations.md
-  guarantee: Loads
+  guarantee: loads stay with the robot
 an old order empties a later load:
   file: systems/tasks/deck.py
   old: emptied_at > state.loaded_at
   new: emptied_at >= 0
   origin: docs/specification/stations.md
-  guarantee: Loads
+  guarantee: loads stay with the robot
 a new disk forgets the load:
   file: systems/tasks/worker.py
   old: self._deck.adopt(self._logged_load(held))
   new: self._deck.adopt("")
   origin: docs/specification/stations.md
-  guarantee: Loads
+  guarantee: loads stay with the robot
 a robot drives off during an action:
   file: robot/stops.py
   old: |2
         (_acting, False),
   new: ''
   origin: docs/specification/stations.md
-  guarantee: Actions
+  guarantee: actions run at rest
 an action begins on the way:
   file: systems/tasks/serving.py
   old: 'elif trip.outcome is Outcome.ARRIVED:'
   new: 'else:'
   origin: docs/specification/stations.md
-  guarantee: Trips
+  guarantee: actions run at rest
 a robot delivers a load that was taken off:
   file: systems/tasks/serving.py
   old: 'self.task.carries(self.progress) and not deck.state.load:'
   new: 'False:'
   origin: docs/specification/stations.md
-  guarantee: Loads
+  guarantee: loads stay with the robot
 an interrupted action counts as not begun:
   file: systems/tasks/deck.py
   old: 'result.error and action.key == self._interrupted:'
   new: 'False:'
   origin: docs/specification/stations.md
-  guarantee: Actions
+  guarantee: actions run at rest
 a robot that keeps failing stays in service:
   file: systems/tasks/deck.py
   old: 'if self.state.strikes >= STRIKES:'
   new: 'if False:'
   origin: docs/specification/stations.md
-  guarantee: Actions
 a corridor has no sides and no end:
   file: safety/filter.py
   old: self.corridor.keep(into, own, self._gain)
