@@ -357,7 +357,7 @@ class Simulation(Replayable):
         self._order("suspend", robot)
 
     def reinstate(self, robot: str | int) -> None:
-        """Put a robot back into service, and stop waiting for an executor that does not answer an abort."""
+        """Put a robot back into service, and stop waiting for an executor whose answer to an abort is overdue."""
         self._order("reinstate", robot)
 
     def empty(self, robot: str | int) -> None:

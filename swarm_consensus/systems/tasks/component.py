@@ -41,7 +41,6 @@ from swarm_consensus.systems.tasks.validation import TaskValidator
 from swarm_consensus.systems.tasks.worker import TaskWorker
 
 AGAIN_S = 0.2  # between two requests for one action
-ABORT_S = 10.0  # without an answer to an abort, after which an operator is needed
 SUSPENDED = "suspended"
 SHOWN = 3  # outcomes, and stranded loads, in the status
 _RENEWAL, _LEASE = 2, 6  # election timeouts between two renewals, and in a lease
@@ -80,7 +79,7 @@ class TasksComponent(SystemComponent):
         scripted = [each.at_s for each in settings.scenario.commands if each.order == "task"]
         self._client.announced = round(max(scripted) * config.rate) + lease.lease_ticks if scripted else -1
         bidder = Bidder(robot, self.board, self.validator)
-        self._deck = Deck(robot.disk)
+        self._deck = Deck(robot.disk, config.rate)
         self._worker = TaskWorker(robot, self.board, self._client, bidder, self._deck)
         log.machines[TASKS], log.clients[TASKS] = self.board, self._client
         log.anew += [bidder.begin_anew, self._deck.forget_tasks]
@@ -253,7 +252,7 @@ class TasksComponent(SystemComponent):
     def _alarm(self) -> str:
         """Return what an operator must do for this robot, or ''."""
         deck, execution = self._deck.state, self._worker.execution
-        if deck.action is not None and self._deck.aborting_for > ABORT_S * self._robot.config.rate:
+        if deck.action is not None and self._deck.is_overdue:
             return f"the executor has not ended {deck.action.action!r}; make the robot safe, and order reinstate"
         if deck.withdrawn not in ("", SUSPENDED):
             return f"out of service: {deck.withdrawn}; repair it, and order reinstate"

@@ -20,6 +20,7 @@ FILE = "deck"
 VERSION = 1  # of that file
 STRIKES = 3  # tasks in a row whose action fails first on one robot, after which it leaves service
 _LOADED_AFTER = {LOAD: True, UNLOAD: False}
+ABORT_S = 10.0  # without an answer to an abort, after which an operator may override it
 UNKNOWN = "(unknown)"  # the load of a robot whose file cannot be read
 
 
@@ -48,8 +49,9 @@ class Deck:
         The last action and its result, if that was an error that the execution has yet to take.
     """
 
-    def __init__(self, disk: Disk) -> None:
+    def __init__(self, disk: Disk, rate: int) -> None:
         self._disk = disk
+        self._patience = round(ABORT_S * rate)  # ticks
         stored = disk.load(FILE)
         state = DeckState() if stored is None else try_decode(_decoder, stored)
         self._is_damaged = state is None or state.version != VERSION
@@ -69,7 +71,8 @@ class Deck:
         if is_first and self.state.action is not None:
             self.inquire(self.state.action)
         state = self.state
-        if state.action is not None and state.action.abort and reinstated_at > self._aborted_at:
+        # An earlier `reinstate` was meant for something else, such as a suspension.
+        if state.action is not None and state.action.abort and reinstated_at > self._aborted_at + self._patience:
             self._end_unknown(state.action, "an operator has overridden it")
         if state.load and state.action is None and emptied_at > state.loaded_at:
             self._change(load="")
@@ -95,10 +98,10 @@ class Deck:
         return self._is_saved and is_durable(self._receipt)
 
     @property
-    def aborting_for(self) -> int:
-        """Ticks since the executor was first asked to abort the running action; 0 if it was not."""
+    def is_overdue(self) -> bool:
+        """Whether the executor has long failed to answer an abort."""
         action = self.state.action
-        return self._tick - self._aborted_at if action is not None and action.abort else 0
+        return action is not None and action.abort and self._tick > self._aborted_at + self._patience
 
     def start(self, action: TaskAction) -> None:
         self._change(action=action)

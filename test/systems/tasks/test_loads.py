@@ -173,13 +173,15 @@ def test_no_alarm_asks_for_the_load_to_be_taken_off_while_an_action_runs():
 
 
 @BOTH_WAYS
-def test_reinstate_overrides_only_an_abort_and_the_robot_then_counts_as_loaded(keys):
+def test_reinstate_overrides_only_an_overdue_abort_and_the_robot_then_counts_as_loaded(keys):
     executor = Executor(load=[None])
     with depot([order("a")], executor, **keys) as sim:
         until(sim, lambda: executor.requests)
         sim.reinstate("bot_0")
         wait(sim, 3)
         sim.cancel("a")
+        until(sim, lambda: executor.requests[-1].abort)
+        sim.reinstate("bot_0")
         until(sim, lambda: "order reinstate" in report(sim).alarm)
         sim.reinstate("bot_0")
         until(sim, lambda: sim.state.status[0].reason is not Reason.ACTING)
