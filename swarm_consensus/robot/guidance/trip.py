@@ -227,8 +227,8 @@ class Trip:
 
     def steer(self, situation: Situation) -> Override:
         """Return how to move, for a trip that the mission's behaviour does not drive."""
-        if (override := self.override(situation)) is not None:
-            return override
+        if (override := self.override(situation)) is not None:  # its client reports the arrival, with the outcome
+            return replace(override, preferred=replace(override.preferred, arrived=False))
         way = replace(whole(situation), waypoint=self._robot.planner.ahead, beside=straight)
         goal = self.goal
         target = self.target if goal is self._goal else goal.position

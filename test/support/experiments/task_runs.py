@@ -169,9 +169,12 @@ def checked_run(content: dict[str, Any], seed: int = 0, action_s: float = 2.0) -
 
 
 def _unfenced(follow_log: Any) -> Any:
-    def follow(self: TaskWorker) -> Any:
+    def follow(self: TaskWorker, here: Any) -> Any:
         entry = self.execution and self._board.open.get(self.execution.number)
-        return entry.parts[0] if entry and entry.parts[0].robot and not self.execution.is_done else follow_log(self)
+        if not (entry and entry.parts[0].robot) or self.execution.is_done:
+            return follow_log(self, here)
+        self.execution.follow(entry, entry.parts[0])
+        return entry.parts[0]
 
     return follow
 

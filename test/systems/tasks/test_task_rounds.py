@@ -44,10 +44,10 @@ def test_log_knows_of_the_load_before_the_rover_leaves_and_keeps_the_task_beyond
 @pytest.mark.release
 def test_rover_that_restarts_apart_with_a_load_does_not_give_the_task_back():
     stops = [{"at_m": [6.5, 1], "action": "inspect"}, *ORDER["stops"]]
-    faults = [{"robot": "bot_1", "crash_s": 24, "restart_s": 26}]
+    faults = [{"robot": "bot_1", "crash_s": 27, "restart_s": 29}]
     sim = unrecorded(outpost([{"name": "order", "stops": stops, "robots": ["bot_1"]}], faults=faults, duration_s=120))
     board, loaded = boards(sim)[0], set()
-    run_until(sim, lambda: sim.state.time > 23.7)
+    run_until(sim, lambda: sim.state.time > 26.7)
     assert own_report(sim, 1).progress == 2  # the log has none of that
     part = board.held["bot_1"][1]
     run_until(sim, lambda: board.outcomes or loaded.add(part.is_loaded))
