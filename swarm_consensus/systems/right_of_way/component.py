@@ -335,7 +335,7 @@ class RightOfWay(SystemComponent):
         self, context: TickContext, altitude: float, blocker: int, plans: dict[int, MotionPlan]
     ) -> float | None:
         """Return an altitude, m, at which to pass a robot that does not yield; None if there is none."""
-        if blocker not in plans or plans[blocker].rank == PARKED:
+        if blocker not in plans or plans[blocker].rank == PARKED or context.neighbours.keeps_column(blocker):
             return None
         neighbours, (low, high) = context.neighbours, self._robot.geofence.band
         reach = self._robot.config.vehicle.reach + MARGIN

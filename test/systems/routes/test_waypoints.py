@@ -33,6 +33,7 @@ def counts(sim: sc.Simulation) -> tuple[list[int], list[int]]:
 
 
 def test_drones_take_turns_at_a_shared_waypoint() -> None:
+    """They keep their columns free, so none may try to pass above another."""
     starts = {"n": (0, 3), "e": (3, 0), "s": (0, -3), "w": (-3, 0)}
     routes = {name: [[0, 0], [-x, -y]] for name, (x, y) in starts.items()}
     robots = {name: ("crazyflie", [x, y, 1.5]) for name, (x, y) in starts.items()}
