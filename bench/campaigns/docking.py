@@ -1,7 +1,7 @@
 """How exactly and how quickly rovers dock, and how well five of them use one station.
 
 ``python bench/campaigns/docking.py [APPROACHES] [--orders N]``. The approaches begin on random sides of a conveyor, and
-are shared among three vehicles, with PyBullet and exact localisation. The errors are the ground truth at the first
+are shared among three vehicles, with PyBullet and noisy odometry. The errors are the ground truth at the first
 request for the action. The added time is the median over five starts, for docking and leaving by 0.7 m, against a stop
 at the same point without a pose or a conveyor. A station is in use while a rover is in its corridor.
 """
