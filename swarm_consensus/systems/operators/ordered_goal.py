@@ -80,7 +80,10 @@ class OrderedGoal:
         """
         orders, z = self._orders, present if altitude is None else altitude[1]
         orders.altitude, orders.has_goal = None if altitude is None else z, goal is not None
-        self._points, self._trip, self._is_route, self._robot.progress.at_goal = [], None, False, None
+        self._points = []
+        self._trip = None
+        self._is_route = False
+        self._robot.progress.at_goal = None
         if goal is None:
             return
         for x, y, *given in waypoints(args_of(goal.order)):
@@ -107,7 +110,9 @@ class OrderedGoal:
         point, places = self._points[0], self._robot.config.places.values() if len(self._points) == 1 else ()
         named = next((each for each in places if math.dist(each.position[:2], point[:2]) < _SAME), None)
         destination = Destination(point) if named is None else dataclasses.replace(named, position=point)
-        self._trip, self._settled, self._ahead = Trip(self._robot, destination), False, set()
+        self._trip = Trip(self._robot, destination)
+        self._settled = False
+        self._ahead = set()
         self._robot.progress.at_goal = False
 
     @property

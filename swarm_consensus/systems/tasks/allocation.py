@@ -38,7 +38,10 @@ RETRY_S = 30.0  # for which a robot leaves a part to others after it was blocked
 class Bidder:
     def __init__(self, robot: RobotContext, board: TaskBoard, validator: TaskValidator) -> None:
         config = robot.config
-        self._robot, self._board, self.validator, self._name = robot, board, validator, config.names[config.index]
+        self._robot = robot
+        self._board = board
+        self.validator = validator
+        self._name = config.names[config.index]
         self.speed = pace(config.vehicle, config.roster[config.index].speed, config.rate)
         self._is_apart = bool(config.apart)  # parts are then whole lanes, since territories cannot touch
         self._can_do: dict[int, bool] = {}  # by number, for the tasks that were candidates

@@ -32,7 +32,10 @@ class StopsExecution(Execution):
         self, entry: OpenTask, part: Part, robot: RobotContext, board: TaskBoard, deck: Deck, validator: TaskValidator
     ) -> None:
         super().__init__(entry, part)
-        self._robot, self._board, self._deck, self._validator = robot, board, deck, validator
+        self._robot = robot
+        self._board = board
+        self._deck = deck
+        self._validator = validator
         self._first = part.start
         self._logged, self.task = entry.task, validator.located(entry.task)
         self._begin_leg()
@@ -142,7 +145,9 @@ class StopsExecution(Execution):
         return TaskAction(*names, self.token, (stop.x, stop.y), stop.name, self.task.data, self.retries)
 
     def _await_result(self, part: Part, has_lease: bool) -> None:
-        self.activity, self.wants_action, self.remaining = "acting", self._may_serve(part, has_lease), 0.0
+        self.activity = "acting"
+        self.wants_action = self._may_serve(part, has_lease)
+        self.remaining = 0.0
         self._acted += 1
         if self._acted > ACTION_S * self._robot.config.rate:
             self.blocked = f"the executor has not answered {self._stop.action!r} for {ACTION_S:g} s"
@@ -182,7 +187,9 @@ class StopsExecution(Execution):
 
     def _advance(self) -> None:
         """Count the present stop as served."""
-        self.progress, self.retries, self.blocked = self.progress + 1, 0, ""
+        self.progress = self.progress + 1
+        self.retries = 0
+        self.blocked = ""
         self.is_loaded = self.task.carries(self.progress)
         if not self.is_done:
             self._begin_leg()
