@@ -317,7 +317,7 @@ class RightOfWay(SystemComponent):
             x, y, apart = places.x[robot], places.y[robot], neighbours.margins.apart[robot]
             if robot in neighbours.lost:
                 apart += places.rho[robot]
-            if abs(places.z[robot] - altitude) > apart + MARGIN:
+            if abs(places.z[robot] - altitude) > apart + MARGIN and not neighbours.keeps_column(robot):
                 continue
             if robot in neighbours.lost:
                 found.append(Other.fixed(robot, x, y, apart))

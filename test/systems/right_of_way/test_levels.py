@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 from true_path import true_path
 
+from swarm_consensus import Simulation
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.right_of_way.levels import Height, free_level
 
@@ -41,6 +42,29 @@ def test_flyers_pass_over_each_other_where_there_is_height(seed):
     high, top = fly(3.0, seed)
     assert top > 1.5
     assert high < 9.5 < low  # 8 m at 1 m/s, and a second to climb and sink
+
+
+def test_drones_that_keep_their_columns_take_turns_at_a_door_whatever_their_altitudes():
+    goals = {"a": [8, 4, 3], "b": [-8, 4, 9]}
+    world = {
+        "file_version": 1,
+        "name": "columns",
+        "bounds_m": [[-20, -12], [20, 12]],
+        "altitude_m": [1.5, 16],
+        "obstacles": [
+            {"polygon_m": [[-1, 12 * side], [1, 12 * side], [1, 1.7 * side], [-1, 1.7 * side]], "height_m": 30}
+            for side in (1, -1)
+        ],
+        "radio": {"range_m": 80},
+        "robots": [
+            {"name": name, "vehicle": "copter_450", "position_m": [-x, 0, z]} for name, (x, _, z) in goals.items()
+        ],
+        "mission": {"behaviour": "go_to", "goals_m": goals},
+        "duration_s": 25,
+    }
+    with Simulation(world, physics="kinematic") as sim:
+        while np.abs(sim.step().positions - list(goals.values())).max() > 0.6:
+            assert not sim.done, [each.text for each in sim.state.status]
 
 
 def test_a_level_is_clear_of_all_others():
