@@ -14,10 +14,9 @@ from typing import Final
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.span import RobotPlace
-from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
+from swarm_consensus.safety.vehicle import VehicleModel
 
-CONTACT_SPEED: Final = 0.3  # m/s, that no command exceeds in a corridor
-SPEED: Final = CONTACT_SPEED / RESERVE  # m/s, of the setpoint
+SPEED: Final = 0.3  # m/s, that neither the setpoint nor a command exceeds in a corridor
 HALF_WIDTH: Final = 0.12  # m
 MOUTH: Final = 0.2  # m, by which the rectangle extends behind the entrance
 _OVERRUN: Final = 0.02  # m, by which it extends beyond the pose, besides the localisation error
@@ -62,6 +61,11 @@ class CorridorRule:
         self.requested: Corridor | None = None
         self.active: Corridor | None = None
         self._is_placed = False  # since the last update
+
+    @property
+    def speed(self) -> float:
+        """The speed limit, m/s."""
+        return math.inf if self.active is None else SPEED
 
     def note_placement(self) -> None:
         self._is_placed = True

@@ -13,7 +13,7 @@ from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.safety.config import SafetyConfig, sight_room
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.corridor import SPEED, CorridorRule
+from swarm_consensus.safety.corridor import CorridorRule
 from swarm_consensus.safety.cylinder import keep_outside
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
@@ -154,7 +154,7 @@ class SafetyFilter:
     @property
     def speed(self) -> float:
         """The speed limit, m/s."""
-        return self._speed if self.corridor.active is None else min(self._speed, SPEED)
+        return min(self._speed, self.corridor.speed)
 
     def off_walls(self, velocity: Vector) -> Vector:
         """Turn a preferred velocity, m/s, away from walls that would slow the robot down. Call it after `limits`."""
@@ -231,9 +231,10 @@ class SafetyFilter:
             self._keep_clearance(into, own, self.clearance)
 
     def _keep_clearance(self, into: Constraints, own: RobotPlace, clearance: float) -> None:
+        """An ordered fence keeps the full clearance, since no station was built to touch it."""
         self._space.keep_clear(into, own, clearance, self.horizon, self._gain)
         if self._ordered is not None:
-            self._ordered.keep_clear(into, own, clearance, self.horizon, self._gain)
+            self._ordered.keep_clear(into, own, self.clearance, self.horizon, self._gain)
         if self.outline is not None:
             self._keep_inside(into, self.outline, own, clearance)
 

@@ -27,9 +27,9 @@ class CommandGate:
         self._tick: int | None = None  # in whose period a command may be sent
 
     def open(self, tick: int, speed: float = math.inf) -> None:
-        """`speed` is a limit for the setpoint below the robot's own, m/s."""
+        """`speed` is a further limit for the command, m/s."""
         self._tick = tick
-        self._speed = RESERVE * min(speed, self._fastest)
+        self._speed = min(speed, RESERVE * self._fastest)
 
     def close(self) -> None:
         self._tick = None

@@ -276,7 +276,7 @@ class Shield:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
         start, drift, tail = self._setpoint, self._drift, self._tail
         if self.admitted and self.base_case.hold is None and (stop is None or not stop.idle):
-            self.gate.open(self._tick, self.filter.speed)
+            self.gate.open(self._tick, self.filter.corridor.speed)
         else:
             self.gate.close()
         request = self._permitted(request, stop)

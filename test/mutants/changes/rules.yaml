@@ -506,8 +506,8 @@ a corridor has no sides and no end:
   origin: docs/specification/guarantees.md
   guarantee: S2
 a corridor has no speed limit:
-  file: safety/filter.py
-  old: else min(self._speed, SPEED)
-  new: else self._speed
+  file: safety/corridor.py
+  old: return math.inf if self.active is None else SPEED
+  new: return math.inf
   origin: docs/specification/guarantees.md
   guarantee: S2
