@@ -8,6 +8,7 @@ from pathlib import Path
 
 from campaign import interventions
 from campaign.cases import Case
+from campaign.deliveries.executors import Executors
 from campaign.draft import CALM_S
 from campaign.judge import JAM, SETTLE_S, Finding, GroundTruthJudge
 from swarm_consensus.robot.agent import Agent
@@ -15,6 +16,7 @@ from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop, infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.simulation.engine import Engine
+from swarm_consensus.systems.tasks.device import TaskExecutor
 
 _CHECK_S = 3.0  # between two evaluations
 _JAMMED_S = CALM_S + SETTLE_S + 15.0  # robots that have stood in traffic until then count as jammed
@@ -36,6 +38,15 @@ def failures(findings: list[Finding]) -> list[Finding]:
     return [each for each in findings if each.kind != JAM]
 
 
+def _slow_executors(engine: Engine, seed: int) -> Executors | None:
+    """Let actions take time and move physical loads. No operator helps here, so they fail only with the power."""
+    for device in [each for each in engine.devices if isinstance(each, TaskExecutor)]:
+        executors = Executors(engine, seed, longest=2.0, sensors=1.0)
+        device.callback = executors.answer
+        return executors
+    return None
+
+
 def _until_settled(case: Case, engine: Engine, make_agent: Callable[..., Agent]) -> list[Finding]:
     judge = GroundTruthJudge(engine)
     if "one_way_links" in case.interventions:
@@ -43,9 +54,14 @@ def _until_settled(case: Case, engine: Engine, make_agent: Callable[..., Agent])
     overruns = interventions.late_ticks(engine, case.seed) if "late_ticks" in case.interventions else None
     commands = interventions.HostileCommands(engine, case.seed) if "hostile_commands" in case.interventions else None
     loop = TickLoop(engine, make_agent=make_agent, overruns=overruns)
+    executors = _slow_executors(engine, case.seed)
     next_check = CALM_S + SETTLE_S + 1.0
     while True:
-        loop.step(commands and commands.inputs())
+        outputs = loop.step(commands and commands.inputs())
+        if executors is not None:
+            executors.step([output and output.status for output in outputs])
+            if executors.findings:
+                return executors.findings[:1]
         if engine.time >= next_check or engine.done or engine.world.contacts:
             next_check += _CHECK_S
             violations, pending = judge.findings()

@@ -49,10 +49,11 @@ class Executors:
         The share of actions that fail.
     """
 
-    def __init__(self, engine: Engine, seed: int, longest: float = 4.0) -> None:
+    def __init__(self, engine: Engine, seed: int, longest: float = 4.0, sensors: float = 0.6) -> None:
+        """An action takes up to `longest`, s. `sensors` is the probability that answers say what is on board."""
         self._engine, self._rng, self._longest = engine, Random(f"{seed} executors"), longest
         self._index = {robot.name: index for index, robot in enumerate(engine.robots)}
-        self._has_sensor = self._rng.random() < 0.6  # answers say whether a load is on board
+        self._has_sensor = self._rng.random() < sensors
         self._results: dict[str, dict[str, Answer]] = defaultdict(dict)  # by robot and key
         self._taken: set[str] = set()  # tasks whose load has left its shelf
         self.running: dict[str, _Motion] = {}  # by robot
