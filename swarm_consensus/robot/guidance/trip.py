@@ -80,7 +80,9 @@ class Trip:
         if corridor is not None:
             position = np.array((*corridor.point(-corridor.length), position[2]))
         self._goal = TripGoal(position, None if stay is None else stay + _SETTLES_S)  # the body lags
-        self._queue = None if corridor is None else StationQueue(corridor, robot.config.period)
+        self._queue = (
+            None if corridor is None else StationQueue(corridor, robot.config.period, robot.planner.lasting_guidance)
+        )
         self.target = position
         self.watch = ProgressWatch(_STEP, _DETOUR)
         self.outcome = Outcome.UNDER_WAY
@@ -127,6 +129,7 @@ class Trip:
         self._context = context
         if self._queue is not None and not self.is_there:
             self._queue.update(context, rivals)
+            self._robot.progress.queues_behind = self._queue.awaited
             is_trying = is_trying and not self._queue.is_behind_others
         if context.tick % self._robot.config.rate == 0 or math.isinf(self.remaining):
             self._plan(context)

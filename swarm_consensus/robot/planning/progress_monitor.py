@@ -33,12 +33,16 @@ class ProgressMonitor:
         self._unreachable = ""
         self._waits_for: int | None = None
         self.at_goal: bool | None = None  # whether it stands at an ordered goal; None: the behaviour tells
+        self.queues_behind: int | None = None  # a robot that is ahead of it at a station; set it in each tick
+        self._awaited: int | None = None  # that robot, once this one stands in the queue
         self.handover = "", -1  # the place and tick at which the robot last waited for the user's docking controller
 
     def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...]) -> None:
         """Update with this tick's preferred velocity, setpoint and active constraints."""
         self._arrived = bool(preferred.arrived) if self.at_goal is None else self.at_goal
         self._waits_for = preferred.waits_for
+        self._awaited = self.queues_behind if self._arrived else None
+        self.queues_behind = None
         self._unreachable = preferred.unreachable
         u, v, w = spatial(preferred.velocity)
         if self._arrived or (self._waits_for is None and norm(u, v, w) < self._idle):
@@ -62,6 +66,8 @@ class ProgressMonitor:
         """Return the status keys ``reason`` and ``detail``."""
         if self._waits_for is not None and 0 <= self._waits_for < len(self._config.roster):
             return Reason.WAITING, self._config.roster[self._waits_for].name
+        if self._awaited is not None:
+            return Reason.WAITING, self._config.roster[self._awaited].name
         if self._arrived:
             return Reason.UNREACHABLE if self._unreachable else Reason.ARRIVED, self._unreachable
         x, y, z = self._wanted

@@ -10,6 +10,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.destination import Destination
+from swarm_consensus.robot.guidance.station_queue import ROOM, is_in_corridor, waiting_place
 from swarm_consensus.robot.guidance.trip import Trip
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -66,7 +67,16 @@ class Parking:
         place = self._match(context, present, busy)
         if trip is not None and (place is present or (place is None and not trip.destination.name)):
             return trip
-        return Trip(self._robot, place or Destination(home))
+        return Trip(self._robot, place or Destination(self._off_stations(context, home)))
+
+    def _off_stations(self, context: TickContext, home: Array) -> Array:
+        """Return a point beside the queue instead of a home, (3,) m, that is in the way into a station."""
+        place, apart = home.copy(), context.neighbours.widest
+        for corridor in [each.corridor for each in self._robot.config.places.values() if each.corridor is not None]:
+            if is_in_corridor(corridor, place.tolist(), apart):
+                guide, aside = self._robot.planner.guidance, apart + ROOM
+                place[:2] = waiting_place(corridor, place.tolist(), 2.0 * aside, aside, guide)
+        return place
 
     def _match(self, context: TickContext, present: Destination | None, busy: Container[str]) -> Destination | None:
         """Pair the idle robots with places, the nearest pair first, and return this robot's place if it gets one."""
@@ -75,9 +85,8 @@ class Parking:
             return None
         neighbours, names = context.neighbours, self._robot.config.names
         others = [robot for robot in neighbours.placed if names[robot] not in busy or robot in neighbours.lost]
-        robots = np.array(
-            [context.here.numbers[:2], *[(neighbours.places.x[r], neighbours.places.y[r]) for r in others]]
-        )
+        known = neighbours.places
+        robots = np.array([context.here.numbers[:2], *[(known.x[robot], known.y[robot]) for robot in others]])
         points = np.array([each.position[:2] for each in places])
         nearest = np.argsort(np.linalg.norm(points - robots[0], axis=1))[: len(robots) + 1]  # one of them stays free
         distances = np.linalg.norm(robots[:, None] - points[None, nearest], axis=2)

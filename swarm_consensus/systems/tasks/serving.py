@@ -90,10 +90,8 @@ class StopsExecution(Execution):
         # Nothing is known of other actions, so only the executor can tell that another robot may repeat one.
         may_repeat = result.fault == "robot" or (not result.fault and handling_of(action.action) == LOAD)
         tried = {*part.failed_on, part.robot}
-        others = [
-            name for name in self._validator.workers if name not in tried and self._validator.can_do(name, self.task)
-        ]
-        self.has_failed = may_repeat and is_unchanged and not self.is_loaded and len(tried) < TRIES and bool(others)
+        may_pass = may_repeat and is_unchanged and not self.is_loaded and len(tried) < TRIES
+        self.has_failed = may_pass and self._validator.has_other_worker(self.task, tried)
         if not self.has_failed:
             self._fail(why)
 
@@ -156,10 +154,8 @@ class StopsExecution(Execution):
         """Return whether no other robot can hold the task now."""
         if self.is_loaded:
             # A report on its way to the log may say that the last load is gone, so a further one waits for that.
-            is_known = handling_of(self._stop.action) != LOAD or (part.start, part.retries) == (
-                self.progress,
-                self.retries,
-            )
+            is_logged = (part.start, part.retries) == (self.progress, self.retries)
+            is_known = is_logged or handling_of(self._stop.action) != LOAD
             return part.is_loaded and (is_known or self.is_reserved)
         return has_lease and not part.cost
 
@@ -171,12 +167,9 @@ class StopsExecution(Execution):
         if self.trip.destination.corridor is None:
             return []
         names, held = self._robot.config.names, self._board.held.values()
-        bound = [
-            part for entry, part in held if entry.task.stops and entry.task.stops[part.start].name == self._stop.name
-        ]
-        return [
-            names.index(part.robot) for part in bound if part is not own and not part.stranded and part.robot in names
-        ]
+        others = [(entry.task.stops, part) for entry, part in held if part is not own and not part.stranded]
+        bound = [part.robot for stops, part in others if stops and stops[part.start].name == self._stop.name]
+        return [names.index(robot) for robot in bound if robot in names]
 
     def _queues(self, own: Part) -> bool:
         """Return whether another robot is working at the stop."""

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+import math
+from collections.abc import Container, Iterator, Mapping
 from copy import deepcopy
 from dataclasses import dataclass
 from functools import cached_property
@@ -17,6 +18,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.motion.excursion import round_trip
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.motion.planning.passage import planning_walls
+from swarm_consensus.robot.guidance.trip import THERE
 from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
@@ -32,6 +34,7 @@ from swarm_consensus.scenario.roster import is_external, is_listed, is_worker, n
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import problems as form_problems
 from swarm_consensus.scenario.syntax.form import spell
+from swarm_consensus.systems.charging.configuration import claims_of, permits_of
 from swarm_consensus.systems.shared_log.schema import Agreement
 from swarm_consensus.systems.tasks.lanes import MOST_LANES, Lanes, best_angle, lane_count
 from swarm_consensus.systems.tasks.schema import StopSpec, SurveySpec, TaskSpec
@@ -210,6 +213,11 @@ class TaskValidator:
             return False
         return not (self._objection(self.workers[name], task, "") if task.area is None else self.problems(task))
 
+    def has_other_worker(self, task: StoredTask, tried: Container[str]) -> bool:
+        """Return whether a robot that has not `tried` can serve a task's stops. Each kind of robot is checked once."""
+        kinds = {each for name, each in self.workers.items() if name not in tried and self.may_do(name, task)}
+        return any(not self._objection(each, task, "") for each in kinds)
+
     def lanes(self, task: StoredTask) -> Lanes:
         """Return the lanes of a valid survey. They lie where every eligible robot can go, so all derive the same."""
         assert task.area is not None
@@ -247,6 +255,8 @@ class TaskValidator:
                 where = f"{path}.stops[{index}].place is {stop.name!r}"
                 if why := self._place_objection(mobility, stop.name):
                     return f"{where}, {why}"
+            if dock := self._dock_at(mobility, given):
+                return f"{where}, on the dock {dock}, which only a robot that charges may enter; move one of them"
             regions = tuple([region for region in regions if shapely.dwithin(region, point, SLACK)])
             if flies and stop.z is not None and (why := self._altitude_objection(mobility, z)):
                 return f"{where} at an altitude of {z:g} m, {why}"
@@ -260,6 +270,13 @@ class TaskValidator:
         if corridor is None:
             return self.moved(stop)
         return replace(stop_of(StopSpec(list(corridor.point(-corridor.length)))), name=stop.name)
+
+    def _dock_at(self, mobility: _Mobility, stop: TaskStop) -> str:
+        """Return the name of a leased dock that keeps a robot from getting near enough to a stop, or ''."""
+        scenario, place = self._scenario, self.moved(stop).place()[:2]
+        is_leased = scenario.battery is not None and (claims_of(scenario) or permits_of(scenario)) is not None
+        gaps = {dock.name: math.dist(dock.position_m, place) - dock.reach_m for dock in scenario.docks if is_leased}
+        return next((name for name, gap in gaps.items() if gap + THERE < mobility.model.reach), "")
 
     def _place_objection(self, mobility: _Mobility, name: str) -> str:
         if name not in self._places:

@@ -14,7 +14,7 @@ from swarm_consensus import InputError, Simulation
 from swarm_consensus.cli import main
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
-from swarm_consensus.safety.corridor import CONTACT_SPEED, HALF_WIDTH
+from swarm_consensus.safety.corridor import HALF_WIDTH, SPEED
 from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.validation import TaskValidator
@@ -65,7 +65,7 @@ def test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyo
         until(sim, lambda: "docking controller" in sim.state.status[0].text)
         for _ in range(120):
             state = sim.step(commands={"bot": [2.0, 0.0, 0.0, turn * (abs(sim.state.headings[0] - math.pi / 2) < 0.6)]})
-            assert np.linalg.norm(state.velocities[0]) <= CONTACT_SPEED
+            assert np.linalg.norm(state.velocities[0]) <= SPEED
             x, y, _ = state.status[0].reference
             assert (abs(x) <= HALF_WIDTH + 1e-6, y <= 0.02 + 1e-6) == (True, True)
         assert turn or state.positions[0, 1] > -0.03
@@ -97,6 +97,48 @@ def test_a_rover_that_is_driven_off_its_pose_takes_it_again_before_the_action(co
         until(sim, lambda: sim.state.time > end, commands={"bot": command})
         until(sim, lambda: arrivals)
     assert_docked(arrivals[0])
+
+
+def with_second(at, **more):
+    world = station_world("jackal", 0)
+    second = {"name": "second", "vehicle": "mine", "position_m": at, "heading_rad": 1.57}
+    first = world["tasks"][0] | {"robots": ["bot"]}
+    return world | {"robots": [world["robots"][0] | {"position_m": [3, -3]}, second], "tasks": [first], **more}
+
+
+def test_an_idle_rover_that_starts_at_the_entrance_parks_elsewhere():
+    arrival, _, held = dock(with_second([0, -0.75], duration_s=30), "kinematic", leaves=False)
+    assert_docked(arrival)
+    assert held
+
+
+def test_a_rover_queues_beside_the_way_out_and_says_for_whom_it_waits():
+    world = with_second([0, -1.2])
+    world["robots"][0]["position_m"] = [0.1, -3.4]
+    world["tasks"].append({"name": "two", "robots": ["second"], "stops": [{"place": "conveyor", "action": "hold"}]})
+    with Simulation(world, physics="kinematic", executor=lambda _: None) as sim:
+        until(sim, lambda: sim.state.time > 20)
+        assert sim.state.status[0].text == "waiting for second"
+        assert abs(sim.state.positions[0, 0]) > 1.5
+
+
+def test_an_ordered_fence_keeps_its_margin_in_a_corridor():
+    corners = [[-4, -4], [4, -4], [4, 0.36], [-4, 0.36]]
+    fence = {"at_s": 0.5, "operator": "ada", "heard_by": ["bot"], "order": "fence", "polygon_m": corners}
+    signed = {"security": {"seal": "group"}, "operators": [{"name": "ada", "role": "administrator"}]}
+    world = station_world("jackal", 0) | signed | {"commands": [fence], "obstacles": []}
+    with Simulation(world, physics="kinematic") as sim:
+        farthest = max(sim.step().positions[0, 1] for _ in range(400))
+    assert -0.3 < farthest < -0.08
+
+
+def test_a_stop_on_a_dock_is_refused():
+    battery = {"capacity_j": 6000, "idle_w": 1, "motion_j_m": 5, "charge_w": 300}
+    docks = [{"name": "charger", "place": "conveyor", "reach_m": 0.5, "power_w": 300}]
+    with pytest.raises(InputError, match=r"stops\[0\].place is 'conveyor', on the dock charger"):
+        resolve(
+            Options(station_world("jackal", 0) | {"docks": docks, "battery": battery, "agreement": {"permits": {}}})
+        )
 
 
 def test_a_rover_charges_at_the_pose_of_a_place():
