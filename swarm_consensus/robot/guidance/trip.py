@@ -68,6 +68,8 @@ class Trip:
         The length of the path, m, as of the last second.
     blocker
         What has held the robot up since its last progress, as "blocked by rover_2"; '' if that is unknown.
+    must_stand
+        Set it if the robot counts as arrived only while this trip holds it still, as before an action.
     """
 
     def __init__(
@@ -90,6 +92,7 @@ class Trip:
         self.is_there = False
         self.remaining = math.inf
         self.blocker = ""
+        self.must_stand = False
         self._is_closed = False  # the destination is in an area that will open again
         self._passed = 0.0  # s for which the setpoint has been there
         self._positioning: Positioning | Docking | None = None
@@ -151,7 +154,8 @@ class Trip:
         if self._context is None or self._context.tick < context.tick - self._robot.config.rate:
             return True
         turns = context.odometry is not None and abs(context.odometry.angular_velocity[2]) > _TURNING
-        return self._steered < self._context.tick and (turns or any(context.moves))
+        stirs = self.must_stand and self.outcome is Outcome.ARRIVED  # under a stop, it tracks its setpoint with noise
+        return self._steered < self._context.tick and (stirs or turns or any(context.moves))
 
     def _plan(self, context: TickContext) -> None:
         robot, target = self._robot, self._goal.position.copy()

@@ -45,6 +45,7 @@ class StopsExecution(Execution):
         config = self._robot.config
         unnamed = Destination(stop.place(config.task.altitude), slack=SLACK + 0.05)
         self.trip = Trip(self._robot, config.places.get(stop.name, unnamed), 0.0)
+        self.trip.must_stand = bool(stop.action)
         self._stayed = self._acted = self._pause = 0  # ticks
         self._station_error = ""
 

@@ -161,6 +161,20 @@ def test_no_load_is_requested_while_the_log_cannot_record_it():
         until(sim, lambda: executor.requests)
 
 
+def test_a_robot_that_a_stop_has_taken_over_comes_to_rest_again_before_its_action():
+    executor, task = Executor(), order("a", robots=["bot_0"])
+    task["stops"][0]["stay_s"] = 2
+    with depot([task], executor, 3) as sim:
+        until(sim, lambda: report(sim).activity == "staying")
+        with patch.object(TaskClient, "update", return_value=False):
+            wait(sim, 3)
+            sim._loop.engine.switch_off(2)
+            until(sim, lambda: sim.state.status[0].is_stopped)
+        until(sim, lambda: executor.requests or not sim.state.status[0].is_stopped)
+        assert not executor.requests
+        until(sim, lambda: executor.requests)
+
+
 def test_no_alarm_asks_for_the_load_to_be_taken_off_while_an_action_runs():
     executor = Executor(unload=[None])
     with depot([order("a")], executor) as sim:
