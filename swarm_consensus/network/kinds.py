@@ -14,6 +14,8 @@ TASK = b"SK"  # an executor's reply about the action of a task, or a detector's 
 DOCK = b"SD"  # a reply from a dock that arbitrates its own access
 NOTICE = b"SF"  # a change of the fleet, signed by the fleet key
 REPORTS = b"SR"  # calls of ground stations, and the reports that answer them
+ASKED = b"SA"  # a question about the log, to one robot
+TOLD = b"ST"  # the page that answers it
 OTHER_LINK = b"SL"  # the reply to a datagram from a node whose link is not udp
 PacketHandler: TypeAlias = Callable[[bytes], None]
 

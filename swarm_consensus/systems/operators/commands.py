@@ -90,11 +90,14 @@ class OrderDelegate(Protocol):
     def objection(self, order: Order) -> str:
         """Return why the proposing robot finds an order impossible, or ''. Robots may differ in this."""
 
+    def checked(self, order: Order) -> int | None:
+        """Return how much of the delegate's history that objection covers; None if this robot must not propose yet."""
+
     def title(self, order: Order) -> str:
         """Return the action and its subject, for the journal."""
 
-    def carry_out(self, index: int, order: Order) -> str:
-        """Apply an authorised order in the log entry `index`; return why it is refused, or ''."""
+    def carry_out(self, index: int, order: Order, tick: int, checked: int | None) -> str:
+        """Apply an authorised order that was received at `tick`, in the log entry `index`; return any refusal."""
 
 
 class NoDelegate:
@@ -103,10 +106,13 @@ class NoDelegate:
     def objection(self, order: Order) -> str:
         return f"this swarm takes no '{order.action}': its world file needs mission.behaviour: tasks"
 
+    def checked(self, order: Order) -> int | None:
+        return 0
+
     def title(self, order: Order) -> str:
         return order.action
 
-    def carry_out(self, index: int, order: Order) -> str:
+    def carry_out(self, index: int, order: Order, tick: int, checked: int | None) -> str:
         return self.objection(order)
 
 
@@ -139,6 +145,12 @@ class BroughtWithObjection(BroughtWithFleet, array_like=True, frozen=True):
     """The same for an order that is to be denied. Versions up to 0.2.0 ignore the further fields."""
 
     objection: Objection | None = None
+
+
+class BroughtChecked(BroughtWithObjection, array_like=True, frozen=True):
+    """The same for a delegated order without an objection; see `OrderDelegate.checked`."""
+
+    checked: Count | None = None
 
 
 class JournalLine(msgspec.Struct, array_like=True, frozen=True):
@@ -186,7 +198,7 @@ class _CommandsState(msgspec.Struct, array_like=True):
 
 
 _encoder = msgspec.msgpack.Encoder()
-_brought_decoder = msgspec.msgpack.Decoder(BroughtWithObjection)
+_brought_decoder = msgspec.msgpack.Decoder(BroughtChecked)
 _request_decoder = msgspec.msgpack.Decoder(Request)
 _line_decoder = msgspec.msgpack.Decoder(JournalLine)
 _state_decoder = msgspec.msgpack.Decoder(_CommandsState)
@@ -212,11 +224,18 @@ def _in_force(orders: Sequence[StandingOrder]) -> list[StandingOrder]:
 
 
 def bring(
-    robot: int, tick: int, request: bytes, fleet: FleetLimits | None = None, objection: Objection | None = None
+    robot: int,
+    tick: int,
+    request: bytes,
+    fleet: FleetLimits | None = None,
+    objection: Objection | None = None,
+    checked: int | None = None,
 ) -> bytes:
     """Encode a request as a state machine command."""
     if objection is not None:
         return _encoder.encode(BroughtWithObjection(robot, tick, request, fleet, objection))
+    if checked is not None:
+        return _encoder.encode(BroughtChecked(robot, tick, request, fleet, None, checked))
     return _encoder.encode(BroughtWithFleet(robot, tick, request, fleet) if fleet else Brought(robot, tick, request))
 
 
@@ -225,7 +244,7 @@ def read_request(data: bytes) -> Request | None:
     return try_decode(_request_decoder, data)
 
 
-def read_brought(command: bytes) -> BroughtWithObjection | None:
+def read_brought(command: bytes) -> BroughtChecked | None:
     """Decode a state machine command; return None if it is malformed."""
     return try_decode(_brought_decoder, command)
 
@@ -283,6 +302,7 @@ class Commands:
         self._author = ""  # name of its author
         self._index = 0  # of its log entry
         self._objection: Objection | None = None  # of the robot that proposed it
+        self._checked: int | None = None  # likewise
         self._began = NEVER  # earliest tick in the journal
         self.standing: dict[str, StandingOrder] = {}  # orders in force, by subject and addressees (`_key`)
         self.lapsed: list[tuple[str, StandingOrder, str]] = []  # subject, order and reason; the reader clears it
@@ -339,7 +359,11 @@ class Commands:
         if order.action in DELEGATED:
             if isinstance(order, OrderToSome):
                 return f"'{order.action}' is for all robots"
-            return objection.why if objection else self.delegate.carry_out(self._index, order)
+            return (
+                objection.why
+                if objection
+                else self.delegate.carry_out(self._index, order, self._brought, self._checked)
+            )
         why = self._superseded(order) or self.impossible(order, objection)
         if not why and objection is None and isinstance(args := args_of(order), TerritoryRelease):
             self.released.append((args, self._brought))
@@ -469,6 +493,7 @@ class Commands:
         if request.number > REAL:  # a real station uses Unix time in ms, at or after signing
             self._received = min(brought.tick, (request.number + LATE) * self._rate // 1000)
         self._index, self._author, self._objection = index, self.roles.called(request.author), brought.objection
+        self._checked = brought.checked
         answer = self.roles.apply(index, brought.request)  # also consumes the number of a revoked author
         self._stated = None
         if outsider and not self._count_stranger(brought.tick):

@@ -119,6 +119,13 @@ def _action(request: Request) -> str:
     return body.action if isinstance(body, Order) else "grant"
 
 
+def _delegated(data: bytes) -> Order | None:
+    """Return the order in a signed request if another state machine carries it out."""
+    request = read_request(data)
+    body = None if request is None else body_of(request)
+    return body if isinstance(body, Order) and body.action in DELEGATED else None
+
+
 def entry_size(request: bytes, body: Body | None) -> int:
     """Return the bytes of the log that a signed request needs. Robots drop one that exceeds ``message_bytes``."""
     return AROUND + len(request) + SPARE * (isinstance(body, Order) and body.action in ONCE)
@@ -324,20 +331,27 @@ class OrderDesk:
             turns.keep([*self._queued, *self._in_flight], tick)
         for key in list(self._queued):
             has_room = sum(author == key[0] for author, _ in self._in_flight) < IN_FLIGHT
-            if has_room and (turns is None or turns.take(key, count, tick)):
+            if has_room and self._is_ready(self._queued[key][1]) and (turns is None or turns.take(key, count, tick)):
                 self._new.append(self._queued.pop(key))
                 self._in_flight[key] = tick
 
     def _commands(self, tick: int) -> list[bytes]:
         """Return this tick's proposals. The first states this robot's fleet, unless the log has the same."""
         new, self._new = [(min(at, tick), data) for at, data in self._new], []
-        objections = [self._impossible(data) for _, data in new]
-        commands = [bring(self._own, *each, None, objection) for each, objection in zip(new, objections, strict=True)]
+        verdicts = [(self._impossible(data), self._checked(data)) for _, data in new]
+        commands = [bring(self._own, *each, None, *verdict) for each, verdict in zip(new, verdicts, strict=True)]
         if new and (fleet := fleet_of(self._config, self._fleet.is_gone)) != self.machine.fleet:
-            both = bring(self._own, *new[0], fleet, objections[0])
+            both = bring(self._own, *new[0], fleet, *verdicts[0])
             fits = len(new[0][1]) + len(both) - len(bring(self._own, *new[0])) <= self._largest
             commands[:1] = [both] if fits else [bring(self._own, tick, b"", fleet), commands[0]]
         return [pack(COMMANDS, command) for command in commands]
+
+    def _is_ready(self, data: bytes) -> bool:
+        return _delegated(data) is None or self._checked(data) is not None
+
+    def _checked(self, data: bytes) -> int | None:
+        order = _delegated(data)
+        return None if order is None else self.machine.delegate.checked(order)
 
     def _impossible(self, data: bytes) -> Objection | None:
         """Return this robot's objection to a request, shortened to fit into the same log entry, or None."""

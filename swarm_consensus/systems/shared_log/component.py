@@ -21,7 +21,7 @@ from swarm_consensus.robot.plugins.component import Switch, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.shared_log.fleet_log import FleetLog
 from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
-from swarm_consensus.systems.shared_log.query_server import QueryServer
+from swarm_consensus.systems.shared_log.query_server import QueryServer, SectionReader
 from swarm_consensus.systems.shared_log.relay import relay_of
 
 
@@ -91,6 +91,7 @@ class LogComponent(SystemComponent):
         self.storage: LogStorage = robot.storage or MemoryStorage(orders.config(len(config.roster)))
         self.machines: dict[str, Machine] = {}  # state machines that other systems add, in their initial state
         self.clients: dict[str, LogClient] = {}  # by state machine: what submits its commands in each tick
+        self.sections: dict[str, SectionReader] = {}  # what other systems answer to queries
         self._guarded: list[GuardedMachine] = []
         self.reader: Reader | None = None
         self.journal: Callable[[], Sequence[bytes]] = tuple
@@ -131,7 +132,8 @@ class LogComponent(SystemComponent):
         own, trust = config.index, config.trust
         key = robot.secrets.key if robot.secrets is not None and trust is not None and trust.seal != "none" else None
         swarm = b"" if trust is None else trust.swarm
-        self.query_server = QueryServer(own, lambda: self.log_node.state, self.journal, key, swarm, self.machines)
+        served = self.machines, self.sections
+        self.query_server = QueryServer(own, lambda: self.log_node.state, self.journal, key, swarm, *served)
 
     def _join(self, alone: int) -> None:
         """Start the replica. After `alone` ticks, a majority founds the log without the other voters."""

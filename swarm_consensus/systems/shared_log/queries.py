@@ -17,15 +17,16 @@ from swarm_consensus.agreement.raft.messages import Chunk, Count, Entry, Member
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import HEADER, FrameError, unwrap, wrap
 from swarm_consensus.network.keys import SIGNATURE, PrivateKey, PublicKey
+from swarm_consensus.network.kinds import ASKED, TOLD
 
-ASKED, TOLD = b"SA", b"ST"  # magic bytes of a request and of a page
 VERSION = 1
-QUESTION = 64  # maximum bytes of a request
+QUESTION = 320  # maximum bytes of a request
 LARGEST = 4096  # maximum bytes of a page, signature included
 ROOM = LARGEST - HEADER - SIGNATURE - 160  # bytes of payload; the rest is envelope
+RADIO_ROOM = 760  # the same for a page that goes over the radio, whose packets are smaller
 PURPOSE = b"swarm told"
 
-QueriedSection: TypeAlias = Literal["log", "state", "journal", "tasks"]  # the last is a state machine
+QueriedSection: TypeAlias = Literal["log", "state", "journal", "tasks", "events", "task"]  # the last three: see tasks
 Seal: TypeAlias = Literal["identity", "group", "none", "simulated"]  # how a station authenticates the robots
 
 
@@ -35,7 +36,9 @@ class LogQuestion(msgspec.Struct, array_like=True, frozen=True):
     number: Count  # never reused
     robot: Member  # the robot being queried
     part: QueriedSection
-    place: Count  # entry index, byte offset in the snapshot, or journal line
+    place: Count  # entry index, byte offset in the snapshot, journal line, or event
+    name: str = ""  # of a task
+    room: Count = ROOM  # most bytes of payload
 
 
 class Known(msgspec.Struct, array_like=True, frozen=True):
@@ -62,13 +65,19 @@ class Lines(msgspec.Struct, array_like=True, frozen=True, tag="journal"):
     lines: tuple[bytes, ...]
 
 
+class Section(msgspec.Struct, array_like=True, frozen=True, tag="section"):
+    """The answer of another system, in its own format."""
+
+    data: bytes
+
+
 class LogPage(msgspec.Struct, array_like=True, frozen=True):
     """A reply. Snapshot chunks have the format that a leader uses for a lagging follower."""
 
     number: Count  # of the request
     robot: Member  # the sender
     known: Known
-    page: Entries | Chunk | Lines
+    page: Entries | Chunk | Lines | Section
 
 
 _encoder = msgspec.msgpack.Encoder()
@@ -78,7 +87,8 @@ _page_decoder = msgspec.msgpack.Decoder(LogPage)
 
 def pack_question(question: LogQuestion) -> bytes:
     """Encode a request."""
-    return wrap(ASKED, VERSION, _encoder.encode(question), QUESTION)
+    is_plain = (question.name, question.room) == ("", ROOM)
+    return wrap(ASKED, VERSION, _encoder.encode(msgspec.structs.astuple(question)[: 4 if is_plain else None]), QUESTION)
 
 
 def read_question(data: bytes) -> LogQuestion:

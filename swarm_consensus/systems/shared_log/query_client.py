@@ -17,6 +17,7 @@ from swarm_consensus.agreement.raft.messages import Chunk, Entry, Saved, Snapsho
 from swarm_consensus.agreement.raft.replication import Incoming
 from swarm_consensus.network.frame import FrameError
 from swarm_consensus.systems.shared_log.queries import (
+    ROOM,
     Entries,
     Known,
     Lines,
@@ -49,6 +50,8 @@ class QueryClient:
         Verifies a received page and its signature.
     again
         Retransmission timeout, s.
+    room
+        Most bytes of a state machine in one page.
     """
 
     def __init__(
@@ -58,6 +61,7 @@ class QueryClient:
         number: int,
         accept: Callable[[bytes, bytes], bool],
         again: float = AGAIN_S,
+        room: int = ROOM,
     ) -> None:
         self.done = False
         self.fault = ""  # why the query has failed, or ''
@@ -70,6 +74,7 @@ class QueryClient:
         self._first: QueriedSection = "state" if wanted == "log" else wanted
         self._part: QueriedSection = self._first
         self._place = 0
+        self._room = room
         self._last_sent: float | None = None  # when the current request was last sent
         self._alive: float | None = None  # time of the latest page, or of the first request
         self._incoming = Incoming()
@@ -92,7 +97,7 @@ class QueryClient:
         self._last_sent = now
         self._alive = now if self._alive is None else self._alive
         self.sent += 1
-        return pack_question(LogQuestion(self._number, self._robot, self._part, self._place))
+        return pack_question(LogQuestion(self._number, self._robot, self._part, self._place, room=self._room))
 
     def silence(self, now: float) -> float:
         """Return the time since the last accepted page, s."""
@@ -131,7 +136,7 @@ class QueryClient:
             self._take_lines(reply.page)
         elif isinstance(reply.page, Chunk):
             self._take_piece(reply.page)
-        else:
+        elif isinstance(reply.page, Entries):
             self._take_entries(reply.page, reply.known)
 
     def _take_lines(self, page: Lines) -> None:

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from types import MappingProxyType
-from typing import TypeVar
+from typing import TypeAlias, TypeVar
 
+import msgspec
 from msgspec.structs import replace
 
 from swarm_consensus.agreement.raft.log import Log
@@ -27,6 +28,7 @@ from swarm_consensus.systems.shared_log.queries import (
     Lines,
     LogPage,
     LogQuestion,
+    Section,
     pack_page,
     read_question,
     size_of,
@@ -36,6 +38,7 @@ ANSWERS_S = 40.0  # replies per second, for all clients together
 BURST = 8  # size of the token bucket
 COPY_S = 0.5  # for which the copy of a state machine is served to new readers
 
+SectionReader: TypeAlias = Callable[[LogQuestion, int], object]  # returns an answer of at most so many bytes
 Item = TypeVar("Item", Entry, bytes)
 
 
@@ -44,6 +47,7 @@ class QueryServer:
 
     `state` returns the replica's state and `journal` the journal lines. `key` signs pages for `swarm`; it is None if
     the swarm uses no authentication. `machines` are the state machines whose present state can be queried, by name.
+    `sections` answer the questions of other systems.
     """
 
     def __init__(
@@ -54,6 +58,7 @@ class QueryServer:
         key: PrivateKey | None,
         swarm: bytes,
         machines: Mapping[str, Machine] = MappingProxyType({}),
+        sections: Mapping[str, SectionReader] = MappingProxyType({}),
     ) -> None:
         self.refused: Counter[str] = Counter()  # unanswered requests, by cause
         self._own, self._state, self._journal = own, state, journal
@@ -63,6 +68,7 @@ class QueryServer:
         self._going: Outgoing | None = None  # the serialised snapshot
         self._of: object = None  # the snapshot that it was made from
         self._machines = machines
+        self._sections = sections
         self._copies: dict[str, tuple[float, Outgoing]] = {}  # by state machine, with the time of the copy, s
 
     def answer(self, data: bytes, now: float) -> bytes | None:
@@ -89,16 +95,19 @@ class QueryServer:
         return True
 
     def _page(self, question: LogQuestion, now: float) -> LogPage:
-        state, place = self._state(), question.place
+        state, place, room = self._state(), question.place, min(question.room, ROOM)
         log = state.log
         known = Known(state.term, state.leader, log.applied, log.commit, log.saved)
+        if question.part in self._sections:
+            answer = msgspec.msgpack.encode(self._sections[question.part](question, room))
+            return LogPage(question.number, self._own, known, Section(answer))
         if question.part == "journal":
             lines = self._journal()
             return LogPage(question.number, self._own, known, Lines(len(lines), _fitting(lines, place)))
         if question.part == "log":
             return LogPage(question.number, self._own, known, _entries(log, place))
         going = self._snapshot(state) if question.part == "state" else self._copy(state, question, now)
-        own, data = self._own, going.data[place : place + ROOM]
+        own, data = self._own, going.data[place : place + room]
         chunk = Chunk(state.term, own, own, going.index, len(going.data), going.digest, place, data, 0)
         return LogPage(question.number, own, known, chunk)
 

@@ -28,7 +28,8 @@ from swarm_consensus.systems.tasks.commands import (
     Update,
     read,
 )
-from swarm_consensus.systems.tasks.task import StoredTask, TaskStop
+from swarm_consensus.systems.tasks.events import KINDS, EventKind, StoredEvent
+from swarm_consensus.systems.tasks.task import StoredTask, TaskStop, content_of
 
 OPEN = 1000  # most open tasks
 KEPT = 100  # outcomes that are retained; older ones remain as counts
@@ -36,6 +37,9 @@ FILED = 4096  # tasks of world files that are remembered, so that a restart does
 PARTS = 256  # most parts of a survey
 ATTEMPTS = 4  # times that robots may be blocked without any progress before a task fails
 MARGIN = 2  # tenths of a second by which a bid must beat a robot that is approaching
+STALE = "repeat it: many tasks have ended since its name was checked"
+_OVERTAKEN = 1000  # ticks by which a command may be older than the last; beyond that, a clock was set back
+_RETURNED = {"blocked": "it is blocked", "releasing": "it has other duties", "failed": "its action has failed"}
 Ending: TypeAlias = Literal["done", "failed", "cancelled"]
 
 
@@ -63,6 +67,7 @@ class OpenTask(msgspec.Struct, array_like=True):
     parts: list[Part]
     ended_before: int  # tasks that had ended at its submission: a measure of age that needs no clock
     why: str = ""  # a part has failed
+    content: bytes = b""  # the digest of the task as it was submitted
 
     @property
     def state(self) -> Literal["waiting", "active", "stranded"]:
@@ -93,6 +98,7 @@ class _BoardState(msgspec.Struct, array_like=True):
     filed: list[bytes]
     tick: int = 0
     loads: dict[str, str] = {}
+    history: tuple[int, int, int, int] = (0, 0, 0, 0)  # epoch, first_recorded, events, and the time of the last command
 
 
 _state_decoder = msgspec.msgpack.Decoder(_BoardState)
@@ -100,6 +106,10 @@ _state_decoder = msgspec.msgpack.Decoder(_BoardState)
 
 def _digest(name: str) -> bytes:
     return blake2b(name.encode(), digest_size=6).digest()
+
+
+def name_is_taken(name: str) -> str:
+    return f"the name {name!r} is that of an open or recent task; choose another"
 
 
 class TaskBoard:
@@ -121,10 +131,19 @@ class TaskBoard:
         Of the robot that proposed the latest update, as the time of events in the journal.
     on_change
         Called with the log index, a task's name, what has happened to it, and the `TaskOutcome` if it has ended.
+    epoch
+        Identifies the history, which begins with the first command that states its time; 0 before that. Replicas that
+        an earlier version has left with different snapshots thus count the same events.
+    first_recorded, events
+        The number of tasks that had ended by then, and of the events since.
+    on_event, on_ending
+        Called for the history, once `events` or `ended` has counted them.
     """
 
     def __init__(self) -> None:
         self.on_change: Callable[[int, str, str, TaskOutcome | None], None] = lambda *_: None
+        self.on_event: Callable[[StoredEvent], None] = lambda _: None
+        self.on_ending: Callable[[OpenTask, Ending], None] = lambda *_: None
         self._index = 0
         self._take(_BoardState(0, 0, {"done": 0, "failed": 0, "cancelled": 0}, [], [], []))
 
@@ -140,12 +159,35 @@ class TaskBoard:
         self.held = {part.robot: (each, part) for each in state.open for part in each.parts if part.robot}
         self._filed, self.tick = dict.fromkeys(state.filed), state.tick
         self.loads = state.loads
+        self.epoch, self.first_recorded, self.events, self._now = state.history
+
+    @property
+    def ended(self) -> int:
+        return sum(self.counts.values())
+
+    def set_time(self, tick: int | None) -> None:
+        """Take the time of the command that is being applied, if it states one."""
+        if tick is not None:
+            self._now = self._now if 0 < self._now - tick < _OVERTAKEN else tick
+            if not self.epoch:
+                self.epoch, self.first_recorded = tick + 1, self.ended
+
+    def _emit(self, kind: EventKind, entry: OpenTask, robot: str = "", detail: str = "") -> None:
+        data = entry.task.data if kind == "submitted" or kind in self.counts else ""
+        self._record(StoredEvent(self._now, KINDS.index(kind), entry.task.name, robot, None, detail, data))
+
+    def _record(self, event: StoredEvent) -> None:
+        if self.epoch:
+            self.events += 1
+            self.on_event(event)
 
     def apply(self, index: int, command: bytes) -> bytes:
-        self._index, why = index, ""
-        match found := read(command):
+        self._index, why, found = index, "", read(command)
+        self.set_time(getattr(found, "tick", None))
+        match found:
             case Submit():
-                why = "; ".join(filter(None, [self.add(index, task, found.from_file) for task in found.tasks]))
+                refusals = [self.add(index, task, found.from_file, found.checked) for task in found.tasks]
+                why = "; ".join(filter(None, refusals))
             case Cancel():
                 why = self.cancel(index, found.name)
             case Redirect():
@@ -170,7 +212,7 @@ class TaskBoard:
             return f"task {task.name!r} must have either stops or an area"
         taken = [each.name for each in self.outcomes] + [each.name for each in waiting]
         if task.name in self.named or task.name in taken:
-            return f"the name {task.name!r} is that of an open or recent task; choose another"
+            return name_is_taken(task.name)
         if len(self.open) + len(waiting) >= OPEN:
             return f"{OPEN} tasks are open, which is the limit; cancel some, or wait until they are done"
         return ""
@@ -179,8 +221,8 @@ class TaskBoard:
         """Return whether a task of the world file has been submitted."""
         return _digest(name) in self._filed
 
-    def add(self, index: int, task: StoredTask, from_file: bool = False) -> str:
-        """Add a task in the log entry `index`; return why it is refused, or ''."""
+    def add(self, index: int, task: StoredTask, from_file: bool = False, checked: int | None = None) -> str:
+        """Add a task in the log entry `index`; return why it is refused, or ''. `checked` is as in `Submit`."""
         if from_file and len(self.open) < OPEN:
             if self.is_filed(task.name):
                 return ""
@@ -189,10 +231,13 @@ class TaskBoard:
                 del self._filed[next(iter(self._filed))]
         if why := self.objection(task):
             return why
+        if checked is not None and self.ended - checked > KEPT:
+            return STALE
         self.submitted += 1
-        entry = OpenTask(self.submitted, task, [Part(0, task.extent)], sum(self.counts.values()))
+        entry = OpenTask(self.submitted, task, [Part(0, task.extent)], self.ended, content=content_of(task))
         self.open[entry.number] = self.named[task.name] = entry
         self.on_change(index, task.name, "submitted", None)
+        self._emit("submitted", entry)
         return ""
 
     def cancel(self, index: int, name: str) -> str:
@@ -213,12 +258,14 @@ class TaskBoard:
         *others, last = entry.task.stops
         entry.task = replace(entry.task, stops=(*others, replace(to, action=last.action, stay_ms=last.stay_ms)))
         entry.parts[0].attempts = 0
+        self._emit("redirected", entry, entry.parts[0].robot, to.name)
         return ""
 
     # Leases
 
     def _update(self, update: Update) -> None:
         self.tick = update.proposed
+        self.set_time(None if update.milestones is None else update.proposed)
         if update.load:
             self.loads[update.robot] = update.load
         elif update.load is not None:
@@ -231,6 +278,9 @@ class TaskBoard:
             any(self._award(bid, update) for bid in update.bids)
 
     def _advance(self, entry: OpenTask, part: Part, update: Update) -> None:
+        for each in update.milestones or ():
+            tick = update.proposed - each.age
+            self._record(StoredEvent(tick, each.kind, entry.task.name, update.robot, each.stop, each.detail))
         if update.progress > part.start:
             part.start, part.attempts, part.failed_on = update.progress, 0, ()
         part.retries = update.retries
@@ -247,7 +297,7 @@ class TaskBoard:
             entry.why = f"{ATTEMPTS} attempts made no progress; {update.robot}: {update.why}"
             self._remove(entry, part)
         elif update.phase in ("blocked", "releasing", "failed"):
-            self._free(entry, part, update.phase == "blocked")
+            self._free(entry, part, update.phase == "blocked", update.why or _RETURNED[update.phase])
 
     def _award(self, bid: Bid, update: Update) -> bool:
         """Give a robot the part that it bids for, if that is free, the end of another's, or worth a change of hands."""
@@ -263,12 +313,14 @@ class TaskBoard:
             if entry.task.area is not None or bid.cost + MARGIN >= part.cost:
                 return False
             del self.held[part.robot]
+            self._emit("handed_over", entry, part.robot, f"{update.robot} is nearer")
         self._token += 1
         taken = Part(start, end, update.robot, self._token, update.proposed, update.place, bid.cost)
         taken.attempts, taken.retries, taken.failed_on = part.attempts, part.retries, part.failed_on
         at, rest, part.end = entry.parts.index(part), Part(end, part.end), start
         entry.parts[at : at + 1] = [each for each in (part, taken, rest) if each.start < each.end]
         self.held[update.robot] = entry, taken
+        self._emit("assigned", entry, update.robot)
         return True
 
     def _expire(self, expiry: Expire) -> None:
@@ -278,14 +330,16 @@ class TaskBoard:
             if part.is_loaded or (part.due and entry.task.area is None):
                 self._strand(entry, part, "it is overdue" if part.due else "it does not answer")
             else:
-                self._free(entry, part, False)
+                self._free(entry, part, False, "it does not answer")
 
     def _strand(self, entry: OpenTask, part: Part, why: str) -> None:
         is_new, part.stranded = not part.stranded, why
         if is_new:
             self.on_change(self._index, entry.task.name, "stranded", None)
+            self._emit("stranded", entry, part.robot, why)
 
-    def _free(self, entry: OpenTask, part: Part, was_blocked: bool) -> None:
+    def _free(self, entry: OpenTask, part: Part, was_blocked: bool, why: str) -> None:
+        self._emit("handed_over", entry, part.robot, why)
         del self.held[part.robot]
         free = Part(part.start, part.end, attempts=part.attempts + was_blocked)
         entry.parts[entry.parts.index(part)] = replace(free, retries=part.retries, failed_on=part.failed_on)
@@ -316,11 +370,15 @@ class TaskBoard:
         self.outcomes = [*self.outcomes, outcome][-KEPT:]
         self.counts[ending] += 1
         self.on_change(self._index, outcome.name, ending, outcome)
+        self._emit(ending, entry, robot, why)
+        if self.epoch:
+            self.on_ending(entry, ending)
 
     def snapshot(self) -> bytes:
         entries, filed = list(self.open.values()), list(self._filed)
         state = _BoardState(self.submitted, self._token, self.counts, entries, self.outcomes, filed, self.tick)
-        return msgspec.msgpack.encode(replace(state, loads=self.loads))
+        history = self.epoch, self.first_recorded, self.events, self._now
+        return msgspec.msgpack.encode(replace(state, loads=self.loads, history=history))
 
     def restore(self, state: bytes) -> None:
         self._take(_state_decoder.decode(state))

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Sequence
 
+from msgspec.structs import replace
+
 from swarm_consensus.agreement.host import LogClient
 from swarm_consensus.agreement.lease import Grantor, Holder, LeaseSettings
 from swarm_consensus.agreement.semaphore import PermitGrant, Place
 from swarm_consensus.errors import InputError
-from swarm_consensus.systems.tasks.board import OPEN, Part, TaskBoard
+from swarm_consensus.systems.tasks.board import OPEN, STALE, Part, TaskBoard
 from swarm_consensus.systems.tasks.commands import (
     TASKS,
     Cancel,
@@ -22,6 +24,7 @@ from swarm_consensus.systems.tasks.commands import (
     pack,
     shortened,
 )
+from swarm_consensus.systems.tasks.history import TaskHistory
 from swarm_consensus.systems.tasks.task import StoredTask, pack_task
 
 _UNSURE = "the log has not confirmed this; see `swarm task list` before you repeat it"
@@ -44,12 +47,14 @@ class TaskClient(LogClient):
     def __init__(
         self,
         board: TaskBoard,
+        history: TaskHistory,
         lease: LeaseSettings,
         filed: Sequence[tuple[int, StoredTask]],
         largest: int,
         objection: Callable[[StoredTask], str],
     ) -> None:
         self._board, self._lease, self._filed, self._largest, self._objection = board, lease, filed, largest, objection
+        self._history = history
         self._grantor, self._holder = Grantor(lease), Holder(lease)
         self._tick = -1
         self.announced = -1  # tick up to which a simulation's operators are due to submit tasks
@@ -84,6 +89,12 @@ class TaskClient(LogClient):
         """Whether a task is scheduled, or waits here to be submitted."""
         return bool(self.queued) or self._next_filed < len(self._filed) or self._tick < self.announced
 
+    def fitted(self, update: Update) -> Update:
+        """Return an update with as many of its milestones as a log entry has room for."""
+        while update.milestones and len(pack(update)) > self._largest:
+            update = replace(update, milestones=update.milestones[:-1])
+        return update
+
     def update(self, update: Update) -> bool:
         """Send the robot's state; return whether that was possible."""
         is_sent = self._send("update", update)
@@ -106,8 +117,8 @@ class TaskClient(LogClient):
 
     def act(self, leads: bool) -> None:
         board = self._board
-        if self.queued:
-            self._send("queued", self.queued[0])
+        if self.queued and "queued" not in self._in_flight:
+            self._send_queued(self.queued[0])
         for _, task in self._filed[self._next_filed : self._next_filed + _SKIPPED]:
             if not board.is_filed(task.name):
                 break
@@ -115,10 +126,20 @@ class TaskClient(LogClient):
         parts = [part for _, part in board.held.values() if leads and not part.stranded and part.due <= self._tick]
         leases = Place(len(parts), [PermitGrant(0, part.token, part.renewed) for part in parts])
         for overdue in self._grantor.overdue({TASKS: leases}, self._tick, leads)[:1]:
-            self._send("expiry", Expire(overdue.token, overdue.renewed))
+            self._send("expiry", Expire(overdue.token, overdue.renewed, self._tick))
         if leads and self.is_current:
             self._submit_filed()
             self._check_next()
+
+    def _send_queued(self, command: Command) -> None:
+        if isinstance(command, Cancel | Redirect):
+            self._send("queued", replace(command, tick=self._tick))
+        elif not isinstance(command, Submit):
+            self._send("queued", command)
+        elif why := self._history.objection(command.tasks[0].name):
+            self._replies.pop(self.queued.popleft())(why)
+        elif (checked := self._history.checked) is not None:
+            self._send("queued", replace(command, tick=self._tick, checked=checked))
 
     def _submit_filed(self) -> None:
         if "filed" in self._in_flight:
@@ -130,7 +151,7 @@ class TaskClient(LogClient):
                 break
             tasks.append(task)
         if tasks:
-            self._send("filed", Submit(tuple(tasks), from_file=True))
+            self._send("filed", Submit(tuple(tasks), from_file=True, tick=self._tick))
 
     def _check_next(self) -> None:
         """Fail a task that has become impossible, as when the map or the roster was edited between two starts."""
@@ -151,7 +172,9 @@ class TaskClient(LogClient):
         for kind in [kind for kind, data in self._in_flight.items() if data == command]:
             del self._in_flight[kind]
             self.is_current = True
-            if kind == "queued" and (reply := self._replies.pop(request := self.queued.popleft(), None)):
+            if kind != "queued" or result == STALE.encode():  # the name is then checked again
+                continue
+            if reply := self._replies.pop(request := self.queued.popleft(), None):
                 reply(result.decode(errors="replace") or _UNSURE * self._shows_no_effect(request))
 
     def _shows_no_effect(self, command: Command) -> bool:

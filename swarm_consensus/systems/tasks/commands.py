@@ -6,13 +6,16 @@ from typing import Annotated, Literal, TypeAlias
 
 import msgspec
 from msgspec import Meta
+from msgspec.structs import astuple
 
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.errors import try_decode
+from swarm_consensus.systems.tasks.events import Milestone
 from swarm_consensus.systems.tasks.task import Centimetres, Name, StoredTask, TaskStop, pack_task
 
 TASKS = "tasks"  # name of the state machine
 REASON = 160  # most characters of a reason
+MILESTONES = 8  # in one update
 Place: TypeAlias = tuple[Centimetres, Centimetres]
 # While a robot is approaching, a better bid takes its task. While it is loaded or stranded, no other robot can get it.
 # A robot whose action has failed returns the task for the others.
@@ -25,10 +28,13 @@ class Submit(msgspec.Struct, array_like=True, frozen=True, tag=0, omit_defaults=
 
     tasks: tuple[StoredTask, ...]
     from_file: bool = False
+    tick: Count | None = None  # of the proposer's clock; None up to version 0.4.0, here and below
+    checked: Count | None = None  # the number of endings among which the proposer has looked for the names
 
 
 class Cancel(msgspec.Struct, array_like=True, frozen=True, tag=1):
     name: Name
+    tick: Count | None = None
 
 
 class Bid(msgspec.Struct, array_like=True, frozen=True):
@@ -58,6 +64,7 @@ class Update(msgspec.Struct, array_like=True, frozen=True, tag=2, omit_defaults=
     due: Count = 0  # tick up to which it may be out of radio range with its part; 0: it stays
     load: Name | None = None  # the task whose load it has or is about to take, or ''; None up to version 0.4.0
     retries: Count = 0  # attempts at the action of its next stop that have failed or were aborted
+    milestones: Annotated[tuple[Milestone, ...], Meta(max_length=MILESTONES)] | None = None  # None up to version 0.4.0
 
 
 class Expire(msgspec.Struct, array_like=True, frozen=True, tag=3):
@@ -65,6 +72,7 @@ class Expire(msgspec.Struct, array_like=True, frozen=True, tag=3):
 
     token: Count
     renewed: Count
+    tick: Count | None = None
 
 
 class Fail(msgspec.Struct, array_like=True, frozen=True, tag=4, omit_defaults=True):
@@ -89,6 +97,7 @@ class Redirect(msgspec.Struct, array_like=True, frozen=True, tag=6):
 
     name: Name
     stop: TaskStop
+    tick: Count | None = None
 
 
 Command: TypeAlias = Submit | Cancel | Update | Expire | Fail | Find | Redirect
@@ -103,7 +112,7 @@ def shortened(why: str, beside: str = "") -> str:
 def pack(command: Command) -> bytes:
     if isinstance(command, Submit):
         tasks = [msgspec.Raw(pack_task(task)) for task in command.tasks]
-        return msgspec.msgpack.encode([command.__struct_config__.tag, tasks, command.from_file])
+        return msgspec.msgpack.encode([command.__struct_config__.tag, tasks, *astuple(command)[1:]])
     return msgspec.msgpack.encode(command)
 
 

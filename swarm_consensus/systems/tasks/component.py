@@ -28,11 +28,13 @@ from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.tasks.actions import TOPIC, ActionResult, TaskAction, read_reply
 from swarm_consensus.systems.tasks.allocation import Bidder
+from swarm_consensus.systems.tasks.backfill import Backfill
 from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient
 from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Find, Redirect, Submit
 from swarm_consensus.systems.tasks.deck import Deck
 from swarm_consensus.systems.tasks.execution import SurveyExecution
+from swarm_consensus.systems.tasks.history import TaskHistory
 from swarm_consensus.systems.tasks.signed import SignedTasks, at
 from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.task import NAME, StoredTask, centimetres
@@ -43,7 +45,8 @@ from swarm_consensus.systems.tasks.worker import TaskWorker
 AGAIN_S = 0.2  # between two requests for one action
 SUSPENDED = "suspended"
 SHOWN = 3  # outcomes, and stranded loads, in the status
-_RENEWAL, _LEASE = 2, 6  # election timeouts between two renewals, and in a lease
+_COUNTS = 90  # bytes of a page of events, besides those
+_RENEWAL, LEASE = 2, 6  # election timeouts between two renewals, and in a lease
 
 
 @dataclass(frozen=True)
@@ -74,14 +77,18 @@ class TasksComponent(SystemComponent):
         self.board, self.validator = TaskBoard(), settings.validator
         self.needs_signature = bool(settings.scenario.operators)
         raft = log.config.settings
-        lease = LeaseSettings(_LEASE * raft.election_ticks, _RENEWAL * raft.election_ticks, 0, raft.clock_drift)
-        self._client = TaskClient(self.board, lease, settings.filed, self.validator.largest, self._objection)
+        lease = LeaseSettings(LEASE * raft.election_ticks, _RENEWAL * raft.election_ticks, 0, raft.clock_drift)
+        self.history = history = TaskHistory(self.board, robot.disk)
+        self._backfill = Backfill(robot, (history.endings, history.events))
+        self._client = TaskClient(self.board, history, lease, settings.filed, self.validator.largest, self._objection)
         scripted = [each.at_s for each in settings.scenario.commands if each.order == "task"]
         self._client.announced = round(max(scripted) * config.rate) + lease.lease_ticks if scripted else -1
         bidder = Bidder(robot, self.board, self.validator)
         self._deck = Deck(robot.disk, config.rate)
         self._worker = TaskWorker(robot, self.board, self._client, bidder, self._deck)
         log.machines[TASKS], log.clients[TASKS] = self.board, self._client
+        log.sections["events"] = lambda question, room: history.page(question.place, room - _COUNTS)
+        log.sections["task"] = lambda question, _: history.look_up(question.name)
         log.anew += [bidder.begin_anew, self._deck.forget_tasks]
         self._context: TickContext | None = None
         self._tick = 0
@@ -90,7 +97,7 @@ class TasksComponent(SystemComponent):
         self._trigger_count = 0
         self._topics = TaskTopics(self, config.rate)
         if (operators := robot.components.find(OperatorsComponent)) is not None:
-            SignedTasks(operators.desk.machine, self.board, self._objection)
+            SignedTasks(operators.desk.machine, self.board, self._objection, history)
 
     def complete(self) -> None:
         self._worker.charging = self._robot.components.find(ChargingComponent)
@@ -105,7 +112,7 @@ class TasksComponent(SystemComponent):
     def submit(self, task: StoredTask, reply: Callable[[str], None] = lambda _: None) -> None:
         """Submit a task from `validator.parse`. `reply` gets why the log has refused it, or ''."""
         waiting = [each.tasks[0] for each in self._client.queued if isinstance(each, Submit)]
-        if why := self.board.objection(task, waiting):
+        if task not in waiting and (why := self.board.objection(task, waiting)):
             raise InputError([why])
         self._client.queue(Submit((task,)), reply)
 
@@ -188,6 +195,8 @@ class TasksComponent(SystemComponent):
         orders = self._robot.active_orders
         self._deck.begin(self._tick, orders.emptied_at, orders.reinstated_at)
         self._hold()
+        self._backfill.update(self._log.log_node.state.leader is not None)
+        self.history.flush()
 
     def _hold(self) -> None:
         action, hold = self._deck.state.action, None

@@ -12,6 +12,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.tasks.board import OpenTask, Part
 from swarm_consensus.systems.tasks.commands import Fail
 from swarm_consensus.systems.tasks.lanes import Lanes
+from swarm_consensus.systems.tasks.milestones import Milestones
 from swarm_consensus.systems.tasks.status import Activity
 from swarm_consensus.systems.tasks.surveying import LaneFollower
 from swarm_consensus.systems.tasks.task import STOPS
@@ -42,6 +43,7 @@ class Execution:
         self.activity: Activity = "travelling"
         self.wants_action = False  # in this tick, the running action is still to be done
         self.retries = part.retries
+        self.milestones = Milestones()
         self.failure: Fail | None = None  # the task cannot be done
         self.has_failed = False  # its action has failed on this robot, which leaves it to the others
 

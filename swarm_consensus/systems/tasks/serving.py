@@ -59,6 +59,7 @@ class StopsExecution(Execution):
                 self._begin_leg()
         number, token, served = deck.state.served
         while (number, token) == (self.number, self.token) and self.progress < served:
+            self.milestones.note("action_ended", self.progress, self._stop.action)
             self._advance()
         if deck.failure is not None:
             (action, result), deck.failure = deck.failure, None
@@ -76,6 +77,7 @@ class StopsExecution(Execution):
     def _take_error(self, part: Part, action: TaskAction, result: ActionResult) -> None:
         """Try again, leave the task to another robot, or fail it."""
         deck, why = self._deck, f"{action.action!r} has failed on {action.robot}: {result.error}"
+        self.milestones.note("action_ended", self.progress, f"{action.action}: {result.error}")
         self.retries, self._acted = action.attempt + 1, 0
         self.is_loaded = self.task.carries(self.progress)
         is_unchanged = self.is_loaded == self._has_load
@@ -112,10 +114,13 @@ class StopsExecution(Execution):
             return
         trip, stop, rivals = self.trip, self._stop, self._rivals(part)
         trip.update(context, is_trying and not self._queues(part), rivals)
+        self.milestones.watch(trip, self.progress)
         self.remaining = trip.remaining if self.progress == self._first and not (trip.is_there or self._stayed) else 0.0
         self.activity, self.blocked = "travelling", trip.obstacle or self._station_error * self.is_loaded
         if not (trip.outcome is Outcome.ARRIVED if trip.destination.has_pose else trip.is_there):
             return
+        if not self._stayed:
+            self.milestones.note("arrived", self.progress, stop.name)
         self._stayed, self._pause = self._stayed + 1, max(self._pause - 1, 0)
         if self._pause or self._stayed * 1000 <= stop.stay_ms * self._robot.config.rate:
             self.activity = "staying"
@@ -129,6 +134,8 @@ class StopsExecution(Execution):
             self._advance()
         elif trip.outcome is Outcome.ARRIVED:
             self._start_action(part)
+        else:
+            self.activity = "travelling"  # it comes to rest
 
     def _start_action(self, part: Part) -> None:
         stop, load = self._stop, self._deck.state.load
@@ -136,6 +143,7 @@ class StopsExecution(Execution):
             self.is_loaded, self.blocked = False, f"it still has the load of {load}"
             return
         self._deck.start(self._action(part))
+        self.milestones.note("action_begun", self.progress, stop.action)
         self.activity, self.wants_action = "acting", True
 
     def _action(self, part: Part) -> TaskAction:

@@ -9,6 +9,7 @@ from swarm_consensus.systems.operators.orders import AROUND, SPARE
 from swarm_consensus.systems.operators.roles import Order
 from swarm_consensus.systems.tasks.board import TaskBoard, TaskOutcome
 from swarm_consensus.systems.tasks.commands import Place
+from swarm_consensus.systems.tasks.history import TaskHistory
 from swarm_consensus.systems.tasks.task import NAME, StoredTask, pack_task, read_task
 
 OVERHEAD = AROUND + SPARE + 130  # bytes of a log entry besides the task; 130 are key, number, action and signature
@@ -45,22 +46,43 @@ def at(place: Place) -> str:
 
 
 class SignedTasks:
-    """Makes itself the `OrderDelegate` of `commands`. `objection` returns why a task is impossible, or ''."""
+    """Makes itself the `OrderDelegate` of `commands`. `objection` returns why a task is impossible, or ''.
 
-    def __init__(self, commands: Commands, board: TaskBoard, objection: Callable[[StoredTask], str]) -> None:
+    Without a `history`, it only replays a log.
+    """
+
+    def __init__(
+        self,
+        commands: Commands,
+        board: TaskBoard,
+        objection: Callable[[StoredTask], str],
+        history: TaskHistory | None = None,
+    ) -> None:
+        self._history = history
         self._commands, self._board, self._objection = commands, board, objection
         self._is_ordered = False  # an order is being carried out, and its ruling will be journalled
         commands.delegate, board.on_change = self, self._journal
 
     def objection(self, order: Order) -> str:
         task = read_task(order.data) if order.action != "cancel" else None
+        if (
+            task is not None
+            and order.action == "task"
+            and self._history
+            and (why := self._history.objection(task.name))
+        ):
+            return why
         return "" if task is None else self._objection(task)
+
+    def checked(self, order: Order) -> int | None:
+        return self._history.checked if self._history and order.action == "task" else 0
 
     def title(self, order: Order) -> str:
         return f"{order.action} {printable(name_in(order)[:NAME])}"
 
-    def carry_out(self, index: int, order: Order) -> str:
+    def carry_out(self, index: int, order: Order, tick: int, checked: int | None) -> str:
         self._is_ordered = True
+        self._board.set_time(None if checked is None else tick)
         if order.action == "cancel":
             why = self._board.cancel(index, name_in(order))
         elif (task := read_task(order.data)) is None or (order.action == "redirect" and len(task.stops) != 1):
@@ -68,7 +90,7 @@ class SignedTasks:
         elif order.action == "redirect":
             why = self._board.redirect(task.name, task.stops[0])
         else:
-            why = self._board.add(index, task)
+            why = self._board.add(index, task, checked=checked)
         self._is_ordered = False
         return why
 

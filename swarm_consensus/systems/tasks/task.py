@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from hashlib import blake2b
 from typing import Annotated, Any, TypeAlias
 
 import msgspec
 import numpy as np
 import shapely
 from msgspec import Meta
-from msgspec.structs import astuple
+from msgspec.structs import astuple, replace
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
@@ -19,6 +20,7 @@ NAME = 64  # most characters of a task's, an action's or a robot's name
 STOPS = 32  # most stops of a task
 EXTENT = 60_000  # the progress of a survey runs from 0 to this, in proportion to the length of its lanes
 DATA = 200  # most bytes of a task's data, as JSON
+CONTENT = 4  # bytes of the digest of a task
 LOAD, UNLOAD = "load", "unload"
 _HANDLING = {LOAD: LOAD, "pick": LOAD, UNLOAD: UNLOAD, "drop": UNLOAD}  # VDA 5050 says pick and drop
 Name: TypeAlias = Annotated[str, Meta(max_length=NAME)]
@@ -125,6 +127,14 @@ def task_of(spec: TaskSpec, angle: float = 0.0) -> StoredTask:
 def stop_of(stop: StopSpec) -> TaskStop:
     x, y, *z = map(centimetres, stop.at_m)
     return TaskStop(x, y, stop.action, round(1000.0 * stop.stay_s), z[0] if z else None, stop.place)
+
+
+def content_of(task: StoredTask) -> bytes:
+    """Return a digest that is the same for each repetition of a submission, also after a place has been moved."""
+    stops = tuple([replace(stop, x=0, y=0, z=None) if stop.name else stop for stop in task.stops])
+    data = msgspec.json.encode(read_data(task.data), order="sorted").decode()
+    plain = replace(task, stops=stops, robots=tuple(sorted(task.robots)), data=data)
+    return blake2b(msgspec.msgpack.encode(plain), digest_size=CONTENT).digest()
 
 
 def pack_data(data: Mapping[str, Any]) -> str:

@@ -17,7 +17,7 @@ from swarm_consensus.scenario.limits import shortened
 from swarm_consensus.scenario.syntax.form import problems
 from swarm_consensus.systems.operators.roles import ROBOT_ORDERS
 from swarm_consensus.systems.tasks.actions import Answer, TaskAction
-from swarm_consensus.systems.tasks.task import NAME
+from swarm_consensus.systems.tasks.task import NAME, StoredTask, content_of
 
 if TYPE_CHECKING:
     from swarm_consensus.systems.tasks.component import TasksComponent
@@ -101,7 +101,7 @@ class TaskTopics:
         except InputError as error:
             reply(shortened("; ".join(error.problems)))
 
-    def _carry_out(self, request: str, content: dict[str, Any], reply: Callable[[str], None]) -> None:
+    def _carry_out(self, request: str, content: dict[str, Any], reply: Callable[..., None]) -> None:
         tasks = self._tasks
         if request == "action_result":
             outcome = read_form(content, _ActionOutcome, request)
@@ -123,10 +123,25 @@ class TaskTopics:
             tasks.obey(request)
             reply("")
         else:
-            tasks.submit(tasks.validator.parse_live(content), reply)
+            self._submit(tasks.validator.parse_live(content), reply)
 
-    def _reply(self, request: str, identity: str, name: str, why: str) -> None:
-        text = _text({"request": request, "id": identity, "name": name, "accepted": not why, "reason": why})
+    def _submit(self, task: StoredTask, reply: Callable[..., None]) -> None:
+        """The log refuses any name that is taken. If it is by the same task, the reply has that task's state."""
+
+        def settle(why: str) -> None:
+            found = self._tasks.history.look_up(task.name)
+            if why and found.task is not None and found.content == content_of(task):
+                reply("", state=found.task.state)
+            else:
+                reply(why)
+
+        try:
+            self._tasks.submit(task, settle)
+        except InputError as error:
+            settle(str(error))
+
+    def _reply(self, request: str, identity: str, name: str, why: str, **more: str) -> None:
+        text = _text({"request": request, "id": identity, "name": name, "accepted": not why, "reason": why, **more})
         self._coming.append(text)
         self._remember(request, identity, text)
 

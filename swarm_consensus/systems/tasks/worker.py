@@ -60,7 +60,7 @@ class TaskWorker:
 
     def observe(self, context: TickContext) -> None:
         orders, charging = self._robot.active_orders, self.charging
-        part = self._follow_log(context.here.numbers)
+        part = self._follow_log(context.tick, context.here.numbers)
         execution, rounds = self.execution, self.rounds
         is_together = self._robot.planner.excursion.phase is ExcursionPhase.TOGETHER
         is_acting = self._deck.state.action is not None
@@ -121,7 +121,7 @@ class TaskWorker:
             return self.execution.trip.goal
         return self.parking.goal
 
-    def _follow_log(self, here: Vector) -> Part | None:
+    def _follow_log(self, tick: int, here: Vector) -> Part | None:
         """Begin or end the execution as the log says, and return the part that this robot holds."""
         held = self._board.held.get(self._name) if self._client.is_current else None
         is_blank = self._deck.state.is_blank and self._client.is_current
@@ -141,6 +141,7 @@ class TaskWorker:
                 self.execution = SurveyExecution(entry, part, self._robot, self._bidder.lanes(entry))
         execution = self.execution
         execution.end, execution.wants_action = part.end, False
+        execution.milestones.tick = tick
         if isinstance(execution, StopsExecution):
             execution.follow(entry, part)
             if is_blank:
@@ -191,7 +192,7 @@ class TaskWorker:
             is_due = context.tick >= self._next_bid or self._bidder.seen != self._board.submitted
             bids = self._bids(context) if is_available and may_bid and client.is_current and is_due else ()
             if bids or not client.is_current or load != self._board.loads.get(self._name, ""):
-                client.update(Update(*sender, bids=bids, load=load))
+                client.update(Update(*sender, bids=bids, load=load, milestones=()))
             return
         phase = self._phase(execution, is_available)
         served = execution.progress if execution.task.area is None else 0
@@ -205,8 +206,10 @@ class TaskWorker:
         causes = [self.rounds.obstacle, execution.blocked] if execution.blocked else []
         why = shortened("; ".join(filter(None, causes)), load or "")
         update = Update(*sender, execution.token, execution.progress, phase, cost, bids, why, self.rounds.due)
-        if client.update(replace(update, load=load, retries=execution.retries)):
+        update = replace(update, load=load, retries=execution.retries, milestones=execution.milestones.unsent)
+        if client.update(update := client.fitted(update)):
             self._reported = state
+            execution.milestones.sent(len(update.milestones or ()))
 
     def _bids(self, context: TickContext) -> tuple[Bid, ...]:
         charging, charge = self.charging, 1.0 if context.charge is None else context.charge

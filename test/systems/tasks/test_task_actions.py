@@ -7,15 +7,17 @@ from experiments.task_runs import boards, delivery, unrecorded, world
 
 from swarm_consensus import Simulation
 from swarm_consensus.agreement.lease import LeaseSettings
+from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.guidance.trip import Trip
 from swarm_consensus.systems.tasks.board import Part, TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient
 from swarm_consensus.systems.tasks.component import TasksComponent
+from swarm_consensus.systems.tasks.history import TaskHistory
 
 
 def test_the_lease_of_a_task_ends_by_the_holders_own_clock():
     lease, part = LeaseSettings(), Part(0, 1, "bot_1", token=1, renewed=10)
-    client, held = TaskClient(TaskBoard(), lease, [], 1000, lambda _: ""), []
+    client, held = TaskClient(board := TaskBoard(), TaskHistory(board, MemoryDisk()), lease, [], 1000, lambda _: ""), []
     for tick in range(1, 100):
         client.begin(tick)
         held += [tick] * client.has_lease(part)
