@@ -317,10 +317,13 @@ def _plots(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.Ser
     motion = [
         ("Distance to the goal", plot(plots.goal_distance)),
         ("Active constraints", plot(plots.active_constraints)),
-        ("Order and polarisation", plot(order)),
-        ("Cohesion radius", plot(plots.over_time, "cohesion", "m")),
-        ("Velocity mismatch", plot(plots.over_time, "mismatch", "m²/s²")),
     ]
+    if scenario.mission.behaviour == "flocking":
+        motion += [
+            ("Order and polarisation", plot(order)),
+            ("Cohesion radius", plot(plots.over_time, "cohesion", "m")),
+            ("Velocity mismatch", plot(plots.over_time, "mismatch", "m²/s²")),
+        ]
     if "drones" in verdict.metrics:
         motion.insert(0, ("Altitude", plot(plots.altitudes, scenario.altitude_m[0])))
     if len(series["energy"]):
@@ -329,10 +332,10 @@ def _plots(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.Ser
     caption = "Algebraic connectivity" if verdict.label else "Algebraic connectivity, true and estimated"
     lambda2 = _figure(caption, svg(plot(connectivity), 10.8, 2.8), wide=True)
     return (
-        f'<div class="grid">{paths}{_still(folder)}</div>'
+        f"{_systems(folder, scenario, series)}"
+        f'<h3>Overview</h3><div class="grid">{paths}{_still(folder)}</div>'
         f'<h3>Safety</h3><div class="grid">{_panels(safety)}</div>'
         f'<h3>Network</h3><div class="grid">{lambda2}{_panels(network)}</div>'
-        f"{_systems(folder, scenario, series)}"
         f'<h3>Motion</h3><div class="grid">{_panels(motion)}</div>'
     )
 

@@ -40,6 +40,7 @@ from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.system import SYSTEM as OPERATORS
+from swarm_consensus.systems.tasks.shift import ShiftJudge
 
 LABEL = "the robots' own estimates"
 _CAVEAT = (
@@ -88,7 +89,8 @@ class EstimateMonitor(Monitor):
         scenario, tell = self.scenario, self.add_event
         flights = [FlightJudge(scenario, robots, tell)] if any(robot.model.dims == 3 for robot in robots) else []
         orders = OPERATORS.judges(scenario, robots, tell)
-        return self.records, FaultJudge(robots), StateJudge(robots, tell), *flights, *orders
+        shift = [ShiftJudge(scenario, robots)] if scenario.mission.behaviour == "tasks" else []
+        return self.records, FaultJudge(robots), StateJudge(robots, tell), *flights, *orders, *shift
 
     def _measure(self, *batch: Any) -> None:
         least = self.totals.lambda2, self.totals.lambda2_held

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import Any, get_args
+from typing import Any
 
 import numpy as np
 
@@ -16,14 +16,13 @@ from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.tasks.board import TaskOutcome
 from swarm_consensus.systems.tasks.coverage import SurveyCoverage
 from swarm_consensus.systems.tasks.device import ActionEffect
-from swarm_consensus.systems.tasks.status import Activity, TaskStatus
+from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.task import LOAD, StoredTask, handling_of
 
 WITHIN = 0.6  # m from a stop, besides the vehicle's own errors: the arrival tolerance, and a stop near a wall
 COVERED = 0.85  # least covered share of a survey that counts as done; ``expect.covered_share`` asks for more
 PICTURES = 8  # surveys whose coverage is in the series
 _LISTED = 5  # failed tasks in the notes
-_ACTIVITIES = get_args(Activity)
 
 
 @dataclass(slots=True)
@@ -50,32 +49,22 @@ class TasksJudge(Judge):
         self._untrue: list[str] = []  # tasks that the log has as done, although they are not
         self._surveys: list[tuple[StoredTask, SurveyCoverage]] = []
         self._latest: dict[int, TaskStatus] = {}  # by robot
-        self._names: dict[str, int] = {}
-        self._spans: list[list[float]] = []  # robot, task, activity, from and until
-        self._open_spans: dict[int, list[float]] = {}
+        self._running: set[int] = set()
 
     def look(self, record: TickRecord) -> None:
         self._time = record.time
         for robot, status in enumerate(record.status):
             report = None if status is None else status.report_of(TaskStatus)
             if report is None:
-                self._open_spans.pop(robot, None)
+                self._running.discard(robot)
                 continue
-            self._extend_span(robot, report)
+            self._running.add(robot)
             if report.task is not None and report.number not in self._outcomes:
                 self._watch(robot, report.task, report, record)
             if robot not in self._latest or report.outcomes != self._latest[robot].outcomes:
                 for outcome in report.outcomes:
                     self._conclude(outcome)
             self._latest[robot] = report
-
-    def _extend_span(self, robot: int, report: TaskStatus) -> None:
-        task = -1 if report.task is None else self._names.setdefault(report.task.name, len(self._names))
-        key, span = [robot, task, _ACTIVITIES.index(report.activity)], self._open_spans.get(robot)
-        if span is None or span[:3] != key:
-            span = self._open_spans[robot] = [*key, self._time, self._time]
-            self._spans.append(span)
-        span[4] = self._time + self._period
 
     def _watch(self, robot: int, task: StoredTask, report: TaskStatus, record: TickRecord) -> None:
         truth, position = self._truths.get(report.number), record.truth.position[robot]
@@ -161,7 +150,7 @@ class TasksJudge(Judge):
 
     def _newest(self) -> TaskStatus:
         """Return the report of a running robot that has seen most tasks end."""
-        running = [self._latest[robot] for robot in self._open_spans]
+        running = [self._latest[robot] for robot in self._latest if robot in self._running]
         return max(running, key=lambda each: each.done + each.failed + each.cancelled, default=TaskStatus("idle"))
 
     def metrics(self) -> dict[str, Any]:
@@ -181,11 +170,7 @@ class TasksJudge(Judge):
 
     def series(self) -> dict[str, Any]:
         finds = [each.place for each in self._outcomes.values() if each.ending == "done" and each.place is not None]
-        found = {
-            "task_names": np.array(list(self._names), dtype=str),
-            "task_spans": np.array(self._spans, dtype=float).reshape(-1, 5),
-            "task_finds": np.array(finds, dtype=float).reshape(-1, 2) / 100.0,
-        }
+        found: dict[str, Any] = {"task_finds": np.array(finds, dtype=float).reshape(-1, 2) / 100.0}
         for index, (task, coverage) in enumerate(self._surveys[:PICTURES]):
             counts, bounds = coverage.picture()
             key = f"coverage_{index}"

@@ -1,4 +1,4 @@
-"""The report's plots of tasks: a timeline per robot, and the coverage of each survey and search."""
+"""The report's plots of tasks: a timeline per robot, lead times, waits, and the coverage of each survey and search."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.drawing import LETTER, rows_of, tooltip
-from swarm_consensus.evaluation.plots import BLUE, GREY, ORANGE, PALETTE, RED, Series, obstacles
+from swarm_consensus.evaluation.plots import BLUE, GREY, ORANGE, PALETTE, RED, Series, geofence, obstacles, places
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.tasks.coverage import OUTSIDE
 from swarm_consensus.systems.tasks.status import Activity
@@ -37,6 +37,10 @@ def pictures(scenario: Scenario, series: Series) -> tuple[str, Sequence[Any]]:
     found: list[Any] = []
     if len(series.get("task_spans", ())):
         found.append(("Timeline of each robot", partial(_timeline, series), 10.8, 2.8))
+    if len(series.get("task_leads", ())):
+        found.append(("Lead times", partial(_leads, series)))
+    if len(series.get("task_waits", ())) and "coverage_0" not in series:
+        found.append(("Where robots waited with a task", partial(_waits, scenario, series)))
     for index in takewhile(lambda index: f"coverage_{index}" in series, count()):
         found.append((f"Coverage of {series[f'coverage_{index}_name']}", partial(_coverage, scenario, series, index)))
     return "Tasks", found
@@ -75,6 +79,23 @@ def _bars(axes: Axes, spans: Array, height: float, **looks: Any) -> None:
 
     x, y = spans[:, [3, 4, 4, 3, 3, 3]], spans[:, :1] + 0.5 * height * np.array([-1.0, -1.0, 1.0, 1.0, -1.0, np.nan])
     axes.add_artist(Polygon(np.column_stack([x.ravel(), y.ravel()])[:-1], closed=False, **looks))
+
+
+def _leads(series: Series, axes: Axes) -> None:
+    axes.hist(series["task_leads"], bins=20, range=(0.0, 1.02 * max(series["task_leads"].max(), 1.0)), color=BLUE)
+    axes.locator_params(axis="y", integer=True)
+    axes.set(xlabel="from submission until done, s", ylabel="orders")
+
+
+def _waits(scenario: Scenario, series: Series, axes: Axes) -> None:
+    """Draw a disc for each cell, whose area is the time."""
+    x, y, seconds = np.asarray(series["task_waits"]).T
+    geofence(axes, scenario)
+    obstacles(axes, scenario)
+    places(axes, scenario)
+    axes.scatter(x, y, 200.0 * seconds / seconds.max(), RED, alpha=0.5, linewidths=0.0, zorder=3)
+    axes.scatter([], [], 200.0, RED, alpha=0.5, linewidths=0.0, label=f"{seconds.max():.1f} s")
+    axes.set(xlabel="x, m", ylabel="y, m", aspect="equal")
 
 
 def _coverage(scenario: Scenario, series: Series, index: int, axes: Axes) -> None:

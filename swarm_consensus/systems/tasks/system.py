@@ -40,8 +40,15 @@ class TasksSystem(System):
 
     def judges(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Any) -> Iterator[Any]:
         from swarm_consensus.systems.tasks.judge import TasksJudge
+        from swarm_consensus.systems.tasks.shift import ShiftJudge
 
         yield TasksJudge(scenario, robots, tell)
+        yield ShiftJudge(scenario, robots)
+
+    def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:
+        from swarm_consensus.systems.tasks.shift import sheets
+
+        return sheets(metrics)
 
     def summary(self, scenario: Scenario) -> Iterator[str]:
         if count := len(scenario.tasks):

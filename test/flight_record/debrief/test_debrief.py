@@ -217,6 +217,44 @@ def test_a_robot_that_never_had_a_position_gets_a_report(tmp_path: Path) -> None
     assert any("booting" in event.what for event in verdict.events)
 
 
+@pytest.mark.slow
+def test_the_report_names_the_dead_robot_that_has_delayed_an_order(tmp_path: Path) -> None:
+    """b fails in the only door, and returns after 25 s. Its own record is not needed."""
+    walls = [
+        {"polygon_m": [[-3.2, 0.6 * side], [-3, 0.6 * side], [-3, 9 * side], [-3.2, 9 * side]]} for side in (1, -1)
+    ]
+    robots = [*WORLD["robots"][::2], {"name": "b", "vehicle": "rover", "position_m": [-3.1, 0]}]
+    stops = [{"at_m": [-5, -1], "action": "load"}, {"at_m": [-1, -1], "action": "unload"}]
+    tasks = [{"name": "<b>late", "robots": ["a"], "stops": stops}]
+    script: Script = {40: lambda loop: loop.engine.switch_off(2), 290: lambda loop: loop.engine.switch_on(2)}
+    changes = {"obstacles": walls, "robots": robots, "tasks": tasks, "mission": {"behaviour": "tasks"}, "agreement": {}}
+    fly(tmp_path / "records", 550, script, **changes, expect={})
+    own = [path for path in (tmp_path / "records").iterdir() if not path.name.startswith("b")]
+    run = report.write_debrief(select(sorties_in(*own)), tmp_path / "out")
+    (late,) = run.verdict.metrics["slowest_orders"]
+    cause, seconds = next(iter(late["held_up_by"].items()))
+    assert (late["state"], cause, 8 < seconds < 25) == ("done", "b, which was silent", True), late
+    assert run.verdict.metrics["lead_time_median_s"] == late["lead_s"] > 25
+    page = (tmp_path / "out" / "report.html").read_text()
+    assert ("&lt;b&gt;late" in page, "b, which was silent" in page, "polarisation</figcaption>" in page) == (
+        True,
+        True,
+        False,
+    )
+
+
+def test_a_failed_holder_delays_an_order_only_until_its_lease_ends(tmp_path: Path, debrief: Callable[..., Run]) -> None:
+    tasks = [{"name": name, "robots": [name], "stops": [{"at_m": [7, y]}]} for name, y in (("a", -2), ("c", 2))]
+    script: Script = {70: lambda loop: loop.engine.switch_off(0)}
+    fly(tmp_path / "records", 250, script, tasks=tasks, mission={"behaviour": "tasks"}, agreement={}, expect={})
+    far = next(e for e in debrief(tmp_path / "records").verdict.metrics["slowest_orders"] if e["name"] == "a")
+    assert (far["state"], far["held_up_by"], far["queued_s"] > 7) == (
+        "open",
+        {"a, which held it and was off": 9.0},
+        True,
+    )
+
+
 def test_a_violation_in_the_estimates_fails(tmp_path: Path, debrief: Callable[..., Run]) -> None:
     def carry(loop: TickLoop) -> None:
         loop.engine.world.carry(0, -6.0, -0.7, 0.0)
