@@ -75,6 +75,7 @@ nav:
       - guarantees.md
   - Jobs:
       - how-to/deliveries.md
+      - how-to/gateway.md
       - how-to/survey.md
       - how-to/explore.md
       - how-to/patrol.md
@@ -135,6 +136,7 @@ nav:
       - specification/trust.md
       - specification/tasks.md
       - specification/stations.md
+      - specification/gateway.md
       - specification/traffic.md
       - specification/autopilots.md
       - specification/flight-tests.md

@@ -67,7 +67,7 @@ def _add_keys(parser: argparse.ArgumentParser) -> None:
     parser.set_defaults(command=_keys)
 
 
-def _add_authentication(parser: argparse.ArgumentParser, simulation: str) -> None:
+def add_authentication(parser: argparse.ArgumentParser, simulation: str) -> None:
     parser.add_argument("--keys", metavar="DIR", help=_KEYS)
     parser.add_argument("--swarm", default="", metavar="NAME", help="swarm name in signatures (default: the world's)")
     seal = f"frame authentication; use simulated with '{simulation}' (default: identity)"
@@ -96,7 +96,7 @@ def add_sender(parser: argparse.ArgumentParser, robot: str) -> None:
     parser.add_argument(
         "--scenario", required=True, metavar="WORLD", help="world file that the robots run, or a world's name"
     )
-    _add_authentication(parser, "swarm run")
+    add_authentication(parser, "swarm run")
     parser.add_argument("--robot", default="", metavar="NAME", help=robot)
     parser.add_argument("--wait", type=seconds, default=15.0, metavar="S", help="reply timeout, s (default: 15)")
     add_link(parser)
@@ -126,7 +126,7 @@ def _add_console(parser: argparse.ArgumentParser) -> None:
         "world", metavar="WORLD|DIR", help="world file that the robots run, a world's name, or a run folder to replay"
     )
     parser.add_argument("--operator", default="", metavar="NAME", help="operator whose key NAME.key signs orders")
-    _add_authentication(parser, "swarm run --pace realtime")
+    add_authentication(parser, "swarm run --pace realtime")
     parser.add_argument("--port", type=int, default=8765, metavar="N", help="HTTP port (default: 8765)")
     parser.add_argument(
         "--address",

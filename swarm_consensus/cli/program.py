@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, get_args
 from swarm_consensus import __version__, compiled
 from swarm_consensus.cli.coordination import add_coordination
 from swarm_consensus.cli.fleet import add_fleet
+from swarm_consensus.cli.gateway import add_gateway
 from swarm_consensus.cli.parser import (
     BAD_INPUT,
     BROKEN_PIPE,
@@ -101,6 +102,7 @@ def build_parser() -> argparse.ArgumentParser:
     add_replay(subcommands)
     add_coordination(subcommands)
     add_task(subcommands)
+    add_gateway(subcommands)
     add_fleet(subcommands)
     add_preflight(subcommands)
     _add_sweep(subcommands.add_parser("sweep", help="run a world with many seeds and settings, without ROS"))

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from swarm_consensus.cli.coordination import add_sender, send_orders
+from swarm_consensus.cli.link import link_of
 from swarm_consensus.cli.live import add_live, is_live, on_board_note, print_status, print_tables, query
 from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser
 from swarm_consensus.errors import InputError
@@ -18,6 +19,7 @@ from swarm_consensus.errors import InputError
 if TYPE_CHECKING:
     from swarm_consensus.scenario import Scenario
     from swarm_consensus.systems.operators.roles import Order
+    from swarm_consensus.systems.tasks.task import StoredTask
 
 _PLACE = "the name of a place, or X,Y[,Z] in m"
 _ROBOT_ORDERS = {
@@ -32,7 +34,9 @@ def add_task(subcommands: Any) -> None:
     parser.description = "Add, list and cancel tasks. Exit status: 1 if the swarm refuses one or does not answer."
     actions = parser.add_subparsers(dest="action", metavar="ACTION", required=True, parser_class=Parser)
     add = actions.add_parser("add", help="check tasks, submit them to a running swarm and wait for the log")
-    add.add_argument("file", nargs="?", metavar="FILE", help="YAML or JSON: a task as in a world file, or a list")
+    add.add_argument(
+        "file", nargs="?", metavar="FILE", help="YAML or JSON: a task as in a world file, or a list; or CSV"
+    )
     add.add_argument("--name", help="without FILE: the name of a task with stops")
     add.add_argument(
         "--stop", dest="stops", action="append", type=_stop, metavar="PLACE[:ACTION]", help=_PLACE + "; repeatable"
@@ -88,10 +92,13 @@ def _contents(args: argparse.Namespace) -> dict[str, Any]:
     """Return the tasks as the user has written them, by their path in a message."""
     from swarm_consensus.scenario.limits import read_text
     from swarm_consensus.scenario.syntax.text import read
+    from swarm_consensus.systems.tasks.spreadsheet import read_deliveries
 
     given = {key: value for key in ("name", "stops", "priority", "robots") if (value := vars(args)[key]) is not None}
     if bool(given) == (args.file is not None):
         raise InputError(["give either a file of tasks, or --name with one --stop for each stop"])
+    if not given and Path(args.file).suffix.lower() in (".csv", ".tsv"):
+        return dict(read_deliveries(Path(args.file)))
     content = given or read(read_text(Path(args.file)), args.file)[0]
     if isinstance(content, list) and content:
         return {f"{args.file}[{index}]": each for index, each in enumerate(content)}
@@ -101,7 +108,6 @@ def _contents(args: argparse.Namespace) -> dict[str, Any]:
 def _add(args: argparse.Namespace) -> int:
     from swarm_consensus.scenario.limits import PROBLEMS
     from swarm_consensus.systems.tasks.board import TaskBoard
-    from swarm_consensus.systems.tasks.signed import submission
     from swarm_consensus.systems.tasks.validation import TaskValidator
 
     contents, scenario = _contents(args), _world(args.scenario)
@@ -115,7 +121,31 @@ def _add(args: argparse.Namespace) -> int:
             break
     if problems:
         raise InputError(problems)
-    return _send(args, scenario, "submit", [*contents.values()], [submission(e.task) for e in board.open.values()])
+    if args.operator:
+        return _submit_signed(args, scenario, [each.task for each in board.open.values()])
+    return _send(args, scenario, "submit", [*contents.values()], [])
+
+
+def _submit_signed(args: argparse.Namespace, scenario: Scenario, tasks: list[StoredTask]) -> int:
+    from swarm_consensus.ros.sim.runner import check_ros
+    from swarm_consensus.scenario.reading.find import find_world
+
+    _check_robot(args, scenario)
+    check_ros("swarm task")
+    from swarm_consensus.ros.station.client_node import submit_each
+    from swarm_consensus.ros.station.console_files import ConsoleOptions
+
+    world, keys = find_world(args.scenario), None if args.keys is None else Path(args.keys)
+    options = ConsoleOptions(world, args.operator, args.seal, keys, args.swarm, link=link_of(args, world))
+    return SUCCESS if submit_each(options, args.robot, args.wait, tasks, partial(print, flush=True)) else FAILED
+
+
+def _check_robot(args: argparse.Namespace, scenario: Scenario) -> None:
+    from swarm_consensus.scenario.checks.fields import unknown_problems
+    from swarm_consensus.scenario.roster import robot_names
+
+    if problems := list(unknown_problems("--robot is", args.robot or None, robot_names(scenario), "robot")):
+        raise InputError(problems)
 
 
 def _cancel(args: argparse.Namespace) -> int:
@@ -150,7 +180,6 @@ def _order(args: argparse.Namespace) -> int:
 def _send(args: argparse.Namespace, scenario: Scenario, kind: str, requests: list[Any], orders: list[Order]) -> int:
     """Send the signed `orders` or else the `requests`, and print each outcome."""
     from swarm_consensus.ros.sim.runner import check_ros
-    from swarm_consensus.scenario.checks.fields import unknown_problems
     from swarm_consensus.scenario.roster import robot_names
     from swarm_consensus.systems.tasks.topics import PREFIX, REPLY
 
@@ -158,8 +187,7 @@ def _send(args: argparse.Namespace, scenario: Scenario, kind: str, requests: lis
         return send_orders(args, orders)
     if scenario.operators:
         raise InputError([f"'{scenario.name}' has operators and takes only signed orders: add --operator NAME"])
-    if problems := list(unknown_problems("--robot is", args.robot or None, robot_names(scenario), "robot")):
-        raise InputError(problems)
+    _check_robot(args, scenario)
     check_ros("swarm task")
     from swarm_consensus.ros.executor import visit
     from swarm_consensus.ros.text_topics import TextRequester
@@ -168,6 +196,7 @@ def _send(args: argparse.Namespace, scenario: Scenario, kind: str, requests: lis
 
     def tell(reply: dict[str, Any]) -> None:
         outcome = "accepted" if reply["accepted"] else f"refused: {reply['reason']}"
+        outcome = f"submitted before, and {reply['state']}" if "state" in reply else outcome
         sys.stdout.write(f"{kind} {reply['name']}: {outcome}\n")
         accepted.append(reply["accepted"])
 

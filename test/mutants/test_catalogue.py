@@ -17,7 +17,7 @@ UNNUMBERED = {
     *("commands take effect once", "linearizable reads", "membership changes", "logs never mix", "damaged files"),
     *("squads", "a leader emerges"),
     *("no load is taken twice", "actions run once", "rounds keep their work"),
-    *("loads stay with the robot", "actions run at rest"),
+    *("loads stay with the robot", "actions run at rest", "orders run once", "the gateway's token"),
 }
 
 

@@ -43,7 +43,7 @@ import math
 import sys
 import time
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -123,6 +123,7 @@ from swarm_consensus.scenario.reading.find import is_deployed_earlier
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.station.preflight.checks import settings_digest
 from swarm_consensus.station.relay.packets import STATUS
+from swarm_consensus.station.relay.queries import answer_questions
 
 if TYPE_CHECKING:
     from swarm_consensus.ros.discovered_map import MapOutput
@@ -354,7 +355,7 @@ class RobotNode(Node):
         if self._external is not None:
             tick_input.external = self._external.take(tick_input.tick, self._heading)
         if self.reports is not None:
-            tick_input.frames = self.reports.take(tick_input.frames, tick_input.tick)
+            tick_input.frames = self.reports.take(self._without_questions(tick_input.frames), tick_input.tick)
         stage = self._agent.stage
         gc.disable()  # a full collection can take longer than the tick, so it waits until the command is sent
         try:
@@ -507,6 +508,11 @@ class RobotNode(Node):
         page = self._agent.answer(frame_from_ros(data), time.monotonic())
         if page is not None:
             self._pages.publish(frame_to_ros(page))
+
+    def _without_questions(self, packets: Sequence[bytes]) -> tuple[bytes, ...]:
+        assert self.link is not None
+        answer = partial(self._agent.answer, now=time.monotonic())
+        return answer_questions(packets, self._agent.config.index, answer, self.link.send)
 
     def _halt(self, _: Any, answer: Any) -> Any:
         if self._real:  # immediately, before the halt is written to disk

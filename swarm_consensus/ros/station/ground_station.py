@@ -36,7 +36,7 @@ from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.station.console.station import AGAIN_S, Requester
+from swarm_consensus.station.client.requester import AGAIN_S, Requester
 from swarm_consensus.station.fleet.record import station_link
 from swarm_consensus.systems.operators.order_syntax import Goto, order
 from swarm_consensus.systems.operators.roles import Body, Ruling

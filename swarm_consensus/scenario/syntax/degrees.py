@@ -7,6 +7,7 @@ drivers use. Only this module and the schema know about degrees.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import lru_cache
 from typing import Annotated, Any
 
 import msgspec
@@ -32,6 +33,9 @@ class DegreesPoint(Strict, frozen=True):
     altitude_m: Number | None = None  # z, above the origin; None: [x, y]
 
 
+_type_info = lru_cache(inspect.type_info)  # that of a world takes 15 ms, and each submitted task needs it
+
+
 class InMetres:
     """Converts all positions in a world file's unvalidated content to metres."""
 
@@ -47,7 +51,7 @@ class InMetres:
         self.problems: list[str] = []
         self.read: set[str] = set()  # paths of the points that were in degrees
         self.unread: list[str] = []  # paths of the points that cannot be converted; they become [0, 0]
-        self.content = self._read(content, inspect.type_info(form_of(content)), "")
+        self.content = self._read(content, _type_info(form_of(content)), "")
         self.problems += self._astray[:_LISTED]
         if len(self._astray) > _LISTED:
             self.problems.append(f"origin is also too far from {len(self._astray) - _LISTED} more of the positions")

@@ -13,6 +13,7 @@ import logging
 import os
 import secrets
 import socket
+import ssl
 import threading
 from collections.abc import AsyncIterator, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -313,8 +314,8 @@ def _is_ours(host: str) -> bool:
 class ServerThread:
     """Runs a web application at an address and port; port 0 selects a free one."""
 
-    def __init__(self, app: web.Application, address: str, port: int) -> None:
-        self._address, self._port = address, port
+    def __init__(self, app: web.Application, address: str, port: int, tls: ssl.SSLContext | None = None) -> None:
+        self._address, self._port, self._tls = address, port, tls
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         self._runner = web.AppRunner(app, access_log=None, shutdown_timeout=PATIENCE_S)
@@ -332,7 +333,7 @@ class ServerThread:
 
     async def _listen(self) -> int:
         await self._runner.setup()
-        await web.TCPSite(self._runner, self._address, self._port).start()
+        await web.TCPSite(self._runner, self._address, self._port, ssl_context=self._tls).start()
         port: int = self._runner.addresses[0][1]
         return port
 

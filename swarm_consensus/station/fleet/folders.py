@@ -42,7 +42,8 @@ from swarm_consensus.station.fleet.record import (
     read_record,
     write_record,
 )
-from swarm_consensus.station.fleet.starter import Starting, files
+from swarm_consensus.station.fleet.starter import GATEWAY, Starting, files, gateway_script
+from swarm_consensus.systems.operators.roles import ACTIONS, ROLES, includes
 from swarm_consensus.whole_file import write_durably
 
 __all__ = ["GROUND", "KEYS", "WORLD", "Made", "make", "operators_of", "write_fleet"]
@@ -215,6 +216,8 @@ def write_fleet(out: Path, record: Record, known: Path | None = None) -> Made:
         contents = shared | {file: text.encode() for file, text in scripts.get(folder, {}).items()}
         if folder != GROUND:
             contents[RECORD] = encoded(Version(record.version))
+        elif scenario.mission.behaviour == "tasks" and scenario.operators:
+            contents[GATEWAY] = gateway_script(_dispatcher(scenario), record.starting).encode()
         (out / folder).mkdir(mode=0o700, exist_ok=True)
         for file, data in contents.items():
             _write(out / folder / file, data)
@@ -254,6 +257,12 @@ def _public(keys: Path, name: str, known: Path | None) -> Path:
     if not own.exists():
         key_files.new_key(keys, name)
     return own
+
+
+def _dispatcher(scenario: Scenario) -> str:
+    """Return the operator with the lowest role that may submit tasks."""
+    sufficient = [role for role in ROLES if includes(role, ACTIONS["task"])]
+    return next(each.name for role in sufficient for each in scenario.operators if each.role == role)
 
 
 def _write(path: Path, data: bytes) -> None:

@@ -12,7 +12,7 @@ from swarm_consensus.network.link_settings import launch_values, read_link
 
 HOME = "mission"  # name of the folder in the user's home directory on the robot
 SETUPS = ("~/ws/venv/bin/activate", "~/ws/install/setup.sh")  # the workspace that docs/ros.md builds
-START, UNIT = "start", "swarm.service"
+START, UNIT, GATEWAY = "start", "swarm.service", "gateway"
 OURS = ("robot", "scenario", "keys", "rejoin")  # launch arguments that the script sets itself
 _ROBOT = re.compile(r" robot:=(\w+) ")
 _ARGUMENT = re.compile(r"([a-z_][a-z_0-9]*):=(.*)")
@@ -33,6 +33,17 @@ if [ -n "$RUNTIME_DIRECTORY" ]; then
 fi
 exec ros2 launch swarm_consensus robot.launch.py robot:={robot} scenario:="$PWD/world.yaml" keys:="$PWD/keys" \\
     rejoin:=$rejoin {arguments}"$@"
+"""
+_GATEWAY = """\
+#!/bin/sh
+# Starts the order gateway:  sh gateway [OPTIONS].  'swarm fleet make' overwrites this file. Export SWARM_GATEWAY_TOKEN
+# first, or in a file `local` next to it, which is sourced before the start. Options override those below.
+cd "$(dirname "$0")" || exit 2
+for file in {setups}; do
+    [ ! -r "$file" ] || . "$file"
+done
+{variables}[ ! -r ./local ] || . ./local
+exec swarm gateway world.yaml --keys keys --operator {operator} {options}"$@"
 """
 _SERVICE = """\
 # sudo cp ~/{home}/{unit} /etc/systemd/system/ && sudo systemctl enable --now {unit}
@@ -85,13 +96,23 @@ def files(robot: str, how: Starting) -> dict[str, str]:
     if problems:
         raise InputError(problems)
     read_link(launch_values(how.arguments))
-    variables = "" if how.domain is None else f"export ROS_DOMAIN_ID={how.domain}\n"
     arguments = "".join(f"{shlex.quote(each)} " for each in how.arguments)
-    setups = " ".join(map(_path, how.setups))
     return {
-        START: _SCRIPT.format(robot=robot, setups=setups, variables=variables, arguments=arguments),
+        START: _SCRIPT.format(robot=robot, arguments=arguments, **_environment(how)),
         UNIT: _SERVICE.format(home=HOME, unit=UNIT, start=START, robot=robot, user=how.user),
     }
+
+
+def gateway_script(operator: str, how: Starting) -> str:
+    """Return the script that starts a gateway from the ground station's folder."""
+    given = [each.partition(":=") for each in how.arguments]
+    options = "".join(f"--{name} {shlex.quote(value)} " for name, _, value in given if name in ("seal", "swarm"))
+    return _GATEWAY.format(operator=shlex.quote(operator), options=options, **_environment(how))
+
+
+def _environment(how: Starting) -> dict[str, str]:
+    variables = "" if how.domain is None else f"export ROS_DOMAIN_ID={how.domain}\n"
+    return {"setups": " ".join(map(_path, how.setups)), "variables": variables}
 
 
 def copy_command(fleet: Path, robot: str, user: str) -> str:

@@ -511,3 +511,33 @@ a corridor has no speed limit:
   new: return math.inf
   origin: docs/specification/guarantees.md
   guarantee: S2
+a delayed submission is not checked again:
+  file: systems/tasks/board.py
+  old: 'self.ended - checked > KEPT:'
+  new: 'False:'
+  origin: docs/specification/gateway.md
+  guarantee: orders run once
+a robot with holes vouches for names:
+  file: systems/tasks/history.py
+  old: known = self.endings.first_hole
+  new: known = self.endings.end
+  origin: docs/specification/gateway.md
+  guarantee: orders run once
+a proposer ignores old names:
+  file: systems/tasks/signed.py
+  old: self._history.objection(task.name)
+  new: '""'
+  origin: docs/specification/gateway.md
+  guarantee: orders run once
+other content counts as a repetition:
+  file: station/client/swarm_client.py
+  old: found.content != content_of(task)
+  new: 'False'
+  origin: docs/specification/gateway.md
+  guarantee: orders run once
+the gateway takes any token:
+  file: station/gateway/server.py
+  old: hmac.compare_digest(token.encode(errors="replace"), self._token)
+  new: 'True'
+  origin: docs/specification/gateway.md
+  guarantee: the gateway's token

@@ -74,13 +74,13 @@ def frame_size(packet: bytes) -> int:
 class WiredFleet:
     """A fleet that was made with some launch `arguments`, on a switch with a desk."""
 
-    def __init__(self, lab: Lab, folder: Path, count: int, arguments: Sequence[str], rate: int) -> None:
+    def __init__(self, lab: Lab, folder: Path, count: int, arguments: Sequence[str], rate: int, **keys: Any) -> None:
         self.lab, self.folder, self.arguments = lab, folder, arguments
         self.names = [f"r{number}" for number in range(count)]
         self.world = str(folder / "fleet/ground-station/world.yaml")
         self.captured: list[Captured] = []
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
-        (folder / "site.yaml").write_text(json.dumps(world(count, rate)))
+        (folder / "site.yaml").write_text(json.dumps(world(count, rate) | keys))
         assert self.swarm("fleet", "make", str(folder / "site.yaml"), *arguments, "--out", str(folder / "fleet")) == 0
         with lab.inside("switch"):
             self._tap = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3))  # all protocols
@@ -100,7 +100,7 @@ class WiredFleet:
                         Captured(seconds + 1e-6 * micro, port, len(packet) - ETHERNET, frame_size(packet))
                     )
 
-    def _start(self, machine: str, name: str, words: Sequence[str], **variables: str) -> subprocess.Popen[bytes]:
+    def launch(self, machine: str, name: str, words: Sequence[str], **variables: str) -> subprocess.Popen[bytes]:
         shared = self.folder / f"{machine}.shm"  # shared memory would bypass the network
         shared.mkdir(exist_ok=True)
         shell = ["unshare", "-m", "sh", "-c", f'mount --bind {shared} /dev/shm && exec "$@"', "sh", sys.executable]
@@ -112,19 +112,23 @@ class WiredFleet:
     def swarm(self, *words: str, **variables: str) -> int:
         """Run a command at the desk, and return its exit status."""
         variables["SWARM_KEYS"] = str(Path(self.world).with_name("keys"))
-        return self._start(DESK, DESK, ["-m", "swarm_consensus.cli", *words], **variables).wait(PATIENCE_S)
+        return self.launch(DESK, DESK, ["-m", "swarm_consensus.cli", *words], **variables).wait(PATIENCE_S)
 
     def start(self, name: str, arguments: Sequence[str] | None = None) -> None:
         """Start a robot's driver and node, with the fleet's launch arguments or with others."""
-        home, arguments = self.folder / "fleet" / name, self.arguments if arguments is None else arguments
+        arguments = self.arguments if arguments is None else arguments
         reach = {"ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST"} if arguments else {}  # as the manual advises
         place = ["0", str(2.5 * self.names.index(name)), str(self.folder / f"{name}.track")]
-        self._start(name, f"{name}_base", [str(SCRIPTS / "base.py"), name, *place], **reach)
+        self.launch(name, f"{name}_base", [str(SCRIPTS / "base.py"), name, *place], **reach)
+        self.start_node(name, arguments)
+
+    def start_node(self, name: str, arguments: Sequence[str]) -> None:
+        home = self.folder / "fleet" / name
         words = [str(SCRIPTS / "watched_node.py"), "--ros-args", "-r", f"__ns:=/{name}"]
         words += ["-r", "tx:=/swarm/air", "-r", "rx:=/swarm/air"]
         for each in (f"scenario:={home}/world.yaml", f"keys:={home}/keys", "record:=false", *arguments):
             words += ["-p", each]
-        self._start(name, name, words, WATCH=str(self.folder / f"{name}.watch"))
+        self.launch(name, name, words, WATCH=str(self.folder / f"{name}.watch"))
 
     def watched(self, name: str, key: str, since: float = 0.0) -> list[dict[str, Any]]:
         """Return a node's notes that have a key: ``heard`` for ticks, ``status`` for reports."""
@@ -185,10 +189,10 @@ class WiredFleet:
 
 
 @contextmanager
-def wired(folder: Path, count: int, arguments: Sequence[str], rate: int = RATE) -> Iterator[WiredFleet]:
+def wired(folder: Path, count: int, arguments: Sequence[str], rate: int = RATE, **keys: Any) -> Iterator[WiredFleet]:
     """Yield a fleet whose nodes have not been started. Robot k has the address 10.77.0.(k + 1). Raises `LabError`."""
     with (
         closing(Lab([*(f"r{number}" for number in range(count)), DESK])) as lab,
-        closing(WiredFleet(lab, folder, count, arguments, rate)) as fleet,
+        closing(WiredFleet(lab, folder, count, arguments, rate, **keys)) as fleet,
     ):
         yield fleet

@@ -1,0 +1,122 @@
+"""Connects a `SwarmClient` to real robots over their radio link, or to simulated ones over their topics."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+from concurrent.futures import Future
+from contextlib import AbstractContextManager, closing
+from functools import partial
+from typing import Any
+
+from diagnostic_msgs.msg import DiagnosticArray
+from rclpy.clock import Clock, ClockType
+from rclpy.node import Node
+from std_msgs.msg import UInt8MultiArray
+
+from swarm_consensus.ros.conversions import status_from_ros
+from swarm_consensus.ros.environment import client_environment
+from swarm_consensus.ros.executor import EventLoop, session, visit
+from swarm_consensus.ros.link.radio_link import station_radio
+from swarm_consensus.ros.qos import CLOCK, QUERIES
+from swarm_consensus.ros.reports import status_from_report
+from swarm_consensus.ros.station.console_files import Additions, ConsoleFiles, ConsoleOptions, read_files
+from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
+from swarm_consensus.station.client.errors import UnconfirmedError
+from swarm_consensus.station.client.swarm_client import Submitted, SwarmClient
+from swarm_consensus.station.relay.collector import ReportCollector
+from swarm_consensus.station.relay.packets import STATUS
+from swarm_consensus.systems.operators.station import said
+from swarm_consensus.systems.tasks.task import StoredTask
+
+POLL_S = 0.02
+
+
+class ClientNode(Node):
+    """The `client` gets real robots' statuses as relayed reports, so it needs none of their topics.
+
+    In a simulation, it uses the topics of one `robot`, or else of all. Unless it `watches`, it asks for no statuses.
+    """
+
+    def __init__(self, options: ConsoleOptions, files: ConsoleFiles, robot: str = "", watches: bool = True) -> None:
+        super().__init__("swarm_client", start_parameter_services=False, enable_rosout=False)
+        self.client = SwarmClient(files.scenario, files.side)
+        simulated = (robot,) if robot else files.names if options.seal == "simulated" else ()
+        self._calls_for_reports = watches and not simulated
+        self._radio = station_radio(self, self._on_packet, options.link, simulated)
+        self._reports = ReportCollector(len(files.names), files.scenario.control.rate_hz, files.side.ears)
+        self._questions: dict[int | None, Any] = {files.names.index(name): self._connect(name) for name in simulated}
+        grows = files.scenario.control.starts == "anywhere" and self._calls_for_reports
+        self._additions = Additions(options, files.names) if grows else None
+        steady = Clock(clock_type=ClockType.STEADY_TIME)
+        self.create_timer(POLL_S, self._poll, clock=steady)
+        self.create_timer(1.0, self._grow, clock=steady)
+
+    def _connect(self, robot: str) -> Any:
+        """Subscribe to a simulated robot's status and pages, and return the publisher of its questions."""
+        self.create_subscription(DiagnosticArray, f"/{robot}/status", partial(self._on_status, robot), CLOCK.report)
+        take = lambda data: self.client.take_packet(frame_from_ros(data))  # noqa: E731
+        self.create_subscription(UInt8MultiArray, f"/{robot}/told", take, QUERIES, raw=True)
+        return self.create_publisher(UInt8MultiArray, f"/{robot}/asked", QUERIES)
+
+    def _on_status(self, robot: str, message: DiagnosticArray) -> None:
+        if (status := status_from_ros(message)) is not None:
+            self.client.take_status(robot, status)
+
+    def _on_packet(self, packet: bytes) -> None:
+        self.client.take_packet(packet)
+        for report in self._reports.take(packet, int(time.time())):
+            if report.kind == STATUS and (status := status_from_report(report.data)[0]) is not None:
+                self.client.take_status(self.client.names[report.robot], status, report.age)
+
+    def _poll(self) -> None:
+        for packet, robot in self.client.poll():
+            if robot in self._questions:
+                self._questions[robot].publish(frame_to_ros(packet))
+            else:
+                self._radio.send(packet)
+        if self._calls_for_reports:
+            self._radio.send(self._reports.call(range(len(self.client.names)), (), time.monotonic()))
+
+    def _grow(self) -> None:
+        if self._additions is not None and (files := self._additions.poll()):
+            self.client.grow(files.scenario, files.side)
+            self._reports.count, self._reports.ears = len(files.names), files.side.ears
+
+
+def submit_each(
+    options: ConsoleOptions, robot: str, wait: float, tasks: Sequence[StoredTask], tell: Callable[[str], None]
+) -> bool:
+    """Submit tasks one by one, up to the first that takes longer than `wait` s. Return whether the swarm has all."""
+    files, left, refused = read_files(options), list(tasks), list[str]()
+
+    def make(end: Callable[[], None]) -> ClientNode:
+        def settle(future: Future[Submitted]) -> None:
+            name, error = left.pop(0).name, future.exception()
+            if error is not None:
+                refused.append(name)
+                tell(f"task {name}: {error}")
+            elif not future.result().is_new:
+                tell(f"task {name}: submitted before, and {future.result().task.state}")
+            if left and not isinstance(error, UnconfirmedError):
+                node.client.submit(left[0]).add_done_callback(settle)
+            else:
+                end()
+
+        node = ClientNode(options, files, robot, watches=False)
+        node.client.wait_for(wait)
+        node.client.orders.on_ruling = lambda ruling: tell(said(ruling))
+        node.client.submit(left[0]).add_done_callback(settle)
+        return node
+
+    visit(make)
+    return not refused
+
+
+def serve(options: ConsoleOptions, serving: Callable[[SwarmClient], AbstractContextManager[None]]) -> None:
+    """Run a client within `serving` until SIGINT or SIGTERM. Raises `SwarmError` if a file or key is unusable."""
+    files = read_files(options)
+    with client_environment(), session([]):
+        node = ClientNode(options, files)
+        with closing(EventLoop(node)) as loop, serving(node.client):
+            loop.run()

@@ -1,0 +1,171 @@
+"""Asks the robots in range about the log. Each is a replica, so any may answer; the leader is the most recent."""
+
+from __future__ import annotations
+
+import math
+import secrets
+from collections.abc import Callable, Generator
+from typing import NamedTuple, TypeAlias, TypeVar
+
+import msgspec
+
+from swarm_consensus.errors import try_decode
+from swarm_consensus.network.frame import FrameError
+from swarm_consensus.robot.radio.link_security import FrameVerifier
+from swarm_consensus.station.client.errors import UnconfirmedError
+from swarm_consensus.systems.shared_log.live import FIRST
+from swarm_consensus.systems.shared_log.queries import (
+    RADIO_ROOM,
+    Known,
+    LogPage,
+    LogQuestion,
+    QueriedSection,
+    Section,
+    is_page_signed_by,
+    pack_question,
+    read_page,
+)
+from swarm_consensus.systems.shared_log.query_client import QueryClient
+
+AGAIN_S = 0.2  # without a reply, after which the next robot is asked
+HEARD_S = 1.5  # for which a robot counts as in range after a frame
+PATIENCE_S = 5.0  # without a usable reply
+AT_ONCE = 3  # questions; a robot answers 40 per second
+_Result = TypeVar("_Result")
+Steps: TypeAlias = Generator[None, None, _Result]  # an operation, which yields until the next poll
+
+
+class Outgoing(NamedTuple):
+    packet: bytes
+    robot: int | None = None  # to which a question is addressed; None: an order, for all
+
+
+class Questions:
+    """`ears` has the robots' keys. `send` takes each question, and `clock` returns the time, s."""
+
+    def __init__(self, ears: FrameVerifier, send: Callable[[Outgoing], None], clock: Callable[[], float]) -> None:
+        self.ears = ears
+        self.patience = PATIENCE_S
+        self._send = send
+        self._clock = clock
+        self.heard: dict[int, float] = {}  # by robot: the time of its last frame
+        self._number = secrets.randbelow(FIRST)
+        self._replies: dict[int, LogPage | None] = {}  # by the number of a question that is awaited
+        self._reader: QueryClient | None = None
+        self._robot = -1  # that is asked next
+        self._asking = 0  # operations
+        self._answered = -math.inf  # s
+        self.is_led = False  # the robot that answered last knows a leader
+
+    @property
+    def in_range(self) -> list[int]:
+        return sorted(robot for robot, at in self.heard.items() if self._clock() - at <= HEARD_S)
+
+    def take_page(self, data: bytes) -> None:
+        """Handle untrusted bytes."""
+        if self._reader is not None:
+            self._reader.take_page(data, self._clock())
+        try:
+            page, signature = read_page(data)
+        except FrameError:
+            return
+        if page.number in self._replies and self._is_signed(page.robot, data, signature):
+            self._replies[page.number] = page
+
+    def _is_signed(self, robot: int, data: bytes, signature: bytes) -> bool:
+        trust = self.ears.trust
+        if trust is None or trust.seal == "none":
+            return True
+        return robot < len(trust.roster) and is_page_signed_by(data, signature, trust.roster[robot].key, trust.swarm)
+
+    def ask(
+        self,
+        part: QueriedSection,
+        decoder: msgspec.msgpack.Decoder[_Result],
+        suits: Callable[[_Result, Known], bool],
+        place: int = 0,
+        name: str = "",
+    ) -> Steps[_Result]:
+        """Ask one robot after another until an answer `suits`. Raises `UnconfirmedError` if that takes too long."""
+        began = self._clock()
+        while self._asking >= AT_ONCE:
+            self._require(max(began, self._answered))
+            yield
+        self._asking, began = self._asking + 1, self._clock()
+        try:
+            while True:
+                self._require(began)
+                due = self._clock() + AGAIN_S
+                page = yield from self._exchange(LogQuestion(0, 0, part, place, name, RADIO_ROOM), due)
+                found = try_decode(decoder, page.page.data) if page and isinstance(page.page, Section) else None
+                if page is not None and found is not None and suits(found, page.known):
+                    self._answered = self._clock()
+                    self._follow_leader(page.known)
+                    return found
+                self._turn()
+                while self._clock() < due - 0.5 * AGAIN_S:
+                    yield
+        finally:
+            self._asking -= 1
+
+    def _exchange(self, question: LogQuestion, due: float) -> Steps[LogPage | None]:
+        """Send a question, and return its reply; None if there is none by the time `due`, s."""
+        number = self._number = self._number + 1
+        if self._robot not in self.in_range:
+            self._turn()
+        if self._robot >= 0:
+            packet = pack_question(msgspec.structs.replace(question, number=number, robot=self._robot))
+            self._send(Outgoing(packet, self._robot))
+        self._replies[number] = None
+        while self._replies[number] is None and self._clock() < due:
+            yield
+        if (page := self._replies.pop(number)) is not None:
+            self.is_led = page.known.leader is not None
+        return page
+
+    def read_board(self) -> Steps[bytes]:
+        """Return the task board's snapshot, which may take many pages. Raises `UnconfirmedError`."""
+        while self._reader is not None:
+            yield
+        began = self._clock()
+        try:
+            while self._reader is None or not self._reader.done:
+                if self._reader is None or self._reader.fault or self._reader.silence(self._clock()) > HEARD_S:
+                    self._require(began)
+                    robot = self._begin_reading()
+                if self._reader is not None and (question := self._reader.due(self._clock())) is not None:
+                    self._send(Outgoing(question, robot))
+                yield
+            return self._reader.state
+        finally:
+            self._reader = None
+
+    def _begin_reading(self) -> int:
+        if self._reader is not None or self._robot not in self.in_range:
+            self._turn()
+        robot, first = self._robot, secrets.randbelow(FIRST)
+        accept = lambda data, signature: self._is_signed(robot, data, signature)  # noqa: E731
+        self._reader = None if robot < 0 else QueryClient(robot, "tasks", first, accept, AGAIN_S, RADIO_ROOM)
+        return robot
+
+    def _turn(self) -> None:
+        robots = self.in_range
+        self._robot = next((each for each in robots if each > self._robot), robots[0] if robots else -1)
+
+    def _follow_leader(self, known: Known) -> None:
+        if known.leader is None:
+            self._turn()
+        elif known.leader in self.in_range:
+            self._robot = known.leader
+
+    def _require(self, since: float) -> None:
+        if self._clock() - since > self.patience:
+            raise self.unconfirmed()
+
+    def unconfirmed(self) -> UnconfirmedError:
+        """Return the error for a request that has had no result."""
+        if not self.in_range:
+            return UnconfirmedError("no robot is heard; check the link, the keys and ROS_DOMAIN_ID, and repeat this")
+        if not self.is_led:
+            return UnconfirmedError("the log has no quorum; repeat this when a majority of its voters is in contact")
+        return UnconfirmedError("the log has not confirmed this in time, and may have no quorum; repeat it")

@@ -1,0 +1,212 @@
+"""The tasks and robots of a running swarm, for a program at a ground station. It stores nothing of its own."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Any, NamedTuple, TypeVar
+
+import msgspec
+
+from swarm_consensus.errors import UNREADABLE, InputError, SwarmError, nearest
+from swarm_consensus.network.kinds import TOLD
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.station.client.errors import BusyError, ConflictError, NotFoundError, UnconfirmedError
+from swarm_consensus.station.client.event_feed import Cursor, EventFeed
+from swarm_consensus.station.client.orders import OrderSender
+from swarm_consensus.station.client.questions import Outgoing, Questions, Steps
+from swarm_consensus.systems.operators.order_syntax import order
+from swarm_consensus.systems.operators.roles import Ruling
+from swarm_consensus.systems.operators.station import OperatorStation
+from swarm_consensus.systems.shared_log.layout import layout_of
+from swarm_consensus.systems.shared_log.queries import Known
+from swarm_consensus.systems.tasks.board import OPEN, name_is_taken
+from swarm_consensus.systems.tasks.events import TaskEvent
+from swarm_consensus.systems.tasks.history import Lookup, TaskState, state_of
+from swarm_consensus.systems.tasks.listing import board_from
+from swarm_consensus.systems.tasks.signed import cancellation, printable, submission
+from swarm_consensus.systems.tasks.task import NAME, StoredTask, content_of
+from swarm_consensus.systems.tasks.validation import TaskValidator
+
+PENDING = 1000  # requests that wait for the swarm
+SILENT_S = 5.0  # after which a status is too old
+_Result = TypeVar("_Result")
+_lookup_decoder = msgspec.msgpack.Decoder(Lookup)
+
+
+class Submitted(NamedTuple):
+    task: TaskState
+    is_new: bool  # False: the swarm had the same task already
+
+
+class SwarmClient:
+    """A transport feeds it, and transmits what `poll` returns. Any thread may call any method.
+
+    Each request returns a future, whose errors are those of `errors` and `InputError`.
+    `side` has the operator's key, and `clock` returns the time, s.
+    """
+
+    def __init__(self, scenario: Scenario, side: OperatorStation, clock: Callable[[], float] = time.monotonic) -> None:
+        self._lock = threading.RLock()
+        self._clock = clock
+        self._outbox: list[Outgoing] = []
+        self._questions = Questions(side.ears, self._outbox.append, clock)
+        self.orders = OrderSender(side, self._questions, self._outbox.append, clock)
+        self.orders.patience += layout_of(scenario).order_delay
+        self.feed = EventFeed(self._questions, scenario.control.rate_hz, clock)
+        self._running: dict[Future[Any], Steps[Any]] = {}
+        self._statuses: dict[str, tuple[Status, float]] = {}  # by robot, with the time, s
+        self._board: Future[list[TaskState]] | None = None  # the reading that has not begun yet
+        self.grow(scenario, side)
+        self._start(self.feed.follow())
+
+    def wait_for(self, seconds: float) -> None:
+        """Set for how long a request waits for a robot's answer, or for the log."""
+        self.orders.patience = self._questions.patience = seconds
+
+    # The transport calls these.
+
+    def grow(self, scenario: Scenario, side: OperatorStation) -> None:
+        """Adopt a roster that extends the present one, with the keys of its robots."""
+        with self._lock:
+            self.names, self.validator = tuple(robot_names(scenario)), TaskValidator(scenario)
+            self._questions.ears = side.ears
+
+    def take_packet(self, packet: bytes) -> None:
+        """Handle an untrusted frame or page."""
+        with self._lock:
+            if packet[:2] == TOLD:
+                self._questions.take_page(packet)
+            elif (frame := self._questions.ears.frame(packet, int(time.time()))) and frame.sender < len(self.names):
+                self._questions.heard[frame.sender] = self._clock()
+                self.orders.take_frame(frame)
+
+    def take_status(self, robot: str, status: Status, age: float = 0.0) -> None:
+        with self._lock:
+            self._statuses[robot] = status, self._clock() - age
+
+    def poll(self) -> list[Outgoing]:
+        """Advance all requests, and return the packets to transmit."""
+        with self._lock:
+            for future, steps in list(self._running.items()):
+                try:
+                    next(steps)
+                except StopIteration as end:
+                    del self._running[future]
+                    future.set_result(end.value)
+                except SwarmError as error:
+                    del self._running[future]
+                    future.set_exception(error)
+            outgoing, self._outbox[:] = list(self._outbox), []
+            return outgoing
+
+    def _start(self, steps: Steps[_Result]) -> Future[_Result]:
+        future = Future[_Result]()
+        future.set_running_or_notify_cancel()
+        with self._lock:
+            if len(self._running) > PENDING:
+                future.set_exception(BusyError(f"{PENDING} requests wait for the swarm, which is the limit; wait"))
+            else:
+                self._running[future] = steps
+        return future
+
+    # Tasks
+
+    def submit(self, task: StoredTask) -> Future[Submitted]:
+        """Add a task from `validator`, unless the swarm has or had the same. The result means that the log has it."""
+        return self._start(self._submit(task))
+
+    def _submit(self, task: StoredTask) -> Steps[Submitted]:
+        found, ruling = (yield from self._look_up(task.name, is_final=False)), None
+        if found.task is None or not found.is_certain:
+            ruling = yield from self.orders.order(submission(task), f"task {printable(task.name)}")
+            if ruling.allowed:
+                return Submitted(TaskState(task.name, "waiting", data=msgspec.json.decode(task.data or "{}")), True)
+            found = yield from self._look_up(task.name, ruling.index)
+        if found.task is None:
+            assert ruling is not None
+            is_busy = ruling.why.startswith(f"{OPEN} tasks are open") or name_is_taken(task.name).startswith(ruling.why)
+            raise BusyError(ruling.why) if is_busy else InputError([ruling.why])
+        if found.content != content_of(task):
+            raise ConflictError(f"task {task.name!r} exists with other content; repeat that, or choose another name")
+        return Submitted(found.task, False)
+
+    def find(self, name: str) -> Future[TaskState]:
+        return self._start(self._find(name))
+
+    def _find(self, name: str, index: int = 0) -> Steps[TaskState]:
+        task = (yield from self._look_up(name, index)).task if len(name) <= NAME else None
+        if task is None:
+            raise NotFoundError(f"the swarm knows no task named {name[: 2 * NAME]!r}")
+        return task
+
+    def _look_up(self, name: str, index: int = 0, is_final: bool = True) -> Steps[Lookup]:
+        """Ask a robot that has applied the log entry `index`. If the answer `is_final`, the robot must be certain."""
+
+        def suits(found: Lookup, known: Known) -> bool:
+            is_sure = found.is_certain and (found.task is not None or known.leader is not None)
+            return known.applied >= index and (is_sure or not is_final)
+
+        return self._questions.ask("task", _lookup_decoder, suits, name=name)
+
+    def cancel(self, name: str) -> Future[TaskState]:
+        """Cancel a task, unless it was cancelled already."""
+        return self._start(self._cancel(name))
+
+    def _cancel(self, name: str) -> Steps[TaskState]:
+        task = yield from self._find(name)
+        if task.state in ("waiting", "active", "stranded"):
+            ruling = yield from self.orders.order(cancellation(name), f"cancel {printable(name)}")
+            task = yield from self._find(name, ruling.index)
+        if task.state != "cancelled":
+            raise ConflictError(f"task {name!r} is {task.state}, so it cannot be cancelled")
+        return task
+
+    def tasks(self) -> Future[list[TaskState]]:
+        """Read the open tasks, oldest first, and then the last 100 that have ended, newest first."""
+        with self._lock:
+            if self._board is None or self._board.done():
+                self._board = self._start(self._read_tasks())
+            return self._board
+
+    def _read_tasks(self) -> Steps[list[TaskState]]:
+        self._board = None  # a later caller must see what has happened since
+        state = yield from self._questions.read_board()
+        try:
+            board = board_from(state)
+        except UNREADABLE:
+            raise UnconfirmedError("a robot's tasks cannot be read; run the same version everywhere") from None
+        return [*map(state_of, board.open.values()), *map(state_of, reversed(board.outcomes))]
+
+    def listen(self, after: int | None) -> Future[Cursor]:
+        """Begin behind an event's number, or else behind the newest."""
+        return self._start(self.feed.open(after))
+
+    def events(self, cursor: Cursor) -> list[TaskEvent]:
+        """Return the next events that have arrived, without waiting."""
+        with self._lock:
+            return self.feed.read(cursor)
+
+    # Robots
+
+    def statuses(self) -> dict[str, Status | None]:
+        """Return each robot's status; None if it is silent."""
+        with self._lock:
+            recent = {name: status for name, (status, at) in self._statuses.items() if self._clock() - at <= SILENT_S}
+            return {name: recent.get(name) for name in self.names}
+
+    def command(self, action: str, robot: str) -> Future[Ruling]:
+        """Give a robot one of the `ROBOT_ORDERS`. The result means that the log has it."""
+        return self._start(self._command(action, robot))
+
+    def _command(self, action: str, robot: str) -> Steps[Ruling]:
+        if robot not in self.names:
+            raise NotFoundError(f"there is no robot {robot[:NAME]!r}{nearest(robot[:NAME], self.names)}")
+        ruling = yield from self.orders.order(order(action, robots=[self.names.index(robot)]), action)
+        if not ruling.allowed:
+            raise ConflictError(ruling.why)
+        return ruling

@@ -1,0 +1,1 @@
+"""The order gateway: an HTTP service in front of a client of the swarm."""

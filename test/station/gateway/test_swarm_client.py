@@ -1,0 +1,176 @@
+"""Submissions are idempotent and events have no gaps, whichever robot or gateway fails."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from itertools import pairwise
+from unittest.mock import patch
+
+import pytest
+from experiments.gateway import Depot, delivery, depot, run_shift
+
+from swarm_consensus import InputError
+from swarm_consensus.station.client.errors import ConflictError, ForbiddenError, NotFoundError, UnconfirmedError
+from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.systems.tasks import history
+from swarm_consensus.systems.tasks.component import TasksComponent
+
+
+@pytest.fixture
+def swarm():
+    with closing(Depot(depot())) as made:
+        yield made
+
+
+def ends(swarm, client, name):
+    swarm.until(lambda: swarm.result(client.find(name)).state not in ("waiting", "active"))
+
+
+def end_many(swarm, client, count):
+    for number in range(count):
+        swarm.submit(client, {"name": f"other_{number}", "stops": [{"place": "shelf_1"}], "robots": ["bot_1"]})
+    ends(swarm, client, f"other_{count - 1}")
+    swarm.until(lambda: client.feed.counts["open"] == 0)
+
+
+def test_a_repetition_returns_the_state_and_other_content_is_a_conflict(swarm):
+    first, second = swarm.connect("wms"), swarm.connect("ada")
+    assert swarm.submit(first, delivery("a", data={"x": 1, "y": 2})).is_new
+    assert not swarm.submit(second, delivery("a", data={"y": 2, "x": 1})).is_new
+    ends(swarm, first, "a")
+    assert swarm.submit(second, delivery("a", data={"x": 1, "y": 2})).task.state == "done"
+    with pytest.raises(ConflictError, match="other content"):
+        swarm.submit(second, delivery("a", data={"x": 1, "y": 3}))
+    assert swarm.actions == {("a", "load"): 1, ("a", "unload"): 1}
+
+
+def test_two_gateways_with_one_key_submit_at_the_same_moment(swarm):
+    clients, names = [swarm.connect("wms"), swarm.connect("wms")], [("a", "a"), ("b", "c")]
+    for pair in names:
+        futures = [each.submit(each.validator.parse_live(delivery(n))) for each, n in zip(clients, pair, strict=True)]
+        assert [swarm.result(each).task.name for each in futures] == list(pair)
+    assert sorted(each.name for each in swarm.result(clients[0].tasks())) == ["a", "b", "c"]
+
+
+def test_a_delivery_has_the_same_events_at_every_gateway(swarm):
+    first = swarm.connect("wms")
+    swarm.submit(first, delivery("a", robots=["bot_0"], data={"pallet": "<7>"}))
+    ends(swarm, first, "a")
+    events = swarm.events(swarm.connect("guest"))
+    assert [(each.number, each.kind, each.stop, each.detail) for each in events] == [
+        (1, "submitted", None, ""),
+        (2, "assigned", None, ""),
+        (3, "arrived", 0, "shelf_0"),
+        (4, "action_begun", 0, "load"),
+        (5, "action_ended", 0, "load"),
+        (6, "arrived", 1, "belt_0"),
+        (7, "action_begun", 1, "unload"),
+        (8, "action_ended", 1, "unload"),
+        (9, "done", None, ""),
+    ]
+    assert all(one.time_s <= other.time_s for one, other in pairwise(events))
+    assert (events[-1].robot, events[-1].data) == ("bot_0", {"pallet": "<7>"})
+    assert swarm.events(first, after=4) == events[4:]
+
+
+def test_an_event_names_the_dead_robot_that_blocks_a_task(swarm):
+    client = swarm.connect("wms")
+    swarm.submit(client, {"name": "a", "robots": ["bot_0"], "stops": [{"at_m": [1, 3]}], "priority": 1})
+    swarm.engine.switch_off(1)
+    swarm.wait(25)
+    assert "bot_1" in next(each.detail for each in swarm.events(client) if each.kind == "blocked")
+
+
+def test_without_a_quorum_nothing_is_acknowledged_and_a_retry_runs_once(swarm):
+    client = swarm.connect("wms")
+    swarm.wait(8)
+    swarm.engine.radio_cut = frozenset([1, 2])
+    with pytest.raises(UnconfirmedError, match="no quorum"):
+        swarm.submit(client, delivery("a"))
+    with pytest.raises(UnconfirmedError, match="no quorum"):
+        swarm.result(client.find("a"))
+    swarm.engine.radio_cut = frozenset()
+    swarm.wait(10)
+    swarm.submit(client, delivery("a"))
+    ends(swarm, client, "a")
+    assert swarm.actions == {("a", "load"): 1, ("a", "unload"): 1}
+
+
+def test_cancelling_twice_is_safe_but_a_task_that_is_done_stays_so(swarm):
+    client = swarm.connect("wms")
+    swarm.submit(client, {"name": "a", "stops": [{"place": "belt_0", "stay_s": 99}]})
+    assert [swarm.result(client.cancel("a")).state for _ in range(2)] == ["cancelled"] * 2
+    swarm.submit(client, delivery("b"))
+    ends(swarm, client, "b")
+    with pytest.raises(ConflictError, match="is done"):
+        swarm.result(client.cancel("b"))
+    with pytest.raises(NotFoundError):
+        swarm.result(client.cancel("c"))
+
+
+def test_a_viewer_reads_but_changes_nothing(swarm):
+    viewer = swarm.connect("guest")
+    swarm.submit(swarm.connect("wms"), {"name": "a", "stops": [{"place": "belt_0", "stay_s": 99}]})
+    task = viewer.validator.parse_live(delivery("b"))
+    for request in (
+        lambda: viewer.submit(task),
+        lambda: viewer.cancel("a"),
+        lambda: viewer.command("suspend", "bot_0"),
+    ):
+        with pytest.raises(ForbiddenError, match="guest is viewer"):
+            swarm.result(request())
+    assert [(each.name, each.state) for each in swarm.result(viewer.tasks())] == [("a", "active")]
+
+
+def test_a_task_that_the_robots_find_impossible_is_refused_with_their_reason(swarm):
+    client = swarm.connect("wms")
+    validator = swarm.loop.agents[0].part(TasksComponent).validator  # they share it
+    with patch.object(validator, "problems", return_value=["no way"]), pytest.raises(InputError, match="no way"):
+        swarm.submit(client, delivery("a"))
+
+
+def test_a_listener_is_told_of_events_that_are_gone_or_of_another_log():
+    with patch.object(history, "EVENTS", 12), closing(Depot(depot())) as swarm:
+        client = swarm.connect("wms")
+        for name in "ab":
+            swarm.submit(client, delivery(name))
+            ends(swarm, client, name)
+        swarm.wait(1)
+        gap, *events = swarm.events(client, after=2)
+        assert (gap.kind, gap.number, [each.number for each in events]) == ("gap", 6, list(range(7, 19)))
+        assert "events 3 to 6 are no longer kept" in gap.detail
+        assert "has no event 99" in swarm.events(client, after=99)[0].detail
+
+
+@pytest.mark.slow
+def test_a_robot_with_a_new_disk_learns_old_names_and_events_from_the_others():
+    with closing(Depot(depot(control={"rate_hz": 10, "starts": "anywhere"}))) as swarm:
+        client = swarm.connect("wms")
+        swarm.submit(client, delivery("a"))
+        end_many(swarm, client, 130)
+        swarm.engine.switch_off(2)
+        swarm.wait(1)
+        swarm.engine.switch_on(2, new_computer=True)
+        swarm.wait(1)
+        agent, events = swarm.loop.agents[2], swarm.events(client)
+        renewed = agent.part(TasksComponent).history
+        swarm.until(lambda: 0 < renewed.events.end == renewed.events.first_hole)
+        assert agent.part(LogComponent).log_node.state.log.snapshot.index > 200
+        swarm.lost = lambda robot: robot != 2
+        alone = swarm.connect("ada")
+        assert swarm.submit(alone, delivery("a")).task.state == "done"
+        assert swarm.events(alone) == events
+
+        with patch.object(renewed, "look_up", return_value=history.Lookup(None, is_certain=False)):
+            alone.submit(alone.validator.parse_live(delivery("a")))  # it now reaches the log
+            swarm.wait(10)
+        assert swarm.actions["a", "load"] == 1
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("seed", range(10))
+def test_each_acknowledged_order_runs_once_despite_faults_and_blind_retries(seed):
+    shift = run_shift(12, seed, fault_s=10.0)
+    assert not shift.problems(12)
+    assert (shift.repeats > 12, shift.faults.total() > 3) == (True, True)
