@@ -512,7 +512,7 @@ class RobotNode(Node):
     def _without_questions(self, packets: Sequence[bytes]) -> tuple[bytes, ...]:
         assert self.link is not None
         answer = partial(self._agent.answer, now=time.monotonic())
-        return answer_questions(packets, self._agent.config.index, answer, self.link.send)
+        return answer_questions(packets, answer, self.link.send)
 
     def _halt(self, _: Any, answer: Any) -> Any:
         if self._real:  # immediately, before the halt is written to disk

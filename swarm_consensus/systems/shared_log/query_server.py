@@ -22,6 +22,7 @@ from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.network.frame import FrameError
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.systems.shared_log.queries import (
+    RADIO_ROOM,
     ROOM,
     Entries,
     Known,
@@ -76,7 +77,8 @@ class QueryServer:
         try:
             question = read_question(data)
             if question.robot != self._own:
-                self.refused["stranger"] += 1
+                if question.room > RADIO_ROOM:  # on the radio, every robot hears the questions to the others
+                    self.refused["stranger"] += 1
             elif not self._take_token(now):
                 self.refused["crowded"] += 1
             else:
