@@ -81,7 +81,8 @@ def test_a_request_is_answered_by_the_log_and_its_repetition_alike() -> None:
     assert wires.reply("submit", task | {"id": "1"}) == accepted
     assert "parcel" in states(wires.sim)
     assert wires.reply("submit", task | {"id": "1"}) == accepted
-    assert "open or recent task" in wires.reply("submit", task | {"id": "2"})["reason"]
+    assert wires.reply("submit", task | {"id": "same"})["state"] in ("waiting", "active")
+    assert "open or recent task" in wires.reply("submit", task | {"id": "2", "priority": 1})["reason"]
     assert wires.reply("cancel", {"name": "parcel"})["accepted"]
     assert "no open task" in wires.reply("cancel", {"name": "parcel"})["reason"]
     assert wires.heard["reply"] == []
