@@ -315,7 +315,9 @@ class ServerThread:
     """Runs a web application at an address and port; port 0 selects a free one."""
 
     def __init__(self, app: web.Application, address: str, port: int, tls: ssl.SSLContext | None = None) -> None:
-        self._address, self._port, self._tls = address, port, tls
+        self._address = address
+        self._port = port
+        self._tls = tls
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         self._runner = web.AppRunner(app, access_log=None, shutdown_timeout=PATIENCE_S)

@@ -58,7 +58,9 @@ class Archive:
         """Note that the sequence has the records from `first` up to `end`. Those of another epoch are dropped."""
         if epoch and epoch != self.epoch:
             self._segments = {index: each for index, each in self._segments.items() if each.epoch == epoch}
-            self._open, self._changed, self._complete = {}, set(), 0
+            self._open = {}
+            self._changed = set()
+            self._complete = 0
             self.epoch = epoch
         self.oldest, self.end = max(first, end - self._kept), end
 

@@ -34,7 +34,7 @@ EXAMPLE = Path(__file__).parents[3] / "examples" / "gateway_client.py"
 
 @pytest.fixture(scope="module")
 def ports():
-    """The ports of gateways by operator. That of `ada` has a clock that stands still."""
+    """Gateway ports by operator. The rate limiter of `ada`'s gateway has a frozen clock."""
     with closing(Depot(depot())) as swarm, ExitStack() as stack:
         found, end = {}, threading.Event()
         for name, clock in {"wms": {}, "guest": {}, "ada": {"clock": lambda: 0.0}}.items():
