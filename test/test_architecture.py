@@ -169,6 +169,14 @@ def test_the_rest_imports_the_research_layer_only_through_the_registry_and_the_e
 
 
 @pytest.mark.slow
+def test_the_rest_imports_systems_only_through_five_public_modules() -> None:
+    outside = [path for path in modules() if package_of(path) != "systems"]
+    used = {name for path in outside for name in imported(path) if name.startswith("swarm_consensus.systems")}
+    public = ("external", "operators", "shared_log", "shared_map", "tasks")
+    assert used == {f"swarm_consensus.systems.{name}.public" for name in public}
+
+
+@pytest.mark.slow
 def test_the_files_of_the_robot_have_no_import_cycle() -> None:
     graph = {module_name(path): set(imported(path)) for path in (ROOT / "robot").rglob("*.py")}
     assert len(list(TopologicalSorter(graph).static_order())) >= len(graph) > 30  # raises CycleError

@@ -1,11 +1,10 @@
-"""Subcommands for replicated state (log, locks, jobs, decisions, journal), keys, orders and the console."""
+"""Subcommands for the replicated log, the journal, keys, orders and the console."""
 
 from __future__ import annotations
 
 import argparse
 import importlib.util
 import sys
-from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -13,37 +12,19 @@ from typing import TYPE_CHECKING, Any
 from swarm_consensus.cli.background import add_background, background_of
 from swarm_consensus.cli.link import add_link, link_of
 from swarm_consensus.cli.live import add_live, is_live, live_journal, live_log, print_tables
-from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, day, seconds
+from swarm_consensus.cli.parser import FAILED, KEYS, SUCCESS, Parser, day, seconds
+from swarm_consensus.cli.system_commands import add_log_source
 from swarm_consensus.errors import InputError, SwarmError
 
 if TYPE_CHECKING:
-    from swarm_consensus.systems.operators.roles import Body, Ruling
-
-_KEYS = "key folder (default: $SWARM_KEYS, else ~/.swarm/keys)"
+    from swarm_consensus.systems.operators.public import Ruling
 
 
 def add_coordination(subcommands: Any) -> None:
     """Add the subcommands of this module."""
     log = subcommands.add_parser("log", help="show the replicated log of a run or of a running robot")
     log.set_defaults(command=_log)
-    locks = subcommands.add_parser("locks", help="show the holders and queues of leases and locks")
-    locks.set_defaults(command=_locks)
-    decisions = subcommands.add_parser(
-        "decisions", help="show a run's Byzantine decisions and the faulty robots detected"
-    )
-    decisions.add_argument("folder", metavar="DIR", help="run folder")
-    decisions.set_defaults(command=_decisions)
-    jobs = subcommands.add_parser("jobs", help="show the outcome of each scheduled job")
-    jobs.set_defaults(command=_jobs)
-    log.add_argument("--robot", metavar="NAME", help="show only this robot's copy (with squads: its squad's log)")
-    for each in (locks, jobs):
-        each.add_argument(
-            "--robot", metavar="NAME", help="with squads: use this robot's squad's log (default: the first)"
-        )
-    for each in (log, locks, jobs):
-        each.add_argument("source", metavar="DIR|ROBOT", help="run folder, finished or not; with --live, a robot")
-        add_live(each)
-        each.add_argument("--keys", metavar="DIR", help=f"with --live: {_KEYS}")
+    add_log_source(log, "show only this robot's copy (with squads: its squad's log)")
     _add_keys(subcommands.add_parser("keys", help="create and list the keys of robots and operators"))
     _add_command(subcommands.add_parser("command", help="send a signed operator order to the robots"))
     _add_journal(subcommands.add_parser("journal", help="show and verify the audit journal of operator orders"))
@@ -63,12 +44,12 @@ def _add_keys(parser: argparse.ArgumentParser) -> None:
     show.add_argument("names", nargs="+", metavar="NAME", help="robot or operator name")
     shown = actions.add_parser("list", help="list the keys in a folder")
     for each in (new, show, shown):
-        each.add_argument("--dir", metavar="DIR", help=_KEYS)
+        each.add_argument("--dir", metavar="DIR", help=KEYS)
     parser.set_defaults(command=_keys)
 
 
 def add_authentication(parser: argparse.ArgumentParser, simulation: str) -> None:
-    parser.add_argument("--keys", metavar="DIR", help=_KEYS)
+    parser.add_argument("--keys", metavar="DIR", help=KEYS)
     parser.add_argument("--swarm", default="", metavar="NAME", help="swarm name in signatures (default: the world's)")
     seal = f"frame authentication; use simulated with '{simulation}' (default: identity)"
     parser.add_argument("--seal", choices=("identity", "group", "none", "simulated"), default="identity", help=seal)
@@ -88,11 +69,11 @@ def _add_command(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--to", nargs="+", default=(), metavar="ROBOT", help="target robots or groups (default: all)")
     parser.add_argument("--operator", required=True, metavar="NAME", help="operator whose key NAME.key signs the order")
     add_sender(parser, "in a simulation: use this robot's radio topics")
-    parser.set_defaults(command=lambda args: send_orders(args, (), args.order, args.to))
+    parser.set_defaults(command=_command)
 
 
 def add_sender(parser: argparse.ArgumentParser, robot: str) -> None:
-    """Add the options of `send_orders`, except ``--operator``. `robot` is the help for ``--robot``."""
+    """Add the options of a command that signs orders, except ``--operator``. `robot` is the help for ``--robot``."""
     parser.add_argument(
         "--scenario", required=True, metavar="WORLD", help="world file that the robots run, or a world's name"
     )
@@ -164,39 +145,34 @@ def _console(args: argparse.Namespace) -> int:
     return SUCCESS
 
 
-def send_orders(
-    args: argparse.Namespace, bodies: Sequence[Body], words: Sequence[str] = (), to: Sequence[str] = ()
-) -> int:
-    """Sign and send `bodies` one by one, or else the order in `words`. Print the rulings; return the exit status."""
+def _command(args: argparse.Namespace) -> int:
+    """Sign and send the order, print the rulings, and return the exit status."""
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.scenario.reading.find import find_world  # noqa: PLC0415
-    from swarm_consensus.systems.operators.commands import ABOUT  # noqa: PLC0415
-    from swarm_consensus.systems.operators.station import desk, said  # noqa: PLC0415
+    from swarm_consensus.systems.operators.public import ABOUT, desk, said  # noqa: PLC0415
 
     keys = None if args.keys is None else Path(args.keys)
     scenario = find_world(args.scenario)
-    side = desk(scenario, args.operator, words, args.seal, keys, args.swarm, args.robot, to)
-    bodies = bodies if side.body is None else [side.body]
+    side = desk(scenario, args.operator, args.order, args.seal, keys, args.swarm, args.robot, args.to)
     if side.followers:
         who = ", ".join(side.followers)
         sys.stderr.write(f"swarm: note: the mission's behaviour may pull {who} along, unless they have other orders\n")
     check_ros()
-    from swarm_consensus.ros.station.ground_station import ask_each  # noqa: PLC0415 - ROS is optional
+    from swarm_consensus.ros.station.ground_station import ask  # noqa: PLC0415 - ROS is optional
 
     def announce(ruling: Ruling) -> None:
         sys.stdout.write(said(ruling) + "\n")
 
-    rulings = ask_each(side, bodies, args.robot, args.wait, announce, link_of(args, scenario))
-    if words and side.may_part and words[0] in ABOUT:
+    ruling = ask(side, args.robot, args.wait, announce, link_of(args, scenario))
+    if side.may_part and args.order[0] in ABOUT:
         sys.stderr.write("swarm: note: robots that are out of range will obey only on contact\n")
-    if len(rulings) < len(bodies):
+    if ruling is None:
         sys.stderr.write(f"swarm: no reply within {args.wait:g} s; the order may still take effect\n")
-    return SUCCESS if sum(each.allowed for each in rulings) == len(bodies) else FAILED
+    return SUCCESS if ruling is not None and ruling.allowed else FAILED
 
 
 def _journal(args: argparse.Namespace) -> int:
-    from swarm_consensus.systems.operators.audit_log import BadSignature  # noqa: PLC0415
-    from swarm_consensus.systems.operators.journal import check, journal_table, notes  # noqa: PLC0415
+    from swarm_consensus.systems.operators.public import BadSignature, check, journal_table, notes  # noqa: PLC0415
 
     verifies = args.what[0] == "verify"
     if is_live(args, also=("swarm",) if verifies else ()):
@@ -218,37 +194,12 @@ def _journal(args: argparse.Namespace) -> int:
 
 
 def _log(args: argparse.Namespace) -> int:
-    from swarm_consensus.systems.shared_log.reading import entries_table, read_log, robots_table  # noqa: PLC0415
+    from swarm_consensus.systems.shared_log.public import entries_table, read_log, robots_table  # noqa: PLC0415
 
     if is_live(args):
         return live_log(args, lambda log, _: (robots_table(log), entries_table(log)))
     log = read_log(args.source, args.robot)
     return print_tables(robots_table(log), entries_table(log, args.robot))
-
-
-def _locks(args: argparse.Namespace) -> int:
-    from swarm_consensus.systems.charging.locks import locks_of, locks_tables, read_locks  # noqa: PLC0415
-
-    if is_live(args):
-        return live_log(args, lambda log, scenario: locks_tables(locks_of(log, scenario, args.live)))
-    return print_tables(*locks_tables(read_locks(args.source, args.robot)))
-
-
-def _decisions(args: argparse.Namespace) -> int:
-    from swarm_consensus.scenario.registry import shipped  # noqa: PLC0415
-
-    system: Any = shipped("decisions")
-    table, is_sound = system.audit(args.folder)
-    print_tables(table)
-    return SUCCESS if is_sound else FAILED
-
-
-def _jobs(args: argparse.Namespace) -> int:
-    from swarm_consensus.systems.jobs.outcomes import jobs_of, jobs_table, read_jobs  # noqa: PLC0415
-
-    if is_live(args):
-        return live_log(args, lambda log, scenario: [jobs_table(log, jobs_of(log, scenario, args.live))])
-    return print_tables(jobs_table(*read_jobs(args.source, args.robot)))
 
 
 def _keys(args: argparse.Namespace) -> int:

@@ -46,7 +46,7 @@ def _gateway(args: argparse.Namespace) -> int:
         raise InputError([f"--port is {args.port}, must be at most {_LAST_PORT}"])
     from swarm_consensus.scenario.reading.find import find_world, load
     from swarm_consensus.station.gateway.serving import VARIABLE, endpoint, serving
-    from swarm_consensus.systems.tasks.listing import require_tasks
+    from swarm_consensus.systems.tasks.public import require_tasks
 
     where = endpoint(args.address, args.port, os.environ.get(VARIABLE, ""), args.tls_certificate, args.tls_key)
     world, tell = find_world(args.world), partial(print, flush=True)

@@ -17,10 +17,8 @@ if TYPE_CHECKING:
     from rich.table import Table
 
     from swarm_consensus.scenario import Scenario
-    from swarm_consensus.systems.operators.station import Seal
-    from swarm_consensus.systems.shared_log.live import Call
-    from swarm_consensus.systems.shared_log.query_client import Wanted
-    from swarm_consensus.systems.shared_log.reading import SharedLog
+    from swarm_consensus.systems.operators.public import Seal
+    from swarm_consensus.systems.shared_log.public import Call, SharedLog, Wanted
 
 WAIT_S = 15.0
 _WITH_LIVE = ("seal", "swarm", "wait")
@@ -67,7 +65,7 @@ def print_tables(*tables: Table) -> int:
 
 def live_log(args: argparse.Namespace, tables: Callable[[SharedLog, Scenario], Sequence[Table]]) -> int:
     """Print tables of a robot's copy of the replicated log."""
-    from swarm_consensus.systems.shared_log.live import believed, log_of  # noqa: PLC0415
+    from swarm_consensus.systems.shared_log.public import believed, log_of  # noqa: PLC0415
 
     reply = query(args, args.source, "log")
     with believed(reply):
@@ -79,8 +77,8 @@ def live_log(args: argparse.Namespace, tables: Callable[[SharedLog, Scenario], S
 
 def live_journal(args: argparse.Namespace) -> int:
     """Print a robot's journal and verify its signatures."""
-    from swarm_consensus.systems.operators.journal import flaw, rulings_table  # noqa: PLC0415
-    from swarm_consensus.systems.shared_log.live import believed  # noqa: PLC0415
+    from swarm_consensus.systems.operators.public import flaw, rulings_table  # noqa: PLC0415
+    from swarm_consensus.systems.shared_log.public import believed  # noqa: PLC0415
 
     if len(args.what) > 1:
         raise InputError([f"expected one robot; '{args.what[1]}' is an extra argument"])
@@ -96,7 +94,7 @@ def live_journal(args: argparse.Namespace) -> int:
 def query(args: argparse.Namespace, robot: str, wanted: Wanted) -> Call:
     """Query a robot and block until the reply is complete."""
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
-    from swarm_consensus.systems.shared_log.live import call  # noqa: PLC0415
+    from swarm_consensus.systems.shared_log.public import call  # noqa: PLC0415
 
     keys = _keys_beside(args.live, robot) if args.keys is None else Path(args.keys)
     seal: Seal = args.seal or "identity"
@@ -136,7 +134,7 @@ def on_board_note(world: str) -> str:
 
 def print_status(reply: Call) -> None:
     """Print the robot's status, and a note on any replies that were rejected."""
-    from swarm_consensus.systems.shared_log.live import refusals, standing  # noqa: PLC0415
+    from swarm_consensus.systems.shared_log.public import refusals, standing  # noqa: PLC0415
 
     sys.stdout.write(standing(reply) + "\n")
     if refused := refusals(reply):

@@ -13,6 +13,7 @@ from typing import Any, NoReturn
 from swarm_consensus.errors import nearest
 
 SUCCESS, FAILED, BAD_INPUT, INTERRUPTED, BROKEN_PIPE = 0, 1, 2, 130, 141
+KEYS = "key folder (default: $SWARM_KEYS, else ~/.swarm/keys)"  # the help for such an option
 
 
 class Parser(argparse.ArgumentParser):

@@ -40,7 +40,7 @@ def _verifier(args: argparse.Namespace, path: Path, scenario: Scenario, names: t
     """Return the robots' keys. Unless an option asks for them, the check also runs without."""
     from swarm_consensus.network.keys import KeyFault  # noqa: PLC0415
     from swarm_consensus.station.fleet.record import KEYS  # noqa: PLC0415
-    from swarm_consensus.systems.operators.station import listener  # noqa: PLC0415
+    from swarm_consensus.systems.operators.public import listener  # noqa: PLC0415
 
     folder = args.keys or (path.parent / KEYS if (path.parent / KEYS).is_dir() else None)
     try:

@@ -36,6 +36,7 @@ from swarm_consensus.cli.play import add_play
 from swarm_consensus.cli.preflight import add_preflight
 from swarm_consensus.cli.replay import add_replay
 from swarm_consensus.cli.report import add_report
+from swarm_consensus.cli.system_commands import SystemCommands
 from swarm_consensus.cli.tasks import add_task
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.run.options import Physics
@@ -55,7 +56,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     Returns the exit status: 0 all expectations met, 1 one failed, 2 bad input, 130 interrupted, 141 broken pipe.
     """
     gc.set_threshold(_OBJECTS)
-    parser = build_parser()
+    parser = build_parser(sys.argv[1:] if arguments is None else arguments)
     args = parser.parse_args(arguments)
     command: Callable[[argparse.Namespace], int] = args.command
     try:
@@ -79,8 +80,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     return BAD_INPUT
 
 
-def build_parser() -> argparse.ArgumentParser:
-    """Return the parser with all subcommands."""
+def build_parser(arguments: Sequence[str] = ()) -> argparse.ArgumentParser:
+    """Return the parser with all subcommands. Users' systems are loaded only if the `arguments` name no other."""
     parser = Parser(prog="swarm", description="Swarm motion control and consensus over an unreliable radio.")
     version = f"swarm_consensus {__version__} ({compiled.BUILD})"
     parser.add_argument("--version", action="version", version=version, help="show the version and the build in use")
@@ -101,6 +102,7 @@ def build_parser() -> argparse.ArgumentParser:
     add_report(subcommands.add_parser("report", help="write the HTML report of a run, or of flight records"))
     add_replay(subcommands)
     add_coordination(subcommands)
+    (systems := SystemCommands(subcommands)).add_shipped()
     add_task(subcommands)
     add_gateway(subcommands)
     add_fleet(subcommands)
@@ -111,6 +113,8 @@ def build_parser() -> argparse.ArgumentParser:
     bench = subcommands.add_parser("bench", help="run the benchmarks of a source checkout")
     bench.add_argument("names", nargs="*", metavar="NAME", help="benchmarks to run (default: all)")
     bench.set_defaults(command=_bench)
+    if arguments and arguments[0] not in (*subcommands.choices, "--version"):
+        systems.add_installed()
     return parser
 
 
@@ -181,7 +185,8 @@ def _add_sweep(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--seeds", type=seeds, default=range(20), metavar="A..B", help="inclusive range of seeds (default: 0..19)"
     )
-    parser.add_argument("--robots", type=whole(1), metavar="N", help="number of robots")
+    counts = "number of robots; several are compared"
+    parser.add_argument("--robots", type=_counts, default=[None], metavar="N,M", help=counts)
     _add_vehicle(parser)
     parser.add_argument("--physics", choices=get_args(Physics), default="kinematic", help="default: kinematic")
     parser.add_argument(
@@ -192,8 +197,14 @@ def _add_sweep(parser: argparse.ArgumentParser) -> None:
     )
     varies = "vary a key of the world file, such as radio.loss=0,0.2; repeat it to run all combinations"
     parser.add_argument("--set", action="append", default=[], metavar="KEY=A,B", help=varies)
-    parser.add_argument("--out", metavar="FILE", help="new CSV file with a row per run (with --set, default: in runs/)")
+    parser.add_argument(
+        "--out", metavar="FILE", help="new CSV file with a row per run (with settings, default: in runs/)"
+    )
     parser.set_defaults(command=_sweep)
+
+
+def _counts(text: str) -> list[int]:
+    return list(dict.fromkeys(map(whole(1), text.split(","))))
 
 
 def _add_graph(parser: argparse.ArgumentParser) -> None:
@@ -402,21 +413,22 @@ def _schema(_: argparse.Namespace) -> int:
 def _sweep(args: argparse.Namespace) -> int:
     from swarm_consensus.run.options import Options  # noqa: PLC0415
     from swarm_consensus.run.progress import with_progress  # noqa: PLC0415
-    from swarm_consensus.run.settings import parse_settings, tabulated, variants  # noqa: PLC0415
+    from swarm_consensus.run.settings import fleet_variants, parse_settings, tabulated  # noqa: PLC0415
     from swarm_consensus.run.sweep import Tally, summary, varied_runs  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
 
     console, began = terminal(), time.monotonic()
-    options = Options(world=args.world, robots=args.robots, vehicle=args.vehicle, physics=args.physics)
-    worlds = variants(options, parse_settings(args.set), console.out)
+    options = Options(world=args.world, vehicle=args.vehicle, physics=args.physics)
+    worlds = fleet_variants(options, args.robots, parse_settings(args.set), console.out)
+    varies = bool(worlds[0][0])
     runs, tallies = varied_runs(worlds, args.seeds, args.physics, args.jobs, args.cluster), [Tally() for _ in worlds]
     names = (Path("runs", f"{worlds[0][1].name}-sweep-{number}.csv") for number in itertools.count(1))
-    if out := args.out or (args.set and next(path for path in names if not path.exists())):
+    if out := args.out or (varies and next(path for path in names if not path.exists())):
         runs = tabulated(runs, Path(out))
     with closing(runs):  # writes the table after Ctrl-C too
         for number, verdict in with_progress(runs, len(worlds) * len(args.seeds), console):
             tallies[number].add(verdict)
-    console.print(summary(worlds, tallies) if args.set else tallies[0].table())
+    console.print(summary(worlds, tallies) if varies else tallies[0].table())
     console.out(f"Table: {out}\n" if out else "", end="", highlight=False)
     _suggest_full_build(began, console)
     return FAILED if any(tally.failed for tally in tallies) else SUCCESS

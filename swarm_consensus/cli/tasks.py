@@ -6,20 +6,21 @@ from __future__ import annotations
 
 import argparse
 import sys
+from collections.abc import Sequence
 from functools import partial
+from operator import methodcaller
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from swarm_consensus.cli.coordination import add_sender, send_orders
+from swarm_consensus.cli.coordination import add_sender
 from swarm_consensus.cli.link import link_of
 from swarm_consensus.cli.live import add_live, is_live, on_board_note, print_status, print_tables, query
 from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser
 from swarm_consensus.errors import InputError
 
 if TYPE_CHECKING:
+    from swarm_consensus.ros.station.client_node import ClientRequest
     from swarm_consensus.scenario import Scenario
-    from swarm_consensus.systems.operators.roles import Order
-    from swarm_consensus.systems.tasks.task import StoredTask
 
 _PLACE = "the name of a place, or X,Y[,Z] in m"
 _ROBOT_ORDERS = {
@@ -82,7 +83,7 @@ def _place(text: str) -> dict[str, Any]:
 
 def _world(name: str) -> Scenario:
     from swarm_consensus.scenario.reading.find import find_world, load
-    from swarm_consensus.systems.tasks.listing import require_tasks
+    from swarm_consensus.systems.tasks.public import require_tasks
 
     require_tasks(scenario := load(find_world(name)))
     return scenario
@@ -92,7 +93,7 @@ def _contents(args: argparse.Namespace) -> dict[str, Any]:
     """Return the tasks as the user has written them, by their path in a message."""
     from swarm_consensus.scenario.limits import read_text
     from swarm_consensus.scenario.syntax.text import read
-    from swarm_consensus.systems.tasks.spreadsheet import read_deliveries
+    from swarm_consensus.systems.tasks.public import read_deliveries
 
     given = {key: value for key in ("name", "stops", "priority", "robots") if (value := vars(args)[key]) is not None}
     if bool(given) == (args.file is not None):
@@ -107,8 +108,7 @@ def _contents(args: argparse.Namespace) -> dict[str, Any]:
 
 def _add(args: argparse.Namespace) -> int:
     from swarm_consensus.scenario.limits import PROBLEMS
-    from swarm_consensus.systems.tasks.board import TaskBoard
-    from swarm_consensus.systems.tasks.validation import TaskValidator
+    from swarm_consensus.systems.tasks.public import TaskBoard, TaskValidator
 
     contents, scenario = _contents(args), _world(args.scenario)
     validator, board, problems = TaskValidator(scenario), TaskBoard(), []
@@ -121,23 +121,19 @@ def _add(args: argparse.Namespace) -> int:
             break
     if problems:
         raise InputError(problems)
-    if args.operator:
-        return _submit_signed(args, scenario, [each.task for each in board.open.values()])
-    return _send(args, scenario, "submit", [*contents.values()], [])
+    tasks = [each.task for each in board.open.values()]
+    signed = [(f"task {task.name}", methodcaller("submit", task)) for task in tasks]
+    return _send(args, scenario, "submit", [*contents.values()], signed)
 
 
-def _submit_signed(args: argparse.Namespace, scenario: Scenario, tasks: list[StoredTask]) -> int:
-    from swarm_consensus.ros.sim.runner import check_ros
-    from swarm_consensus.scenario.reading.find import find_world
-
-    _check_robot(args, scenario)
-    check_ros("swarm task")
-    from swarm_consensus.ros.station.client_node import submit_each
+def _send_signed(args: argparse.Namespace, requests: Sequence[ClientRequest]) -> int:
+    from swarm_consensus.ros.station.client_node import request_each
     from swarm_consensus.ros.station.console_files import ConsoleOptions
+    from swarm_consensus.scenario.reading.find import find_world
 
     world, keys = find_world(args.scenario), None if args.keys is None else Path(args.keys)
     options = ConsoleOptions(world, args.operator, args.seal, keys, args.swarm, link=link_of(args, world))
-    return SUCCESS if submit_each(options, args.robot, args.wait, tasks, partial(print, flush=True)) else FAILED
+    return SUCCESS if request_each(options, args.robot, args.wait, requests, partial(print, flush=True)) else FAILED
 
 
 def _check_robot(args: argparse.Namespace, scenario: Scenario) -> None:
@@ -149,46 +145,45 @@ def _check_robot(args: argparse.Namespace, scenario: Scenario) -> None:
 
 
 def _cancel(args: argparse.Namespace) -> int:
-    from swarm_consensus.systems.tasks.signed import cancellation
-
-    requests = [{"name": name} for name in args.names]
-    return _send(args, _world(args.scenario), "cancel", requests, list(map(cancellation, args.names)))
+    signed = [(f"cancel {name}", methodcaller("cancel", name)) for name in args.names]
+    return _send(args, _world(args.scenario), "cancel", [{"name": name} for name in args.names], signed)
 
 
 def _redirect(args: argparse.Namespace) -> int:
-    from swarm_consensus.systems.tasks.signed import redirection
-    from swarm_consensus.systems.tasks.validation import TaskValidator
+    from swarm_consensus.systems.tasks.public import TaskValidator
 
     scenario, request = _world(args.scenario), {"name": args.name, **args.place}
-    return _send(args, scenario, "redirect", [request], [redirection(TaskValidator(scenario).redirection(request))])
+    signed = f"redirect {args.name}", methodcaller("redirect", TaskValidator(scenario).redirection(request))
+    return _send(args, scenario, "redirect", [request], [signed])
 
 
 def _order(args: argparse.Namespace) -> int:
     from swarm_consensus.scenario.checks.fields import unknown_problems
     from swarm_consensus.scenario.roster import robot_names
-    from swarm_consensus.systems.operators.order_syntax import order
 
     scenario = _world(args.scenario)
     names = list(robot_names(scenario))
     if problems := list(unknown_problems("ROBOT is", args.addressee, names, "robot")):
         raise InputError(problems)
     args.robot = args.robot if args.operator else args.addressee  # an unsigned order goes to the robot itself
-    orders = [order(args.action, robots=[names.index(args.addressee)])]
-    return _send(args, scenario, args.action, [{"name": args.addressee}], orders)
+    signed = f"{args.action} {args.addressee}", methodcaller("command", args.action, args.addressee)
+    return _send(args, scenario, args.action, [{"name": args.addressee}], [signed])
 
 
-def _send(args: argparse.Namespace, scenario: Scenario, kind: str, requests: list[Any], orders: list[Order]) -> int:
-    """Send the signed `orders` or else the `requests`, and print each outcome."""
+def _send(
+    args: argparse.Namespace, scenario: Scenario, kind: str, requests: list[Any], signed: Sequence[ClientRequest]
+) -> int:
+    """Make the `signed` requests of the swarm's client, or else send the `requests` as text. Print each outcome."""
     from swarm_consensus.ros.sim.runner import check_ros
     from swarm_consensus.scenario.roster import robot_names
-    from swarm_consensus.systems.tasks.topics import PREFIX, REPLY
+    from swarm_consensus.systems.tasks.public import PREFIX, REPLY
 
-    if args.operator:
-        return send_orders(args, orders)
-    if scenario.operators:
+    if scenario.operators and not args.operator:
         raise InputError([f"'{scenario.name}' has operators and takes only signed orders: add --operator NAME"])
     _check_robot(args, scenario)
     check_ros("swarm task")
+    if args.operator:
+        return _send_signed(args, signed)
     from swarm_consensus.ros.executor import visit
     from swarm_consensus.ros.text_topics import TextRequester
 
@@ -212,8 +207,8 @@ def _send(args: argparse.Namespace, scenario: Scenario, kind: str, requests: lis
 def _list(args: argparse.Namespace) -> int:
     import msgspec
 
-    from swarm_consensus.systems.shared_log.live import believed
-    from swarm_consensus.systems.tasks.listing import board_from, read_board, rows, tasks_table
+    from swarm_consensus.systems.shared_log.public import believed
+    from swarm_consensus.systems.tasks.public import board_from, read_board, rows, tasks_table
 
     def show(board: Any) -> None:
         if args.json:

@@ -24,6 +24,7 @@ _EVENTS = (
     "sent",
     "in_force",
     "territories",
+    "task_changes",
     "carried",
     "pedestrian_contacts",
 )  # kept whole, even if as long as the run

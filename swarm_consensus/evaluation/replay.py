@@ -21,7 +21,7 @@ from swarm_consensus.scenario.placement import place
 
 STEP_S = 0.25  # s, minimum interval between position samples; the page interpolates
 MOST = 60_000  # position samples of all robots together
-_TERRITORIES = 5000  # changes; a longer run shows the last ones
+_CHANGES = 5000  # of territories, and of tasks; a longer run shows the last ones
 _MOMENT = re.compile(r"\bat (\d+(?:\.\d+)?) s\b")  # a time in an evaluator's text
 _MODULE_SYNTAX = re.compile(r"^@?import .*|^export ", re.MULTILINE)  # dropped when the files are joined into one
 
@@ -37,7 +37,7 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
         ``map``; ``label``; ``end`` and ``step``, s; ``x``, ``y`` and ``z``: each robot's first position and then its
         increments, cm; ``unknown``: robot, first sample and end of each period without a position;
         ``off``: robot, begin and end of each period without power; ``carried``, ``links``, ``parts``, ``in_force``,
-        ``territories``, ``sent`` and ``events``: a time and what changes or happens then; ``verdict``:
+        ``territories``, ``tasks``, ``sent`` and ``events``: a time and what changes or happens then; ``verdict``:
         each expectation's name, measured value, result, detail, and the first time in that detail. Times are in s.
     """
     time, path = series["time"], series["path"]
@@ -58,7 +58,8 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
         "unknown": list(_periods(unknown)),
         "off": [[int(robot), round(float(begin), 2), round(float(end), 2)] for robot, begin, end in _off(series)],
         "in_force": [[change["time"], change["orders"]] for change in _lines(series, "in_force")],
-        "territories": _lines(series, "territories")[-_TERRITORIES:],
+        "territories": _lines(series, "territories")[-_CHANGES:],
+        "tasks": _lines(series, "task_changes")[-_CHANGES:],
         "carried": [[at * tick, *rest] for at, *rest in series.get("carried", np.zeros((0, 3), int)).tolist()],
         "links": [[round(at * tick, 2), *ends] for at, *ends in held.tolist()],
         "parts": [[round(at * tick, 2), each] for at, *each in parts.tolist()],

@@ -75,12 +75,12 @@ class RecordedAgent(Agent):
             sink.close(False, True)
             raise
         if self.takes_commands:
-            from swarm_consensus.systems.external.component import ExternalControl  # noqa: PLC0415 - few robots have it
+            from swarm_consensus.systems.external.public import ExternalControl  # noqa: PLC0415 - few robots have it
 
             if (control := self.part(ExternalControl)) is not None:
                 control.refusal = partial(self._check_goal, control.refusal)  # type: ignore[method-assign]
         if any(peer.sees for peer in config.roster):
-            from swarm_consensus.systems.shared_map.component import SharedMapComponent  # noqa: PLC0415 - likewise
+            from swarm_consensus.systems.shared_map.public import SharedMapComponent  # noqa: PLC0415 - likewise
 
             if (shared := self.part(SharedMapComponent)) is not None:
                 shared.grid = partial(self._read_map, shared.grid)  # type: ignore[method-assign]

@@ -31,8 +31,8 @@ from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import group_secret
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.systems.external.component import ExternalControl
-from swarm_consensus.systems.shared_map.component import SharedMapComponent
+from swarm_consensus.systems.external.public import ExternalControl
+from swarm_consensus.systems.shared_map.public import SharedMapComponent
 
 _ERRORS = {kind.__name__: kind for kind in (StorageError, KeyFault, BundleFault)}
 _FROM_OUTSIDE = ("KeyboardInterrupt", "MemoryError")

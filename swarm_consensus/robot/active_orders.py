@@ -52,7 +52,9 @@ class ActiveOrders:
         self.is_finished = False  # the mission has no work left, so a drone that has an autopilot returns and lands
         self.suspended = ""  # the operator who has taken the robot out of service
         self.reinstated_at = -1  # tick of the last `reinstate`
+        self.reinstated_for: str | None = None  # the task whose action it may override; None: any
         self.emptied_at = -1  # tick of the last `empty`
+        self.emptied_of: str | None = None  # the task whose load it concerns; None: any
         self.acting: Hold | None = None  # an action of a task is running
         # written by the life cycle, for systems:
         self.cruises = False  # the robot neither is on the ground, nor takes off, returns or lands

@@ -18,9 +18,7 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.ros.qos import LATCHED
 from swarm_consensus.ros.ticks import write_stamp
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.systems.shared_map.component import SharedMapComponent
-from swarm_consensus.systems.shared_map.messages import MapNote
-from swarm_consensus.systems.shared_map.replica import OverheardMap
+from swarm_consensus.systems.shared_map.public import MapNote, OverheardMap, SharedMapComponent
 
 if TYPE_CHECKING:  # a robot does not import the simulator
     from swarm_consensus.simulation.record import TickRecord

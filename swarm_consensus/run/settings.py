@@ -67,6 +67,19 @@ def variants(options: Options, settings: Mapping[str, Any], tell: Callable[[str]
     return found
 
 
+def fleet_variants(
+    options: Options, counts: Sequence[int | None], settings: Mapping[str, Any], tell: Callable[[str], None]
+) -> list[Variant]:
+    """Return the `variants` for each number of robots. If there are several, each setting has its own."""
+    found: list[Variant] = []
+    for count in counts:
+        size = {"robots": count} if len(counts) > 1 else {}
+        found += [(size | each, world) for each, world in variants(replace(options, robots=count), settings, tell)]
+        if len(found) > MOST_SETTINGS:
+            raise InputError([f"--robots and --set give more than {MOST_SETTINGS:,} combinations; split the sweep"])
+    return found
+
+
 def _values(key: Any, given: Any) -> Sequence[Any]:
     if not (isinstance(key, str) and _KEY.fullmatch(key)):
         raise InputError([f"--set {key!r}: the key must be a path such as radio.loss or robots[0].count"])

@@ -39,6 +39,12 @@ _EXTREMES = (
     ("smallest lambda2, radio graph", "lambda2_min", 1, ""),
     ("smallest lambda2, maintained links", "lambda2_held_min", 1, ""),
 )
+# Metrics of deliveries, whose mean over the seeds compares settings: the format of each, by key and heading.
+_MEANS = {
+    ("tasks_done", "tasks done"): "{:.1f}",
+    ("orders_per_hour", "orders per hour"): "{:.0f}",
+    ("lead_time_p95_s", "95 % done within"): "{:.0f} s",
+}
 _MOST_NAMED = 8  # failed seeds listed per expectation
 
 
@@ -56,6 +62,7 @@ class Tally:
         self._named: dict[str, list[int]] = {}  # the lowest failed seeds of each
         self._extremes: dict[str, tuple[float, int]] = {}  # by metric: signed value (smaller is worse), seed
         self._worst: tuple[tuple[float, ...], Verdict] | None = None
+        self._sums: dict[str, tuple[float, int]] = {}  # by metric, with the number of runs that have it
 
     def add(self, verdict: Verdict) -> None:
         """Count a run."""
@@ -74,6 +81,10 @@ class Tally:
             if value is not None:
                 found = (sign * float(value), verdict.seed)
                 self._extremes[key] = min(found, self._extremes.get(key, found))
+        for key, _ in _MEANS:
+            if (value := verdict.metrics.get(key)) is not None:
+                total, count = self._sums.get(key, (0.0, 0))
+                self._sums[key] = total + value, count + 1
         rank = (*_badness(verdict), -verdict.seed)
         if self._worst is None or rank > self._worst[0]:
             self._worst = rank, verdict
@@ -100,6 +111,11 @@ class Tally:
         shown.add_row("worst seed", f"{failures} failed" if failures else "nothing failed", f"seed {self.worst.seed}")
         return shown
 
+    def means(self) -> dict[str, str]:
+        """Return the means of the metrics that the runs have, by heading."""
+        sums = self._sums
+        return {text: form.format(sums[key][0] / sums[key][1]) for (key, text), form in _MEANS.items() if key in sums}
+
     def row(self) -> tuple[str, ...]:
         """Return the cells of `summary`."""
         failures = ", ".join(f"{name} ({count})" for name, count in self._failures.items() if count)
@@ -109,9 +125,11 @@ class Tally:
 
 def summary(worlds: Sequence[Variant], tallies: Sequence[Tally]) -> Table:
     """Return a table with one row for each setting."""
-    shown = Table(Column("setting", overflow="fold"), "held", "failed (runs)", "smallest separation", "worst seed")
+    means = [heading for _, heading in _MEANS if any(heading in each.means() for each in tallies)]
+    columns = "held", "failed (runs)", "smallest separation", "worst seed", *means
+    shown = Table(Column("setting", overflow="fold"), *columns)
     for (setting, _), tally in zip(worlds, tallies, strict=True):
-        shown.add_row(*map(Text, (label(setting), *tally.row())))
+        shown.add_row(*map(Text, (label(setting), *tally.row(), *[tally.means().get(each, "") for each in means])))
     return shown
 
 

@@ -173,9 +173,14 @@ def test_signed_tasks_are_sent_one_by_one(tmp_path: Path, capfd: pytest.CaptureF
     with yard(described(1, operators=[{"name": "ada", "role": "administrator"}], tasks=filed), tmp_path) as site:
         site.start("rover_0")
         site.until(lambda: site.statuses["rover_0"].get("task") == "parcel")
-        denied, allowed = swarm(site, f"add {tmp_path}/tasks.yaml --operator ada --scenario world.yaml", 1).splitlines()
-    assert re.match(r"ada: task parcel: denied, entry \d+ of the log: the name 'parcel' is that of an open", denied)
+        signed = "--operator ada --scenario world.yaml"
+        denied, allowed = swarm(site, f"add {tmp_path}/tasks.yaml {signed}", 1).splitlines()
+        cancelled, again, unknown = swarm(site, f"cancel spare spare other {signed}", 1).splitlines()
+        assert re.match(r"ada: suspend: allowed, entry \d+", swarm(site, f"suspend rover_0 {signed}"))
+    assert denied.startswith("task parcel: task 'parcel' exists with other content")
     assert allowed.startswith("ada: task spare: allowed, entry")
+    assert cancelled.startswith("ada: cancel spare: allowed, entry")
+    assert (again, unknown) == ("cancel spare: ordered before", "cancel other: the swarm knows no task named 'other'")
 
     home = tmp_path / "fleet" / "rover_0"
     assert main(["task", "list", str(home)]) == 2

@@ -68,6 +68,8 @@ a proposer ignores old names: test/station/gateway/test_swarm_client.py::test_a_
 a remembered scan has no margin across its beams: test/safety/sensing/test_declared_limits.py::test_remembered_scan_allows_for_an_error_across_its_beams
 a removal counts at once: test/robot/test_membership_ledger.py::test_a_removed_member_counts_until_a_quorum_has_acknowledged_the_removal
 a repeated command runs again: test/agreement/test_sessions.py::test_a_command_that_comes_again_is_answered_but_not_done_again
+a repeated order empties another load: test/station/gateway/test_swarm_client.py::test_a_late_repetition_of_empty_leaves_the_next_load_on_board
+a repeated order overrides another action: test/station/gateway/test_swarm_client.py::test_reinstate_overrides_only_the_action_that_it_names
 a report counts from the start of its author: test/safety/test_restarted_witness.py::test_restarted_robot_doubts_an_old_sign_of_life_unless_its_disk_confirms_it[True]
 a report counts from the start of its reader: test/safety/test_restarted_witness.py::test_report_from_before_the_own_earlier_grants_had_expired_does_not_count
 a report with doubt locates a robot: test/safety/test_restarted_witness.py::test_robot_passes_a_lost_one_only_on_a_quorum_without_doubt[in doubt]
@@ -243,6 +245,7 @@ the gate passes any speed: test/safety/test_gate.py::test_excessive_command_is_s
 the gateway takes any token: test/station/gateway/test_gateway_http.py::test_nothing_is_read_or_changed_without_the_token[Bearer]
 the lease of a task never expires: test/systems/tasks/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task0-stranded]
 the ledger is not stored: test/robot/test_membership.py::test_a_robot_that_cannot_store_the_ledger_acknowledges_nothing
+the log takes a part of a batch: test/station/gateway/test_swarm_client.py::test_the_log_takes_all_tasks_of_an_order_or_none
 the oldest certificate counts: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[newest_binds]
 the region of a lost robot ignores its lease: test/safety/test_shield_rules.py::test_the_region_of_a_lost_robot_is_smaller_only_if_its_last_links_are_known[False]
 the region of a lost robot rests on dropped links: test/safety/test_shield_rules.py::test_the_region_of_a_lost_robot_is_smaller_only_if_its_last_links_are_known[False]

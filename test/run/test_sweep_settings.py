@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import csv
+import json
 import re
 import shlex
 from collections.abc import Iterator
@@ -11,6 +12,7 @@ from typing import Any
 
 import numpy as np
 import pytest
+from experiments.gateway import depot
 
 import swarm_consensus as sc
 from swarm_consensus.cli import main
@@ -143,3 +145,18 @@ def test_an_interrupted_table_has_the_finished_runs_and_no_formula() -> None:
     (row,) = rows("table.csv")
     assert [row[key] for key in ("description", "'@key", "robots", "x")] == ['\'=1+1,"x"\n', "' -a", "[1]", "-2"]
     assert (row["metrics.robots"], row["arrival_s.a"]) == ("1", "")
+
+
+@pytest.mark.slow
+def test_a_sweep_over_the_number_of_robots_compares_their_deliveries(tmp_path, capsys, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "200")
+    stops = [[{"at_m": [3, y], "stay_s": 8}] for y in (1, 3, 5)]
+    world = depot(3, operators=[], duration_s=25, tasks=[{"name": f"t{i}", "stops": s} for i, s in enumerate(stops)])
+    spawn = {"polygon_m": [[0.5, 0.5], [1.5, 0.5], [1.5, 5.5], [0.5, 5.5]], "spacing_m": 1.2}
+    world["robots"] = [{"group": "bot", "vehicle": "cart", "count": 2, "spawn": spawn}]
+    (tmp_path / "depot.yaml").write_text(json.dumps(world))
+    assert main(f"sweep {tmp_path}/depot.yaml --robots 1,3 --seeds 0 --jobs 1 --out {tmp_path}/runs.csv".split()) == 0
+    one, three = csv.DictReader((tmp_path / "runs.csv").read_text().splitlines())
+    assert (one["robots"], three["robots"]) == ("1", "3")
+    assert float(one["orders_per_hour"]) < float(three["orders_per_hour"]) == 3 * 3600 / 25
+    assert re.search(r"orders per hour.*robots=3[^\n]* 3.0 [^\n]* 432 ", capsys.readouterr().out, re.DOTALL)

@@ -84,6 +84,7 @@ export class Player {
     const orders = this.inForce();
     this.map.inForce = orders;
     this.showTerritories();
+    this.showTasks();
     if (run.discovered) this.map.discovered.replace(run.discovered.side, this.tiles());
     this.map.take({ time: this.time, robots: this.robots(), links: this.links(), people: this.people() }, this.trails());
     this.onSeek(this.time, orders);
@@ -96,6 +97,15 @@ export class Player {
     this.territoryChanges = past.length;
     const latest = new Map(past.map((each) => [each.robot, { ...each, name: this.run.map.robots[each.robot].name, held: true }]));
     this.map.setTerritories([...latest.values()]);
+  }
+
+  // The tasks that robots hold, as rows of the queue. A robot that is off keeps its last.
+  showTasks() {
+    const past = (this.run.tasks ?? []).filter(({ time }) => time <= this.time + 0.001);
+    if (past.length === (this.taskChanges ?? 0)) return;
+    this.taskChanges = past.length;
+    const latest = new Map(past.map(({ robot, task }) => [robot, task]));
+    this.map.setTasks([...latest.values()].filter(Boolean));
   }
 
   tiles() {

@@ -39,8 +39,8 @@ from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.systems.operators.system import SYSTEM as OPERATORS
-from swarm_consensus.systems.tasks.shift import ShiftJudge
+from swarm_consensus.systems.operators.public import SYSTEM as OPERATORS
+from swarm_consensus.systems.tasks.public import SYSTEM as TASKS
 
 LABEL = "the robots' own estimates"
 _CAVEAT = (
@@ -89,7 +89,7 @@ class EstimateMonitor(Monitor):
         scenario, tell = self.scenario, self.add_event
         flights = [FlightJudge(scenario, robots, tell)] if any(robot.model.dims == 3 for robot in robots) else []
         orders = OPERATORS.judges(scenario, robots, tell)
-        shift = [ShiftJudge(scenario, robots)] if scenario.mission.behaviour == "tasks" else []
+        shift = TASKS.status_judges(scenario, robots) if scenario.mission.behaviour == "tasks" else ()
         return self.records, FaultJudge(robots), StateJudge(robots, tell), *flights, *orders, *shift
 
     def _measure(self, *batch: Any) -> None:

@@ -21,6 +21,7 @@ from swarm_consensus.robot.equipment import Equipment
 if TYPE_CHECKING:  # reading a world file must not load the robot
     from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
     from swarm_consensus.robot.config import AgentConfig
+    from swarm_consensus.robot.plugins.command_line import CommandLine
     from swarm_consensus.robot.plugins.component import SystemComponent
     from swarm_consensus.robot.plugins.robot_context import RobotContext
 
@@ -143,6 +144,10 @@ class System:
     def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:
         """Return tables to show with a verdict that has these metrics."""
         return ()
+
+    @classmethod
+    def add_subcommands(cls, commands: CommandLine) -> None:
+        """Add subcommands to ``swarm``. This is called only for a system that its package lists as an entry point."""
 
     # Only shipped systems are asked the next four: their callers do not load users' code.
 

@@ -29,8 +29,7 @@ from swarm_consensus.ros.robot.navigate_action import ACTION, NavigateServer, ac
 from swarm_consensus.ros.robot.transforms import WorldFrames
 from swarm_consensus.ros.robot.velocity_input import LOG_S, VelocityInput
 from swarm_consensus.ros.ticks import tick_nanoseconds
-from swarm_consensus.systems.external.component import ExternalControl
-from swarm_consensus.systems.external.goals import GoalState
+from swarm_consensus.systems.external.public import ExternalControl, GoalState
 
 LOOK_S = 0.25  # s, between two queries of the ROS graph
 TOPIC = "plan"

@@ -13,8 +13,7 @@ from swarm_consensus.network.frame import FARTHEST
 from swarm_consensus.robot.messages import Goal
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.ros.robot.transforms import Pose, WorldFrames
-from swarm_consensus.systems.external.component import ExternalControl
-from swarm_consensus.systems.external.goals import REPLACED, GoalState
+from swarm_consensus.systems.external.public import REPLACED, ExternalControl, GoalState
 
 TOPIC = "goal_pose"
 

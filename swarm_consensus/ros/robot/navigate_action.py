@@ -18,7 +18,7 @@ from swarm_consensus.robot.messages import Goal
 from swarm_consensus.ros.robot.goal_input import GoalInput
 from swarm_consensus.ros.robot.velocity_input import other_publishers
 from swarm_consensus.ros.ticks import write_stamp
-from swarm_consensus.systems.external.goals import GoalState
+from swarm_consensus.systems.external.public import GoalState
 
 ACTION = "navigate_to_pose"
 NAVIGATOR = "bt_navigator"  # the name of Nav2's node that offers this action

@@ -268,7 +268,7 @@ class RobotNode(Node):
         if not self._agent.takes_commands:
             return None
         from swarm_consensus.ros.robot.external_inputs import ExternalInputs  # noqa: PLC0415 - few robots have them
-        from swarm_consensus.systems.external.component import ExternalControl  # noqa: PLC0415
+        from swarm_consensus.systems.external.public import ExternalControl  # noqa: PLC0415
 
         control = self._agent.part(ExternalControl)
         if control is None:  # the commands come from a behaviour or a user's system

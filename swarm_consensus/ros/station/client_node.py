@@ -7,29 +7,28 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from contextlib import AbstractContextManager, closing
 from functools import partial
-from typing import Any
+from typing import Any, TypeAlias
 
 from diagnostic_msgs.msg import DiagnosticArray
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
-from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.ros.conversions import status_from_ros
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session, visit
 from swarm_consensus.ros.link.radio_link import station_radio
-from swarm_consensus.ros.qos import CLOCK, QUERIES
+from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.reports import status_from_report
 from swarm_consensus.ros.station.console_files import Additions, ConsoleFiles, ConsoleOptions, read_files
-from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
+from swarm_consensus.ros.station.query_topics import QueryTopics
 from swarm_consensus.station.client.errors import UnconfirmedError
 from swarm_consensus.station.client.swarm_client import Submitted, SwarmClient
 from swarm_consensus.station.relay.collector import ReportCollector
 from swarm_consensus.station.relay.packets import STATUS
-from swarm_consensus.systems.operators.station import said
-from swarm_consensus.systems.tasks.task import StoredTask
+from swarm_consensus.systems.operators.public import Ruling, said
 
 POLL_S = 0.02
+ClientRequest: TypeAlias = tuple[str, Callable[[SwarmClient], Future[Any]]]  # a title, and what begins it
 
 
 class ClientNode(Node):
@@ -45,19 +44,14 @@ class ClientNode(Node):
         self._calls_for_reports = watches and not simulated
         self._radio = station_radio(self, self._on_packet, options.link, simulated)
         self._reports = ReportCollector(len(files.names), files.scenario.control.rate_hz, files.side.ears)
-        self._questions: dict[int | None, Any] = {files.names.index(name): self._connect(name) for name in simulated}
+        self._queries = QueryTopics(self, self.client.take_packet) if simulated else None
+        for name in simulated:
+            self.create_subscription(DiagnosticArray, f"/{name}/status", partial(self._on_status, name), CLOCK.report)
         grows = files.scenario.control.starts == "anywhere" and self._calls_for_reports
         self._additions = Additions(options, files.names) if grows else None
         steady = Clock(clock_type=ClockType.STEADY_TIME)
         self.create_timer(POLL_S, self._poll, clock=steady)
         self.create_timer(1.0, self._grow, clock=steady)
-
-    def _connect(self, robot: str) -> Any:
-        """Subscribe to a simulated robot's status and pages, and return the publisher of its questions."""
-        self.create_subscription(DiagnosticArray, f"/{robot}/status", partial(self._on_status, robot), CLOCK.report)
-        take = lambda data: self.client.take_packet(frame_from_ros(data))  # noqa: E731
-        self.create_subscription(UInt8MultiArray, f"/{robot}/told", take, QUERIES, raw=True)
-        return self.create_publisher(UInt8MultiArray, f"/{robot}/asked", QUERIES)
 
     def _on_status(self, robot: str, message: DiagnosticArray) -> None:
         if (status := status_from_ros(message)) is not None:
@@ -71,8 +65,8 @@ class ClientNode(Node):
 
     def _poll(self) -> None:
         for packet, robot in self.client.poll():
-            if robot in self._questions:
-                self._questions[robot].publish(frame_to_ros(packet))
+            if robot is not None and self._queries is not None:
+                self._queries.send(self.client.names[robot], packet)
             else:
                 self._radio.send(packet)
         if self._calls_for_reports:
@@ -84,33 +78,37 @@ class ClientNode(Node):
             self._reports.count, self._reports.ears = len(files.names), files.side.ears
 
 
-def submit_each(
-    options: ConsoleOptions, robot: str, wait: float, tasks: Sequence[StoredTask], tell: Callable[[str], None]
+def request_each(
+    options: ConsoleOptions, robot: str, wait: float, requests: Sequence[ClientRequest], tell: Callable[[str], None]
 ) -> bool:
-    """Submit tasks one by one, up to the first that takes longer than `wait` s. Return whether the swarm has all."""
-    files, left, refused = read_files(options), list(tasks), list[str]()
+    """Make requests one by one, up to the first that takes longer than `wait` s. Return whether all have succeeded."""
+    files, left, failed = read_files(options), list(requests), list[str]()
 
     def make(end: Callable[[], None]) -> ClientNode:
-        def settle(future: Future[Submitted]) -> None:
-            name, error = left.pop(0).name, future.exception()
+        node, rulings = ClientNode(options, files, robot, watches=False), list[Ruling]()
+
+        def settle(future: Future[Any]) -> None:
+            (title, _), error = left.pop(0), future.exception()
+            lines = [said(each) for each in rulings]
             if error is not None:
-                refused.append(name)
-                tell(f"task {name}: {error}")
-            elif not future.result().is_new:
-                tell(f"task {name}: submitted before, and {future.result().task.state}")
+                failed.append(title)
+                lines += [f"{title}: {error}"] * all(each.why != str(error) for each in rulings)
+            elif isinstance(result := future.result(), Submitted) and not result.is_new:
+                lines = [f"{title}: submitted before, and {result.task.state}"]
+            tell("\n".join(lines) or f"{title}: ordered before")
+            rulings.clear()
             if left and not isinstance(error, UnconfirmedError):
-                node.client.submit(left[0]).add_done_callback(settle)
+                left[0][1](node.client).add_done_callback(settle)
             else:
                 end()
 
-        node = ClientNode(options, files, robot, watches=False)
         node.client.wait_for(wait)
-        node.client.orders.on_ruling = lambda ruling: tell(said(ruling))
-        node.client.submit(left[0]).add_done_callback(settle)
+        node.client.orders.on_ruling = rulings.append
+        left[0][1](node.client).add_done_callback(settle)
         return node
 
     visit(make)
-    return not refused
+    return not failed
 
 
 def serve(options: ConsoleOptions, serving: Callable[[SwarmClient], AbstractContextManager[None]]) -> None:

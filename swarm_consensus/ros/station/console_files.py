@@ -20,8 +20,7 @@ from swarm_consensus.scenario.placement import PlacedRobot, place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.station.preflight.checks import digest, settings_digest
 from swarm_consensus.station.preflight.live import LocalWorld
-from swarm_consensus.systems.operators.roles import Order
-from swarm_consensus.systems.operators.station import OperatorStation, Seal, desk, listener
+from swarm_consensus.systems.operators.public import OperatorStation, Order, Seal, desk, listener
 
 
 @dataclass(frozen=True, slots=True)

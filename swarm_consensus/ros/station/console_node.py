@@ -5,9 +5,9 @@ in ``/goal_pose``               geometry_msgs/PoseStamped        m; a proposed g
 in ``/<robot>/status``          diagnostic_msgs/DiagnosticArray  each robot's status
 in ``/<robot>/preflight``       diagnostic_msgs/DiagnosticArray  measurements, of a few robots at a time
 in ``/<robot>/discovered_map``  nav_msgs/OccupancyGrid           of one robot at a time
-out, in ``asked``, ``told``     std_msgs/UInt8MultiArray         queries for a journal or the tasks, and the replies
+out, in ``asked``, ``told``     std_msgs/UInt8MultiArray         queries for a journal, and the replies
 out, in ``/<robot>/task/...``   std_msgs/String                  ``submit``, ``cancel``, ``reply``; without operators
-in, out ``/swarm/air``          std_msgs/UInt8MultiArray         frames, requests, notices, calls and reports; in
+in, out ``/swarm/air``          std_msgs/UInt8MultiArray         frames, requests, notices, queries and reports; in
                                                                  simulation ``rx`` and ``tx`` of each robot instead
 ==============================  ===============================  ===================================================
 
@@ -32,7 +32,7 @@ from geometry_msgs.msg import PoseStamped
 from nav_msgs.msg import OccupancyGrid
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
-from std_msgs.msg import String, UInt8MultiArray
+from std_msgs.msg import String
 
 from swarm_consensus.cdr import WORLD_FRAME
 from swarm_consensus.errors import UNREADABLE, SwarmError
@@ -46,18 +46,18 @@ from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.ros.parameter_services import offer_parameters
-from swarm_consensus.ros.qos import CLOCK, LATCHED, QUERIES, TEXTS
+from swarm_consensus.ros.qos import CLOCK, LATCHED, TEXTS
 from swarm_consensus.ros.reports import status_from_report
 from swarm_consensus.ros.scenery import publish_map
 from swarm_consensus.ros.station.console_files import Additions, ConsoleFiles, ConsoleOptions, read_files
 from swarm_consensus.ros.station.ground_station import PARAMETERS
 from swarm_consensus.ros.station.preflight import PreflightFeed, reported
-from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
+from swarm_consensus.ros.station.query_topics import QueryTopics
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.station.console.actions import Action, ActionField, ActionRequest
 from swarm_consensus.station.console.background import Background
+from swarm_consensus.station.console.journal_reader import JournalReader
 from swarm_consensus.station.console.picture import SILENT_S
-from swarm_consensus.station.console.reader import RobotReader
 from swarm_consensus.station.console.server import ConsoleServer, ServerThread, new_code
 from swarm_consensus.station.console.station import ConsoleStation
 from swarm_consensus.station.fleet.changes import add, note_retired, open_fleet
@@ -67,11 +67,9 @@ from swarm_consensus.station.fleet.starter import HOME, START, copy_command
 from swarm_consensus.station.preflight.live import LivePreflight
 from swarm_consensus.station.relay.collector import ReportCollector
 from swarm_consensus.station.relay.packets import STATUS
-from swarm_consensus.systems.operators.roles import Body, Order, Ruling, includes
-from swarm_consensus.systems.operators.station import listener, said
-from swarm_consensus.systems.shared_log.live import Call, call
-from swarm_consensus.systems.shared_log.query_client import Wanted
-from swarm_consensus.systems.tasks.topics import PREFIX, REPLY
+from swarm_consensus.systems.operators.public import Body, Order, Ruling, includes, listener, said
+from swarm_consensus.systems.shared_log.public import Call, call
+from swarm_consensus.systems.tasks.public import PREFIX, REPLY
 
 POLL_S = 0.02  # s, polling period for orders, which bounds the latency of a halt
 EVALUATE_S = 0.1  # s between the preflight evaluations of two robots
@@ -253,8 +251,8 @@ class ConsoleNode(Node):
         self._radio = station_radio(self, self._on_packet, options.link, files.names if simulated else ())
         if fleet is not None:
             fleet.send = self._radio.send
-        self._reader = RobotReader(station, self._call)
-        self._queries: dict[str, Any] = {}  # publishers, by robot
+        self._reader = JournalReader(station, self._call)
+        self._queries = QueryTopics(self, self._on_page)
         self._unsigned = None if files.scenario.operators else UnsignedTasks(self, station)
         self._ruling = self.create_publisher(String, "ruling", 10)
         station.on_ruling = lambda ruling: self._ruling.publish(String(data=said(ruling)))
@@ -295,26 +293,26 @@ class ConsoleNode(Node):
         if message.header.frame_id in ("", WORLD_FRAME):
             self._station.propose(float(message.pose.position.x), float(message.pose.position.y))
 
-    def _call(self, robot: str, wanted: Wanted) -> Call:
+    def _call(self, robot: str) -> Call:
         options = self._options
-        made = call(robot, self._scenario, wanted, options.seal, options.keys, options.swarm, int(time.time()))
-        if robot not in self._queries:
-            queries, replies = made.topics
-            self._queries[robot] = self.create_publisher(UInt8MultiArray, queries, QUERIES)
-            self.create_subscription(UInt8MultiArray, replies, self._on_page, QUERIES, raw=True)
-        return made
+        return call(robot, self._scenario, "journal", options.seal, options.keys, options.swarm, int(time.time()))
 
-    def _on_page(self, data: bytes) -> None:
-        self._reader.take_page(frame_from_ros(data), time.monotonic())
+    def _on_page(self, page: bytes) -> None:
+        self._reader.take_page(page, time.monotonic())
+        self._station.take_packet(page)
 
     def _poll(self) -> None:
-        self._radio.send(self._station.outgoing())
+        for packet, robot in self._station.outgoing():
+            if robot is not None and self._options.seal == "simulated":
+                self._queries.send(self._station.picture.names[robot], packet)
+            else:
+                self._radio.send(packet)
         if self._preflight is not None:  # simulated robots send no reports
             asked, names = self._station.indirect(), self._station.picture.names
             measuring = [robot for robot in asked if names[robot] in self._preflight.asked]
             self._radio.send(self._reports.call(asked, measuring, time.monotonic()))
         if due := self._reader.due(time.monotonic()):
-            self._queries[due[0].robot].publish(frame_to_ros(due[1]))
+            self._queries.send(due[0].robot, due[1])
         if self._unsigned is not None:
             self._unsigned.poll(time.monotonic())
 

@@ -15,9 +15,8 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from contextlib import closing
-from dataclasses import replace
 from pathlib import Path
 from typing import Any, cast, get_args
 
@@ -38,9 +37,7 @@ from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.station.client.requester import AGAIN_S, Requester
 from swarm_consensus.station.fleet.record import station_link
-from swarm_consensus.systems.operators.order_syntax import Goto, order
-from swarm_consensus.systems.operators.roles import Body, Ruling
-from swarm_consensus.systems.operators.station import OperatorStation, Seal, desk, said
+from swarm_consensus.systems.operators.public import Body, Goto, OperatorStation, Ruling, Seal, desk, order, said
 
 PARAMETERS = {
     "scenario": (str, "World file with placed robots, the same as on the robots"),
@@ -148,15 +145,10 @@ def run(arguments: list[str]) -> None:
             loop.run()
 
 
-def ask_each(
-    side: OperatorStation,
-    bodies: Sequence[Body],
-    robot: str,
-    wait: float,
-    tell: Callable[[Ruling], None],
-    link: LinkSettings | None = None,
-) -> list[Ruling]:
-    """Send requests one by one, and return the log's decisions, up to the first that takes longer than `wait` s.
+def ask(
+    side: OperatorStation, robot: str, wait: float, tell: Callable[[Ruling], None], link: LinkSettings | None = None
+) -> Ruling | None:
+    """Send the request of `side`, and return the log's ruling; None if there is none within `wait` s.
 
     Raises `KeyboardInterrupt` on SIGINT or SIGTERM.
     """
@@ -167,15 +159,14 @@ def ask_each(
             tell(ruling)
             if ruling.index:
                 final.append(ruling)
-                timer.reset()
-                node.ask(bodies[len(final)]) if len(final) < len(bodies) else end()
+                end()
 
-        node = GroundStation(replace(side, body=bodies[0]), robot, on_ruling, goals=False, link=link)
-        timer = node.create_timer(wait, end)
+        node = GroundStation(side, robot, on_ruling, goals=False, link=link)
+        node.create_timer(wait, end)
         return node
 
     visit(station)
-    return final
+    return final[0] if final else None
 
 
 def main() -> int:

@@ -15,12 +15,10 @@ from typing import Any
 
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
-from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.ros.executor import visit
-from swarm_consensus.ros.qos import QUERIES
-from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
-from swarm_consensus.systems.shared_log.live import Call, check
+from swarm_consensus.ros.station.query_topics import QueryTopics
+from swarm_consensus.systems.shared_log.public import Call, check
 
 POLL_S = 0.1  # s, polling period
 
@@ -39,20 +37,19 @@ class QueryNode(Node):
         super().__init__("asker", start_parameter_services=False, enable_rosout=False, **node)
         self._asker, self._wait, self._end, self._steady = call.asker, wait, end, steady
         self._over = False
-        queries, replies = call.topics
-        self._asked = self.create_publisher(UInt8MultiArray, queries, QUERIES)
-        self.create_subscription(UInt8MultiArray, replies, self._on_page, QUERIES, raw=True)
+        self._robot, self._topics = call.robot, QueryTopics(self, self._on_page)
+        self._topics.connect(call.robot)
         self.create_timer(POLL_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def _on_page(self, data: bytes) -> None:
-        self._asker.take_page(frame_from_ros(data), self._steady())
+        self._asker.take_page(data, self._steady())
         self._look()
 
     def _look(self) -> None:
         now = self._steady()
         question = self._asker.due(now)
         if question is not None:
-            self._asked.publish(frame_to_ros(question))
+            self._topics.send(self._robot, question)
         if not self._over and (self._asker.done or self._asker.fault or self._asker.silence(now) >= self._wait):
             self._over = True
             self._end()

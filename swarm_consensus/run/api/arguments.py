@@ -12,7 +12,7 @@ import numpy as np
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.robot.messages import ExternalInput, Goal, VelocityCommand
 from swarm_consensus.run.memory import TickLoop
-from swarm_consensus.systems.external.component import ExternalControl
+from swarm_consensus.systems.external.public import ExternalControl
 
 _VELOCITY = "x, y and optionally z in m/s"
 _COMMAND = "forward, left and up in m/s and the yaw rate in rad/s"

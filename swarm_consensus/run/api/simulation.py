@@ -42,8 +42,7 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
     from swarm_consensus.run.api.tasks import TaskRequests
-    from swarm_consensus.systems.tasks.actions import TaskAction
-    from swarm_consensus.systems.tasks.listing import TaskRow
+    from swarm_consensus.systems.tasks.public import TaskAction, TaskRow
 
 Policy: TypeAlias = Callable[[Situation], ArrayLike | PreferredVelocity]
 """Maps what one robot knows to its preferred velocity in the world frame, m/s."""

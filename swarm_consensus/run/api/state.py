@@ -14,8 +14,7 @@ from swarm_consensus.robot.messages import STOP, Status, TickOutput
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.safety.sensing.scan import Scan
-from swarm_consensus.systems.external.component import ExternalControl
-from swarm_consensus.systems.external.goals import GoalProgress
+from swarm_consensus.systems.external.public import ExternalControl, GoalProgress
 
 
 @dataclass(frozen=True, slots=True, eq=False)

@@ -14,20 +14,25 @@ from swarm_consensus.errors import UNREADABLE, InputError, nearest
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.run.memory import TickLoop
-from swarm_consensus.systems.operators.device import GroundStations, SimulatedStation
-from swarm_consensus.systems.operators.order_syntax import order
-from swarm_consensus.systems.operators.roles import Order
-from swarm_consensus.systems.operators.schema import CommandSpec
-from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks.actions import Answer, TaskAction
-from swarm_consensus.systems.tasks.board import KEPT, TaskBoard
-from swarm_consensus.systems.tasks.component import TasksComponent
-from swarm_consensus.systems.tasks.device import TaskExecutor
-from swarm_consensus.systems.tasks.listing import TaskRow, require_tasks, rows
-from swarm_consensus.systems.tasks.schema import TaskSpec
-from swarm_consensus.systems.tasks.signed import cancellation, redirection, submission
-from swarm_consensus.systems.tasks.task import StoredTask
-from swarm_consensus.systems.tasks.topics import read_form
+from swarm_consensus.systems.operators.public import CommandSpec, GroundStations, Order, SimulatedStation, order
+from swarm_consensus.systems.shared_log.public import LogComponent
+from swarm_consensus.systems.tasks.public import (
+    KEPT,
+    Answer,
+    StoredTask,
+    TaskAction,
+    TaskBoard,
+    TaskExecutor,
+    TaskRow,
+    TasksComponent,
+    TaskSpec,
+    cancellation,
+    read_form,
+    redirection,
+    require_tasks,
+    rows,
+    submission,
+)
 
 _HANDED = 4  # requests that one robot or station has at a time, and delays if it is cut off
 _Part = TypeVar("_Part", bound=SystemComponent)

@@ -13,11 +13,8 @@ import msgspec
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.station.client.errors import UnconfirmedError
 from swarm_consensus.station.client.questions import Questions, Steps
-from swarm_consensus.systems.shared_log.queries import Known
-from swarm_consensus.systems.shared_log.query_client import LAST
-from swarm_consensus.systems.tasks.archive import LOST
-from swarm_consensus.systems.tasks.events import TaskEvent, read_event
-from swarm_consensus.systems.tasks.history import EventsPage, event_archive
+from swarm_consensus.systems.shared_log.public import LAST, Known
+from swarm_consensus.systems.tasks.public import LOST, EventsPage, TaskEvent, event_archive, read_event
 
 POLL_S = 0.2  # between two questions for new events
 BATCH = 100  # events that a listener gets at a time

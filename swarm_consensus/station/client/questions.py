@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import secrets
 from collections.abc import Callable, Generator
+from functools import partial
 from typing import NamedTuple, TypeAlias, TypeVar
 
 import msgspec
@@ -13,19 +14,19 @@ from swarm_consensus.errors import try_decode
 from swarm_consensus.network.frame import FrameError
 from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.station.client.errors import UnconfirmedError
-from swarm_consensus.systems.shared_log.live import FIRST
-from swarm_consensus.systems.shared_log.queries import (
+from swarm_consensus.systems.shared_log.public import (
+    FIRST,
     RADIO_ROOM,
     Known,
     LogPage,
     LogQuestion,
     QueriedSection,
+    QueryClient,
     Section,
     is_page_signed_by,
     pack_question,
     read_page,
 )
-from swarm_consensus.systems.shared_log.query_client import QueryClient
 
 AGAIN_S = 0.2  # without a reply, after which the next robot is asked
 HEARD_S = 1.5  # for which a robot counts as in range after a frame
@@ -52,6 +53,7 @@ class Questions:
         self._number = secrets.randbelow(FIRST)
         self._replies: dict[int, LogPage | None] = {}  # by the number of a question that is awaited
         self._reader: QueryClient | None = None
+        self._is_reading = False  # the board
         self._robot = -1  # that is asked next
         self._asking = 0  # operations
         self._answered = -math.inf  # s
@@ -123,30 +125,41 @@ class Questions:
             self.is_led = page.known.leader is not None
         return page
 
-    def read_board(self) -> Steps[bytes]:
-        """Return the task board's snapshot, which may take many pages. Raises `UnconfirmedError`."""
-        while self._reader is not None:
+    def read_board(self, needs_leader: bool) -> Steps[bytes]:
+        """Return the task board's snapshot, which may take many pages. Raises `UnconfirmedError`.
+
+        If it `needs_leader`, the copy of a robot that knows none does not count, because it may be old.
+        """
+        while self._is_reading:
             yield
-        began = self._clock()
+        self._is_reading, began = True, self._clock()
         try:
-            while self._reader is None or not self._reader.done:
-                if self._reader is None or self._reader.fault or self._reader.silence(self._clock()) > HEARD_S:
-                    self._require(began)
-                    robot = self._begin_reading()
-                if self._reader is not None and (question := self._reader.due(self._clock())) is not None:
+            while True:
+                self._require(began)
+                if (state := (yield from self._read_from_one(needs_leader))) is not None:
+                    return state
+                self._turn()
+        finally:
+            self._is_reading, self._reader = False, None
+
+    def _read_from_one(self, needs_leader: bool) -> Steps[bytes | None]:
+        """Read the board of the robot that is asked next; return None if that fails."""
+        if self._robot not in self.in_range:
+            self._turn()
+        robot, rested = self._robot, self._clock() + AGAIN_S
+        if robot >= 0:
+            accept, first = partial(self._is_signed, robot), secrets.randbelow(FIRST)
+            reader = self._reader = QueryClient(robot, "tasks", first, accept, AGAIN_S, RADIO_ROOM)
+            while not (reader.done or reader.fault or reader.silence(self._clock()) > HEARD_S):
+                if (question := reader.due(self._clock())) is not None:
                     self._send(Outgoing(question, robot))
                 yield
-            return self._reader.state
-        finally:
-            self._reader = None
-
-    def _begin_reading(self) -> int:
-        if self._reader is not None or self._robot not in self.in_range:
-            self._turn()
-        robot, first = self._robot, secrets.randbelow(FIRST)
-        accept = lambda data, signature: self._is_signed(robot, data, signature)  # noqa: E731
-        self._reader = None if robot < 0 else QueryClient(robot, "tasks", first, accept, AGAIN_S, RADIO_ROOM)
-        return robot
+            self.is_led = self.is_led if reader.known is None else reader.known.leader is not None
+            if reader.done and (self.is_led or not needs_leader):
+                return reader.state
+        while self._clock() < rested:
+            yield
+        return None
 
     def _turn(self) -> None:
         robots = self.in_range

@@ -7,8 +7,7 @@ from collections.abc import Iterator
 
 from swarm_consensus.network.frame import Frame, notes_of
 from swarm_consensus.network.keys import PrivateKey
-from swarm_consensus.systems.operators.orders import RULING, packet_of, read_answer
-from swarm_consensus.systems.operators.roles import ALWAYS, Body, Order, Ruling, sign
+from swarm_consensus.systems.operators.public import ALWAYS, RULING, Body, Order, Ruling, packet_of, read_answer, sign
 
 AGAIN_S = 0.5  # s, retransmission interval
 # ms, maximum clock lead of another station; stops a Byzantine robot from exhausting the request numbers
@@ -39,6 +38,10 @@ class Requester:
         self._body, self.number = body, max(self.number + 1, after + 1, _now())
         self.packet = packet_of(sign(self._key, self.number, body, self._swarm))
 
+    def withdraw(self) -> None:
+        """Stop repeating the pending request. A robot that has received it may still propose it."""
+        self._body, self.packet = None, b""
+
     def rulings(self, frame: Frame) -> Iterator[Ruling]:
         """Yield the replies to the pending request in an authenticated frame; one with a log index ends it."""
         for answer, ruling in filter(None, map(read_answer, notes_of(frame, RULING))):
@@ -54,7 +57,7 @@ class Requester:
                 self.ask(body, answer.newest)
                 continue
             if ruling.index:
-                self._body, self.packet = None, b""
+                self.withdraw()
             yield ruling
 
 

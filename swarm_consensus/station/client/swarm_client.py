@@ -11,26 +11,35 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from swarm_consensus.errors import UNREADABLE, InputError, SwarmError, nearest
+from swarm_consensus.network.frame import Frame
 from swarm_consensus.network.kinds import TOLD
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.station.client.batches import Batches
 from swarm_consensus.station.client.errors import BusyError, ConflictError, NotFoundError, UnconfirmedError
 from swarm_consensus.station.client.event_feed import Cursor, EventFeed
 from swarm_consensus.station.client.orders import OrderSender
 from swarm_consensus.station.client.questions import Outgoing, Questions, Steps
-from swarm_consensus.systems.operators.order_syntax import order
-from swarm_consensus.systems.operators.roles import Ruling
-from swarm_consensus.systems.operators.station import OperatorStation
-from swarm_consensus.systems.shared_log.layout import layout_of
-from swarm_consensus.systems.shared_log.queries import Known
-from swarm_consensus.systems.tasks.board import OPEN, name_is_taken
-from swarm_consensus.systems.tasks.events import TaskEvent
-from swarm_consensus.systems.tasks.history import Lookup, TaskState, state_of
-from swarm_consensus.systems.tasks.listing import board_from
-from swarm_consensus.systems.tasks.signed import cancellation, printable, submission
-from swarm_consensus.systems.tasks.task import NAME, StoredTask, content_of
-from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.systems.operators.public import OnlyTask, OperatorStation, Order, Ruling, order
+from swarm_consensus.systems.shared_log.public import Known, layout_of
+from swarm_consensus.systems.tasks.public import (
+    NAME,
+    OPEN,
+    Lookup,
+    StoredTask,
+    TaskBoard,
+    TaskEvent,
+    TaskState,
+    TaskValidator,
+    board_from,
+    cancellation,
+    content_of,
+    name_is_taken,
+    redirection,
+    state_of,
+    title_of,
+)
 
 PENDING = 1000  # requests that wait for the swarm
 SILENT_S = 5.0  # after which a status is too old
@@ -55,14 +64,15 @@ class SwarmClient:
         self._clock = clock
         self._outbox: list[Outgoing] = []
         self._questions = Questions(side.ears, self._outbox.append, clock)
-        self.orders = OrderSender(side, self._questions, self._outbox.append, clock)
+        self.orders = OrderSender(side, self._questions, clock)
         self.orders.patience += layout_of(scenario).order_delay
         self.feed = EventFeed(self._questions, scenario.control.rate_hz, clock)
         self._running: dict[Future[Any], Steps[Any]] = {}
         self._statuses: dict[str, tuple[Status, float]] = {}  # by robot, with the time, s
         self._board: Future[list[TaskState]] | None = None  # the reading that has not begun yet
         self.grow(scenario, side)
-        self._start(self.feed.follow())
+        self._batches = Batches(self.orders, self.validator.largest)
+        self._following: Future[None] | None = None
 
     def wait_for(self, seconds: float) -> None:
         """Set for how long a request waits for a robot's answer, or for the log."""
@@ -81,7 +91,13 @@ class SwarmClient:
         with self._lock:
             if packet[:2] == TOLD:
                 self._questions.take_page(packet)
-            elif (frame := self._questions.ears.frame(packet, int(time.time()))) and frame.sender < len(self.names):
+            elif frame := self._questions.ears.frame(packet, int(time.time())):
+                self.take_frame(frame)
+
+    def take_frame(self, frame: Frame) -> None:
+        """Handle a frame that the caller has verified."""
+        with self._lock:
+            if frame.sender < len(self.names):
                 self._questions.heard[frame.sender] = self._clock()
                 self.orders.take_frame(frame)
 
@@ -102,7 +118,7 @@ class SwarmClient:
                     del self._running[future]
                     future.set_exception(error)
             outgoing, self._outbox[:] = list(self._outbox), []
-            return outgoing
+            return [Outgoing(packet), *outgoing] if (packet := self.orders.due()) else outgoing
 
     def _start(self, steps: Steps[_Result]) -> Future[_Result]:
         future = Future[_Result]()
@@ -123,7 +139,7 @@ class SwarmClient:
     def _submit(self, task: StoredTask) -> Steps[Submitted]:
         found, ruling = (yield from self._look_up(task.name, is_final=False)), None
         if found.task is None or not found.is_certain:
-            ruling = yield from self.orders.order(submission(task), f"task {printable(task.name)}")
+            ruling = yield from self._batches.submit(task)
             if ruling.allowed:
                 return Submitted(TaskState(task.name, "waiting", data=msgspec.json.decode(task.data or "{}")), True)
             found = yield from self._look_up(task.name, ruling.index)
@@ -160,11 +176,21 @@ class SwarmClient:
     def _cancel(self, name: str) -> Steps[TaskState]:
         task = yield from self._find(name)
         if task.state in ("waiting", "active", "stranded"):
-            ruling = yield from self.orders.order(cancellation(name), f"cancel {printable(name)}")
+            ruling = yield from self.orders.order(cancellation(name), title_of(cancellation(name)))
             task = yield from self._find(name, ruling.index)
         if task.state != "cancelled":
             raise ConflictError(f"task {name!r} is {task.state}, so it cannot be cancelled")
         return task
+
+    def redirect(self, moved: StoredTask) -> Future[Ruling]:
+        """Move the last stop of a task to that of `moved`, which is from `validator.redirection`."""
+        return self._start(self._allowed(redirection(moved), title_of(redirection(moved))))
+
+    def _allowed(self, given: Order, title: str) -> Steps[Ruling]:
+        ruling = yield from self.orders.order(given, title)
+        if not ruling.allowed:
+            raise ConflictError(ruling.why)
+        return ruling
 
     def tasks(self) -> Future[list[TaskState]]:
         """Read the open tasks, oldest first, and then the last 100 that have ended, newest first."""
@@ -175,15 +201,28 @@ class SwarmClient:
 
     def _read_tasks(self) -> Steps[list[TaskState]]:
         self._board = None  # a later caller must see what has happened since
-        state = yield from self._questions.read_board()
+        board = yield from self._read_board(needs_leader=True)
+        return [*map(state_of, board.open.values()), *map(state_of, reversed(board.outcomes))]
+
+    def board(self) -> Future[TaskBoard]:
+        """Read a robot's task board, also without a quorum."""
+        return self._start(self._read_board(needs_leader=False))
+
+    def _read_board(self, needs_leader: bool) -> Steps[TaskBoard]:
+        state = yield from self._questions.read_board(needs_leader)
         try:
-            board = board_from(state)
+            return board_from(state)
         except UNREADABLE:
             raise UnconfirmedError("a robot's tasks cannot be read; run the same version everywhere") from None
-        return [*map(state_of, board.open.values()), *map(state_of, reversed(board.outcomes))]
+
+    def follow_events(self) -> None:
+        """Keep `feed` current from now on."""
+        with self._lock:
+            self._following = self._following or self._start(self.feed.follow())
 
     def listen(self, after: int | None) -> Future[Cursor]:
         """Begin behind an event's number, or else behind the newest."""
+        self.follow_events()
         return self._start(self.feed.open(after))
 
     def events(self, cursor: Cursor) -> list[TaskEvent]:
@@ -199,14 +238,17 @@ class SwarmClient:
             recent = {name: status for name, (status, at) in self._statuses.items() if self._clock() - at <= SILENT_S}
             return {name: recent.get(name) for name in self.names}
 
-    def command(self, action: str, robot: str) -> Future[Ruling]:
-        """Give a robot one of the `ROBOT_ORDERS`. The result means that the log has it."""
-        return self._start(self._command(action, robot))
+    def command(self, action: str, robot: str, task: str | None = None) -> Future[Ruling]:
+        """Give a robot one of the `ROBOT_ORDERS`. The result means that the log has it.
 
-    def _command(self, action: str, robot: str) -> Steps[Ruling]:
+        With a `task`, `empty` concerns only its load, and `reinstate` overrides only its action.
+        """
+        return self._start(self._command(action, robot, task))
+
+    def _command(self, action: str, robot: str, task: str | None) -> Steps[Ruling]:
         if robot not in self.names:
             raise NotFoundError(f"there is no robot {robot[:NAME]!r}{nearest(robot[:NAME], self.names)}")
-        ruling = yield from self.orders.order(order(action, robots=[self.names.index(robot)]), action)
-        if not ruling.allowed:
-            raise ConflictError(ruling.why)
-        return ruling
+        if task is not None and len(task) > NAME:
+            raise InputError([f"task has {len(task)} characters, must be a task's name of at most {NAME}"])
+        given = order(action, None if task is None else OnlyTask(task), [self.names.index(robot)])
+        return (yield from self._allowed(given, action))

@@ -12,11 +12,22 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.station.console.alarms import Concern
 from swarm_consensus.station.console.outcomes import OBEYED, is_halted, outcome
 from swarm_consensus.station.console.robot_list import activity_of
-from swarm_consensus.systems.operators.commands import ABOUT, RESTRAINTS
-from swarm_consensus.systems.operators.in_force import RELEASING, applying
-from swarm_consensus.systems.operators.order_syntax import order as make_order
-from swarm_consensus.systems.operators.roles import ALL, ALWAYS, ONCE, Body, Order, Ruling, addressed, concerns
-from swarm_consensus.systems.shared_log.status import LogStatus
+from swarm_consensus.systems.operators.public import (
+    ABOUT,
+    ALL,
+    ALWAYS,
+    ONCE,
+    RELEASING,
+    RESTRAINTS,
+    Body,
+    Order,
+    Ruling,
+    addressed,
+    applying,
+    concerns,
+)
+from swarm_consensus.systems.operators.public import order as make_order
+from swarm_consensus.systems.shared_log.public import LogStatus
 
 KEPT = 20  # number of orders shown
 UNANSWERED_S = 5.0  # s without a ruling, after which an order raises an alarm

@@ -6,7 +6,7 @@ import math
 
 from swarm_consensus.robot.messages import LifeState, Obeyed, Status
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.systems.operators.polygons import inside
+from swarm_consensus.systems.operators.public import inside
 
 OBEYED, UNDER_WAY = "obeyed", "under_way"
 AT_HOME, LEVEL = 1.0, 0.3  # m, within which a robot is at its home, and at an ordered altitude

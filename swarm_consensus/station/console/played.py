@@ -10,6 +10,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.replay import replay
 from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.station.console.background import Background
 from swarm_consensus.station.console.server import ConsoleServer, ServerThread
 
@@ -34,6 +35,7 @@ def play(
     if not len(series["time"]):
         raise InputError([f"{folder}: the run ended before its first tick, so there is nothing to play"])
     run = replay(scenario, verdict, series)
+    run["sheets"] = [sheet for system in systems_of(scenario) for sheet in system.sheets(verdict.metrics)]
     chosen = background(scenario)
     run["map"] = {**run["map"], "background": chosen.describe()}
     app = ConsoleServer(run["map"], None, run=run, background=chosen).app()

@@ -12,8 +12,8 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.station.console.alarms import Concern
 from swarm_consensus.station.console.outcomes import is_halted
 from swarm_consensus.station.console.picture import SwarmPicture
-from swarm_consensus.systems.operators.in_force import follows_others
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.operators.public import follows_others
+from swarm_consensus.systems.tasks.public import TaskStatus
 
 Checks: TypeAlias = Sequence[tuple[bool, str]]
 """Preflight results: whether each check has passed, and its text."""

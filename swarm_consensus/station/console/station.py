@@ -10,7 +10,7 @@ from typing import Any
 
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.network.frame import FrameError
-from swarm_consensus.network.kinds import FRAME, SEALED
+from swarm_consensus.network.kinds import FRAME, SEALED, TOLD
 from swarm_consensus.network.seal import SealError, claimed_sender
 from swarm_consensus.robot.messages import OrdersStatus, Status
 from swarm_consensus.robot.radio.link_security import FrameVerifier
@@ -18,22 +18,26 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import is_worker
-from swarm_consensus.station.client.requester import AGAIN_S, Requester
+from swarm_consensus.station.client.questions import Outgoing
+from swarm_consensus.station.client.requester import AGAIN_S
+from swarm_consensus.station.client.swarm_client import SwarmClient
 from swarm_consensus.station.console.actions import Action, ActionRequest
 from swarm_consensus.station.console.alarms import Alarms, Concern
 from swarm_consensus.station.console.ordering import OrderBook
 from swarm_consensus.station.console.picture import SILENT_S, SwarmPicture
 from swarm_consensus.station.console.robot_list import Checks, RobotList
 from swarm_consensus.station.console.task_desk import TaskDesk
-from swarm_consensus.systems.operators.feasibility import release_objection
-from swarm_consensus.systems.operators.in_force import in_force
-from swarm_consensus.systems.operators.roles import DELEGATED, RELEASE, Body, Ruling
-from swarm_consensus.systems.operators.station import OperatorStation
-from swarm_consensus.systems.shared_log.layout import layout_of
-from swarm_consensus.systems.shared_log.status import LogStatus
-from swarm_consensus.systems.tasks.board import TaskBoard
-from swarm_consensus.systems.tasks.commands import TASKS
-from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.systems.operators.public import (
+    DELEGATED,
+    RELEASE,
+    Body,
+    OperatorStation,
+    Ruling,
+    in_force,
+    release_objection,
+)
+from swarm_consensus.systems.shared_log.public import LogStatus, layout_of
+from swarm_consensus.systems.tasks.public import TASKS
 
 REVIEW_S = 0.25  # s between two evaluations of the alarms
 _NAMED = 4  # robots that one explanation names
@@ -135,26 +139,38 @@ class ConsoleStation:
         self.on_ruling: Callable[[Ruling], None] = lambda _: None
         self.notice = ""
         self.journal: Mapping[str, Any] | None = None
-        self.tasks = TaskDesk(scenario) if scenario.mission.behaviour == TASKS else None
-        self.picture.map["tasks"] = self.tasks is not None
-        self._source, self._is_watched = ("", True), False  # robot last asked for tasks, and whether it answered
         self._lock = threading.Lock()
+        self._scenario = scenario
         self._side, self._ears, self._clock, self._listen = side, side.ears, clock, listen
-        self._requester = Requester(side.key, side.swarm)
+        self._connect()
+        self.picture.map["tasks"] = self.tasks is not None
         self._order_delay = layout_of(scenario).order_delay
         self._alarms, self._refusals = Alarms(), Refusals()
         self._checks: dict[str, Checks] = {}
         self._proposal: tuple[float, float] | None = None
         self._wanted = ""  # robot whose journal the page has requested
-        self._sent = (b"", -math.inf)  # the last packet transmitted, and when
         self._renewed = clock()  # when the verifier was created
         self._review_at = clock() + SILENT_S  # until then, robots may not have been discovered
+
+    def _connect(self) -> None:
+        """Begin with a new client, which knows nothing of an earlier log."""
+        self._client = client = SwarmClient(self._scenario, self._side, self._clock)
+        client.orders.again, client.orders.on_reply = AGAIN_S, self._take_reply
+        has_tasks = self._scenario.mission.behaviour == TASKS
+        self.tasks = TaskDesk(self._scenario, client, self._clock()) if has_tasks else None
+
+    def _take_reply(self, ruling: Ruling) -> None:
+        self.book.answer(ruling)
+        self.on_ruling(ruling)
 
     # The transport calls these methods.
 
     def take_packet(self, packet: bytes) -> None:
-        """Handle an untrusted radio packet."""
+        """Handle an untrusted radio packet, or a robot's answer to a question."""
         with self._lock:
+            if packet[:2] == TOLD:
+                self._client.take_packet(packet)
+                return
             now = self._clock()
             try:
                 frame = self._ears.verified(packet, int(time.time()))
@@ -163,11 +179,9 @@ class ConsoleStation:
                 return
             if self._listen is not None and self.picture.has_restarted(frame):
                 self.book.forget()
-                self._requester = Requester(self._side.key, self._side.swarm)
+                self._connect()
             self.picture.take_frame(frame, now)
-            for ruling in self._requester.rulings(frame):
-                self.book.answer(ruling)
-                self.on_ruling(ruling)
+            self._client.take_frame(frame)
 
     def take_status(self, name: str, status: Status) -> None:
         with self._lock:
@@ -204,23 +218,22 @@ class ConsoleStation:
         """Adopt a roster that extends the present one, with the keys of its robots."""
         with self._lock:
             self.picture.grow(scenario, robots)
-            if self.tasks is not None:
-                self.tasks.validator = TaskValidator(scenario)
+            self._client.grow(scenario, side)
+            self._scenario = scenario
             self._side, self._ears, self.book.count = side, side.ears, len(robots)
 
-    def outgoing(self) -> bytes | None:
-        """Return the request to transmit now, if any. The polling period bounds the latency of a halt."""
+    def outgoing(self) -> list[Outgoing]:
+        """Return the packets to transmit now. The polling period bounds the latency of a halt."""
         with self._lock:
             now = self._clock()
             if self.operator and (body := self.book.due()) is not None:
-                self._requester.ask(body)
-            packet = self._requester.packet
-            if packet and (packet != self._sent[0] or now - self._sent[1] >= AGAIN_S):
-                self._sent = packet, now
-                return packet
-            if now >= self._review_at:
+                self._client.orders.send(body)
+            if self.tasks is not None:
+                self.tasks.read(now)
+            packets = self._client.poll()
+            if now >= self._review_at and all(each.robot is not None for each in packets):  # an order does not wait
                 self._review(now)
-            return None
+            return packets
 
     def journal_wanted(self) -> str:
         """Return the robot whose journal the page has requested since the last call, or ''."""
@@ -236,26 +249,13 @@ class ConsoleStation:
             return self.book.due()
 
     def contact(self) -> str:
-        """Return the robot to ask about tasks: one whose topics arrive and that knows the log's leader; or ''."""
+        """Return the robot for unsigned tasks: one whose topics arrive and that knows the log's leader; or ''."""
         with self._lock:
-            now, (last, has_answered) = self._clock(), self._source
+            now = self._clock()
             far = {self.picture.names[robot] for robot in self.picture.indirect(now)}
             logs = {name: each.report_of(LogStatus) for name, each in self.picture.running(now).items()}
         is_led = {name: bool(log.leader) for name, log in logs.items() if log is not None and name not in far}
-        return max(is_led, key=lambda name: (has_answered or name != last, is_led[name], name == last), default="")
-
-    def tasks_wanted(self) -> str:
-        """Return the robot whose task board to read, or ''. It is read only while a page is open."""
-        is_wanted, self._is_watched, robot = self._is_watched and self.tasks is not None, False, ""
-        if is_wanted and not (robot := self.contact()):
-            self.take_board("", None)
-        return robot
-
-    def take_board(self, robot: str, board: TaskBoard | None) -> None:
-        """Take the task board of a robot; None if it could not be read."""
-        with self._lock:
-            if self.tasks is not None:
-                self.tasks.board, self._source = board, (robot, board is not None)
+        return max(is_led, key=is_led.__getitem__, default="")
 
     def _review(self, now: float) -> None:
         """Raise alarms, also while no page is open."""
@@ -263,7 +263,7 @@ class ConsoleStation:
         refused = self._refusals.concerns(self.picture.names, self.picture.heard(now), now)
         halted = sum(1 << robot for robot, status in self.picture.status.items() if status.reason is Reason.HALTED)
         unanswered = self.book.concerns(now, self._order_delay, halted)
-        tasks = () if self.tasks is None else self.tasks.review(self.picture.running(now))
+        tasks = () if self.tasks is None else self.tasks.review(self.picture.running(now), now)
         self._alarms.update([*refused, *self._list(now).concerns(), *unanswered, *tasks], now)
         if self._listen is not None and self.picture.is_silent(now) and now - self._renewed >= SILENT_S:
             self._ears, self._renewed = self._listen(), now
@@ -283,7 +283,7 @@ class ConsoleStation:
         """Return the contents of the panels beside the map."""
         with self._lock:
             now, picture = self._clock(), self.picture
-            gone, self._is_watched = picture.gone(now), True
+            gone = picture.gone(now)
             holders = picture.holders(now)
             apart = [robot for robot, holder in holders.items() if holder.is_out_of_range and not gone[robot]]
             # a robot that has not reported counts too, so that no order is shown as obeyed by all
@@ -300,6 +300,7 @@ class ConsoleStation:
                 "notice": self.notice,
                 **({} if self.journal is None else {"journal": self.journal}),
                 **({} if self.tasks is None else {"tasks": self.tasks.for_page()}),
+                **({} if self.tasks is None else {"history": self.tasks.history.for_page()}),
             }
 
     def give(self, words: Sequence[str], to: Sequence[str]) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import Future
 from typing import Any
 
 import msgspec
@@ -10,24 +11,42 @@ import msgspec
 from swarm_consensus.errors import InputError, try_decode
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.station.client.swarm_client import SwarmClient
 from swarm_consensus.station.console.alarms import Concern
-from swarm_consensus.systems.operators.roles import Order
-from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard, TaskOutcome
-from swarm_consensus.systems.tasks.listing import rows
-from swarm_consensus.systems.tasks.signed import at, cancellation, redirection, submission
-from swarm_consensus.systems.tasks.status import TaskStatus
-from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.station.console.history import ShiftHistory
+from swarm_consensus.systems.operators.public import Order
+from swarm_consensus.systems.tasks.public import (
+    OpenTask,
+    Part,
+    TaskBoard,
+    TaskOutcome,
+    TaskStatus,
+    at,
+    cancellation,
+    redirection,
+    rows,
+    submission,
+)
 
+PAUSE_S = 1.0  # the least between two readings of the board
 _PARTIAL = "No robot has sent the whole queue; these tasks are from their statuses."
 _decoder: Any = msgspec.json.Decoder(dict[str, Any])
 
 
 class TaskDesk:
-    """The tasks of a swarm. `board` is the copy that a robot has sent last; None if no robot answers."""
+    """The tasks of a swarm. `board` is the copy that a robot has sent last; None if no robot answers.
 
-    def __init__(self, scenario: Scenario) -> None:
+    Callers pass the time, s, which is `now` at the start.
+    """
+
+    def __init__(self, scenario: Scenario, client: SwarmClient, now: float) -> None:
         self.board: TaskBoard | None = None
-        self.validator, self._is_signed = TaskValidator(scenario), bool(scenario.operators)
+        self.history = ShiftHistory(scenario, client, now)
+        self._client = client
+        self._is_signed = bool(scenario.operators)
+        self._is_watched = False  # a page has shown the queue since the last reading began
+        self._reading: Future[TaskBoard] | None = None
+        self._due = now  # s, when that began, or else when the next may
         self._reported = TaskBoard()  # the part of the board that the statuses show
         self._announced: set[TaskOutcome] = set()
         self._shown: tuple[TaskBoard | None, dict[str, Any]] = None, {}
@@ -44,16 +63,25 @@ class TaskDesk:
         elif content is None:
             raise InputError(["a task must be a JSON object with the keys of a task in a world file"])
         elif action == "redirect":
-            order = redirection(self.validator.redirection(content))
+            order = redirection(self._client.validator.redirection(content))
         else:
             content |= {"robots": list(robots)} if robots else {}
-            order = submission(task := self.validator.parse_live(content))
+            order = submission(task := self._client.validator.parse_live(content))
             if why := (self.board or self._reported).objection(task):
                 raise InputError([why])
         return content["name"], order if self._is_signed else Order(action, msgspec.json.encode(content))
 
-    def review(self, statuses: Mapping[str, Status]) -> Iterator[Concern]:
+    def read(self, now: float) -> None:
+        """Read the board again and again while a page is open, for at most half of the time."""
+        if self._reading is not None and self._reading.done():
+            self.board = None if self._reading.exception() else self._reading.result()
+            self._reading, self._due = None, now + max(now - self._due, PAUSE_S)
+        if self._reading is None and self._is_watched and now >= self._due:
+            self._reading, self._due, self._is_watched = self._client.board(), now, False
+
+    def review(self, statuses: Mapping[str, Status], now: float) -> Iterator[Concern]:
         """Take the recent statuses. Yield each stranded load, and once each find and each failure."""
+        self.history.observe(statuses, now)
         reports = {name: each for name, status in statuses.items() for each in status.reports_of(TaskStatus)}
         self._reported = board = TaskBoard()
         for robot, each in reports.items():
@@ -70,7 +98,7 @@ class TaskDesk:
 
     def for_page(self) -> dict[str, Any]:
         """Return the queue. It is the same object until it changes."""
-        board = self.board or self._reported
+        board, self._is_watched = self.board or self._reported, True
         if board is not self._shown[0]:
             counts = {"open": len(board.open), **board.counts} if self.board else {}
             queue = {"rows": rows(board), "counts": counts, "problem": "" if self.board else _PARTIAL}

@@ -24,7 +24,7 @@ from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.station.fleet.additions import additions_of, load_additions
 from swarm_consensus.station.fleet.changes import open_fleet
 from swarm_consensus.station.fleet.record import GROUND, KEYS
-from swarm_consensus.systems.operators.station import listener
+from swarm_consensus.systems.operators.public import listener
 
 AGAIN_S = 0.25  # between two transmissions
 SETTLE_S = 2.0  # after a refusal, for which another robot may still accept

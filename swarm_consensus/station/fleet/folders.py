@@ -43,7 +43,7 @@ from swarm_consensus.station.fleet.record import (
     write_record,
 )
 from swarm_consensus.station.fleet.starter import GATEWAY, Starting, files, gateway_script
-from swarm_consensus.systems.operators.roles import ACTIONS, ROLES, includes
+from swarm_consensus.systems.operators.public import ACTIONS, ROLES, includes
 from swarm_consensus.whole_file import write_durably
 
 __all__ = ["GROUND", "KEYS", "WORLD", "Made", "make", "operators_of", "write_fleet"]

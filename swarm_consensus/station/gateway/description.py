@@ -9,12 +9,9 @@ import msgspec
 
 from swarm_consensus import __version__
 from swarm_consensus.station.gateway.forms import Committed, Problem, RobotState
-from swarm_consensus.systems.operators.roles import ROBOT_ORDERS
-from swarm_consensus.systems.shared_log.query_client import LAST
-from swarm_consensus.systems.tasks.events import TaskEvent
-from swarm_consensus.systems.tasks.history import EVENTS, NAMES, TaskState
-from swarm_consensus.systems.tasks.schema import TaskSpec
-from swarm_consensus.systems.tasks.task import NAME
+from swarm_consensus.systems.operators.public import ROBOT_ORDERS
+from swarm_consensus.systems.shared_log.public import LAST
+from swarm_consensus.systems.tasks.public import EVENTS, NAME, NAMES, TaskEvent, TaskSpec, TaskState
 
 _PREFIX = "#/components/schemas/"
 _FAILURES = {
@@ -31,6 +28,10 @@ _ORDERS = {
     "suspend": "Take a robot out of service. It first delivers its load.",
     "reinstate": "Put a robot back into service.",
     "empty": "Confirm that a robot's load has been taken off.",
+}
+_TASK = {
+    "reinstate": "Also override this task's action, whose executor does not answer. First make the robot safe.",
+    "empty": "The task whose load it was. Any other load stays.",
 }
 
 
@@ -84,22 +85,25 @@ def _events() -> dict[str, Any]:
     return {"get": _operation("follow_events", text, {200: stream}, 400, 503, parameters=parameters)}
 
 
+def _order(order: str) -> dict[str, Any]:
+    committed, is_required = {200: _json("Committed", "The log has the order.")}, order == "empty"
+    text = {"type": "string", "minLength": int(is_required), "maxLength": NAME}
+    task = {"name": "task", "in": "query", "required": is_required, "schema": text, "description": _TASK.get(order)}
+    parameters = [task] if order in _TASK else []
+    return _operation(f"{order}_robot", _ORDERS[order], committed, 400, 403, 404, 409, 503, parameters=parameters)
+
+
 def description() -> dict[str, Any]:
     text = {"type": "string", "minLength": 1, "maxLength": NAME}
     named = {"parameters": [{"name": "name", "in": "path", "required": True, "schema": text}]}
     listing = "List the open tasks, and then the last 100 that have ended."
-    committed = {200: _json("Committed", "The log has the order.")}
     itself = {200: _response("This description.", "application/json", {"type": "object"})}
     counters = {200: _response("In Prometheus's text format.", "text/plain", {"type": "string"})}
     paths = {
         "/tasks": {"get": _operation("list_tasks", listing, {200: _json("TaskState", "The tasks.", True)}, 503)},
         "/tasks/{name}": named | _tasks(),
         "/robots": {"get": _operation("list_robots", "List the robots.", {200: _json("RobotState", "Each.", True)})},
-        **{
-            f"/robots/{{name}}/{order}": named
-            | {"post": _operation(f"{order}_robot", _ORDERS[order], committed, 403, 404, 409, 503)}
-            for order in ROBOT_ORDERS
-        },
+        **{f"/robots/{{name}}/{order}": named | {"post": _order(order)} for order in ROBOT_ORDERS},
         "/events": _events(),
         "/metrics": {"get": _operation("get_metrics", "Read the counters.", counters)},
         "/openapi.json": {"get": _operation("get_description", "Read this description.", itself)},

@@ -8,7 +8,7 @@ import msgspec
 
 from swarm_consensus.errors import UNREADABLE, InputError
 from swarm_consensus.robot.messages import Status
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.public import TaskStatus
 
 BODY = 32_768  # most bytes of a request's body
 NESTING = 16  # most levels of its objects and arrays

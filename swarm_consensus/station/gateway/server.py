@@ -38,8 +38,8 @@ from swarm_consensus.station.gateway.forms import (
     read_task_body,
     robot_state,
 )
-from swarm_consensus.systems.operators.roles import ROBOT_ORDERS
-from swarm_consensus.systems.shared_log.query_client import LAST
+from swarm_consensus.systems.operators.public import ROBOT_ORDERS
+from swarm_consensus.systems.shared_log.public import LAST
 
 POLL_S = 0.05  # between two looks of a listener at the events
 ALIVE_S = 15.0  # between two comments in a stream without events, which reveal a listener that has gone
@@ -70,6 +70,7 @@ class GatewayServer:
 
     def __init__(self, client: SwarmClient, token: str, clock: Callable[[], float] = time.monotonic) -> None:
         self._client = client
+        client.follow_events()
         self._token = token.encode()
         self._clock = clock
         self._allowance, self._counted = float(BURST), clock()
@@ -142,9 +143,11 @@ class GatewayServer:
         return _json([robot_state(*each) for each in self._client.statuses().items()])
 
     async def _command(self, order: str, request: web.Request) -> web.Response:
-        return _json(
-            Committed((await asyncio.wrap_future(self._client.command(order, request.match_info["name"]))).index)
-        )
+        task = None if order == "suspend" else request.query.get("task", "")  # a client may repeat it at any time
+        if order == "empty" and not task:
+            raise InputError(["task is missing; add ?task=NAME, with the robot's load as /robots shows it"])
+        ruling = await asyncio.wrap_future(self._client.command(order, request.match_info["name"], task))
+        return _json(Committed(ruling.index))
 
     async def _metrics(self, _: web.Request) -> web.Response:
         headers = _HEADERS | {"Content-Type": metrics.CONTENT_TYPE}

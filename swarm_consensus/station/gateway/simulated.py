@@ -15,9 +15,10 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import as_placed
 from swarm_consensus.station.client.swarm_client import SwarmClient
 from swarm_consensus.station.gateway.serving import Endpoint, serving
+from swarm_consensus.station.play.radio import transmit
 from swarm_consensus.station.play.serving import RealTimePace
 from swarm_consensus.station.play.session import playable
-from swarm_consensus.systems.operators.station import desk
+from swarm_consensus.systems.operators.public import desk
 
 
 class SimulatedSwarm:
@@ -53,12 +54,8 @@ class SimulatedSwarm:
         engine, agents, inputs = self.engine, self.loop.agents, self.loop.begin()
         reached = {i: each for i, each in enumerate(inputs) if each is not None and i not in engine.radio_cut}
         for client in self.clients:
-            for packet, asked in client.poll():
-                for robot in [each for each in reached if asked in (None, each) and not self.lost(each)]:
-                    if asked is None:
-                        reached[robot].frames += (packet,)
-                    elif (page := agents[robot].answer(packet, engine.time)) and not self.lost(robot):
-                        client.take_packet(page)
+            for page in transmit(client.poll(), agents, reached, engine.time, self.lost):
+                client.take_packet(page)
         outputs = [agent.tick(each) if each else None for agent, each in zip(agents, inputs, strict=True)]
         self.loop.finish(outputs)
         for client in self.clients:

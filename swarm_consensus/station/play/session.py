@@ -28,18 +28,16 @@ from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.station.console.actions import Action, ActionRequest
 from swarm_consensus.station.console.background import Background
-from swarm_consensus.station.console.reader import RobotReader
+from swarm_consensus.station.console.journal_reader import JournalReader
 from swarm_consensus.station.console.station import ConsoleStation
 from swarm_consensus.station.play.interventions import GROUP, Interventions
+from swarm_consensus.station.play.radio import transmit
 from swarm_consensus.station.preflight.checks import CHECKS
 from swarm_consensus.station.preflight.meter import WINDOW_S, OdometryMeter, ScanMeter
 from swarm_consensus.station.preflight.readiness import Readiness
-from swarm_consensus.systems.operators.schema import Operator
-from swarm_consensus.systems.operators.station import OperatorStation, desk
-from swarm_consensus.systems.shared_log import live
-from swarm_consensus.systems.shared_log.schema import Agreement
-from swarm_consensus.systems.shared_map.device import MapListener
-from swarm_consensus.systems.shared_map.replica import OverheardMap
+from swarm_consensus.systems.operators.public import Operator, OperatorStation, desk
+from swarm_consensus.systems.shared_log.public import Agreement, call
+from swarm_consensus.systems.shared_map.public import MapListener, OverheardMap
 
 STATUS_PER_S = 2  # as a robot's node publishes it
 _WITHOUT_GOALS = ("patrol", "coverage")  # behaviours that an order restores completely
@@ -122,18 +120,17 @@ class Session:
         self.station.extras = self._scenery
         self._crowd = Crowd(placed.pedestrians) if placed.pedestrians else None
         self._preflights = [SimulatedPreflight(agent, 0.0) for agent in self.loop.agents]
-        self._reader = RobotReader(self.station, lambda robot, wanted: live.call(robot, placed, wanted, "simulated"))
+        self._reader = JournalReader(self.station, lambda robot: call(robot, placed, "journal", "simulated"))
         if engine.scanners is not None:
             engine.devices = (*engine.devices, MapOnPage(engine, self.background))
 
     def step(self) -> None:
         """Advance one control period."""
         with self._lock:
-            inputs, request = self.loop.begin(), self.station.outgoing()
+            inputs = self.loop.begin()
             reached = {i: each for i, each in enumerate(inputs) if each is not None and i not in self.engine.radio_cut}
-            if request is not None:
-                for each in reached.values():
-                    each.frames += (request,)
+            for page in transmit(self.station.outgoing(), self.loop.agents, reached, self.engine.time):
+                self.station.take_packet(page)
             ticking = zip(self.loop.agents, inputs, strict=True)
             self.outputs = [agent.tick(each) if each else None for agent, each in ticking]
             self._measure(inputs)
@@ -182,7 +179,7 @@ class Session:
                 station.take_preflight(name, checks)
 
     def _answer(self, reached: Container[int]) -> None:
-        """Exchange one page of a journal or of the task board."""
+        """Exchange one page of a journal."""
         now = self.engine.time
         if (due := self._reader.due(now)) and (robot := due[0].names.index(due[0].robot)) in reached:
             self._reader.take_page(self.loop.agents[robot].answer(due[1], now) or b"", now)

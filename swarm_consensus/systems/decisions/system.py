@@ -45,12 +45,5 @@ class DecisionsSystem(System):
 
         return read(entries)
 
-    def audit(self, folder: str) -> tuple[Any, bool]:
-        """Return the table of ``swarm decisions`` for a run folder, and whether all its proofs hold."""
-        from swarm_consensus.systems.decisions.ballots import decisions_table, read_decisions
-
-        rows = read_decisions(folder)
-        return decisions_table(rows), all(row.sound for row in rows)
-
 
 SYSTEM = DecisionsSystem()

@@ -92,6 +92,12 @@ class TerritoryRelease(msgspec.Struct, array_like=True, frozen=True):
     claim: Count
 
 
+class OnlyTask(msgspec.Struct, array_like=True, frozen=True):
+    """Limits `empty` to one task's load, and `reinstate` to its action, so that a repetition cannot affect another."""
+
+    name: Annotated[str, Meta(max_length=64)]
+
+
 class FleetLimits(msgspec.Struct, array_like=True, frozen=True):
     """What the validity of an order depends on in the roster. Robots differ in when they learn of a change of it."""
 
@@ -120,7 +126,7 @@ def renumbered(given: Order, change: Renumbering) -> Order:
     return given
 
 
-OrderArgs: TypeAlias = Goto | Waypoints | Altitude | Behave | Form | Fence | TerritoryRelease
+OrderArgs: TypeAlias = Goto | Waypoints | Altitude | Behave | Form | Fence | TerritoryRelease | OnlyTask
 _KINDS: dict[str, type[Any]] = {
     "goto": Goto,
     "route": Waypoints,
@@ -129,6 +135,8 @@ _KINDS: dict[str, type[Any]] = {
     "formation": Form,
     "fence": Fence,
     "release": TerritoryRelease,
+    "reinstate": OnlyTask,
+    "empty": OnlyTask,
 }
 _encoder = msgspec.msgpack.Encoder()
 
@@ -149,6 +157,11 @@ def args_of(given: Order) -> OrderArgs | None:
     except UNREADABLE:
         return None
     return args
+
+
+def task_in(given: Order) -> str | None:
+    """Return the task to which an order is limited; None if it concerns any."""
+    return args.name if given.data and isinstance(args := args_of(given), OnlyTask) else None
 
 
 def waypoints(args: OrderArgs | None) -> list[list[float]]:
@@ -199,7 +212,7 @@ class OrderValidator:
         fault = self._address(given) if isinstance(given, OrderToSome) else ""
         if given.action not in _KINDS and not fault:
             fault = f"'{given.action}' takes no words" if given.data else ""
-        if fault or given.action not in _KINDS:
+        if fault or given.action not in _KINDS or (_KINDS[given.action] is OnlyTask and not given.data):
             return fault
         args = args_of(given)
         return f"what is said with '{given.action}' can't be read" if args is None else self._words(args, standing)
@@ -210,7 +223,7 @@ class OrderValidator:
             return self._places(args, _standing(standing, "fence", Fence))
         if isinstance(args, Behave):
             return self._behaviour(args)
-        if isinstance(args, TerritoryRelease):  # territories are not in the log, so only the proposer can object
+        if isinstance(args, TerritoryRelease | OnlyTask):  # only a robot knows its territories and its load
             return ""
         if isinstance(args, Form):
             found, most = len(args.slots), self.fleet.count

@@ -58,6 +58,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     changed,
     fleet_of,
     points_of,
+    task_in,
 )
 from swarm_consensus.systems.operators.proposer_turns import FEW, ProposerTurns
 from swarm_consensus.systems.operators.roles import (
@@ -634,8 +635,10 @@ class OrderDesk:
         active_orders.suspended = obeyed["suspension"][1].author if "suspension" in obeyed else ""
         if "reinstatement" in obeyed:
             active_orders.reinstated_at = brought(obeyed["reinstatement"][0].index)
+            active_orders.reinstated_for = task_in(obeyed["reinstatement"][0].order)
         if "deck" in obeyed:
             active_orders.emptied_at = brought(obeyed["deck"][0].index)
+            active_orders.emptied_of = task_in(obeyed["deck"][0].order)
 
     # reporting
 

@@ -113,6 +113,8 @@ class Archive:
 
     def flush(self) -> None:
         """Write the segments that have changed. One that fails is repeated with its next change."""
+        if not self._changed:
+            return
         for index in sorted(self._changed):
             records = self._open[index]
             if (index + 1) * self._span > self.oldest:
@@ -120,9 +122,8 @@ class Archive:
                 self._segments[index] = segment
                 with suppress(StorageError):  # the robot reports a faulty disk
                     self._disk.save(self._files[index % len(self._files)], msgspec.msgpack.encode(segment))
-        if self._changed:
-            self._changed = set()
-            self._segments = {i: each for i, each in self._segments.items() if (i + 1) * self._span > self.oldest}
+        self._changed = set()
+        self._segments = {i: each for i, each in self._segments.items() if (i + 1) * self._span > self.oldest}
 
     def _records(self, index: int) -> list[bytes]:
         if index not in self._open:

@@ -37,9 +37,16 @@ _decoder: msgspec.msgpack.Decoder[_Question | _Reply] = msgspec.msgpack.Decoder(
 
 
 class Backfill:
-    """Call `update` in each tick. The first of the two `archives` is filled first, each from its oldest hole."""
+    """Call `update` in each tick. The first of the two `archives` is filled first, each from its oldest hole.
+
+    Attributes
+    ----------
+    forgot_at
+        The tick at which records of the first archive were last given up, or -1.
+    """
 
     def __init__(self, robot: RobotContext, archives: Sequence[Archive]) -> None:
+        self.forgot_at = -1
         self._robot = robot
         self._archives = archives
         self._channel = MeshChannel(robot, TOPIC)
@@ -50,7 +57,7 @@ class Backfill:
         self._wait = 0.0  # s until the next question
         self._rest = 0.0  # s until the next reply
 
-    def update(self, is_led: bool) -> None:
+    def update(self, tick: int, is_led: bool) -> None:
         """`is_led`: the robot knows the log's leader, so it is in contact with the robots that have applied the log."""
         period = self._robot.config.period
         self._wait, self._rest = self._wait - period, self._rest - period
@@ -61,7 +68,7 @@ class Backfill:
             elif message is not None and message.question == self._question:
                 self._take(sender, message)
         if is_led and self._wait <= 0.0:
-            self._ask()
+            self._ask(tick)
 
     def _answer(self, robot: int, question: _Question) -> None:
         archive, number = self._archives[question.archive], question.number
@@ -77,7 +84,7 @@ class Backfill:
             self._lacking[robot] = reply.lacks_until
         self._wait = PAUSE_S if reply.records else self._wait
 
-    def _ask(self) -> None:
+    def _ask(self, tick: int) -> None:
         config, self._wait = self._robot.config, AGAIN_S
         holes = [(index, each) for index, each in enumerate(self._archives) if each.first_hole < each.end]
         if not holes:
@@ -90,6 +97,7 @@ class Backfill:
             self._stalled = self._stalled if archive.get(question.number - 1) == LOST else 0.0
         elif len(self._lacking) >= count - 1 or (self._stalled >= GIVE_UP_S and self._peer == config.index):
             self._give_up(archive, question.number)
+            self.forgot_at = self.forgot_at if index else tick
             self._peer = (config.index + 1) % count  # so that all are asked for the next hole
             return
         else:

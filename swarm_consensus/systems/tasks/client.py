@@ -146,8 +146,7 @@ class TaskClient(LogClient):
             return
         tasks, size = [], 0
         for due, task in self._filed[self._next_filed : self._next_filed + min(_SKIPPED, OPEN - len(self._board.open))]:
-            size += len(pack_task(task))
-            if due > self._tick or size > self._largest:
+            if due > self._tick or (size := size + len(pack_task(task))) > self._largest:
                 break
             tasks.append(task)
         if tasks:

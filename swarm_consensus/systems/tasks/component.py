@@ -192,10 +192,9 @@ class TasksComponent(SystemComponent):
         self._topics.begin(tick)
 
     def act(self, position: Array | None) -> None:
-        orders = self._robot.active_orders
-        self._deck.begin(self._tick, orders.emptied_at, orders.reinstated_at)
+        self._deck.begin(self._tick, self._robot.active_orders)
         self._hold()
-        self._backfill.update(self._log.log_node.state.leader is not None)
+        self._backfill.update(self._tick, self._log.log_node.state.leader is not None)
         self.history.flush()
 
     def _hold(self) -> None:
@@ -268,6 +267,8 @@ class TasksComponent(SystemComponent):
         is_idle = execution is None and deck.action is None and self._client.is_current
         if deck.load and is_idle and deck.load not in self.board.named:
             return f"it has the load of {deck.load}; give it a task that unloads, or unload it and order empty"
+        if self._backfill.forgot_at > self._robot.active_orders.reinstated_at:
+            return "it has lost the names of some ended tasks, which could run again; repeat none, and order reinstate"
         return ""
 
     def leave(self) -> bool:

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import try_decode
 from swarm_consensus.receipts import Receipt, is_durable
+from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.systems.tasks.actions import ActionResult, TaskAction
 from swarm_consensus.systems.tasks.task import LOAD, UNLOAD, handling_of
@@ -63,20 +64,22 @@ class Deck:
         self._aborted_at = -1  # tick
         self._interrupted = ""  # the key of an action that was running before the restart
 
-    def begin(self, tick: int, emptied_at: int, reinstated_at: int) -> None:
-        """Start a tick, and obey the operators' last `empty` and `reinstate`, which were given at these ticks."""
+    def begin(self, tick: int, orders: ActiveOrders) -> None:
+        """Start a tick, and obey the operators' last `empty` and `reinstate`."""
         is_first, self._tick = self._tick < 0, tick
         if is_first and self._is_damaged:
             self._change(is_blank=False, load=UNKNOWN, loaded_at=tick)
         if is_first and self.state.action is not None:
             self.inquire(self.state.action)
-        state = self.state
+        state, action = self.state, self.state.action
         # An earlier `reinstate` was meant for something else, such as a suspension.
-        if state.action is not None and state.action.abort and reinstated_at > self._aborted_at + self._patience:
-            self._end_unknown(state.action, "an operator has overridden it")
-        if state.load and state.action is None and emptied_at > state.loaded_at:
+        is_in_time = orders.reinstated_at > self._aborted_at + self._patience
+        if action is not None and action.abort and is_in_time and orders.reinstated_for in (None, action.task):
+            self._end_unknown(action, "an operator has overridden it")
+        is_emptied = orders.emptied_at > state.loaded_at and orders.emptied_of in (None, state.load)
+        if state.load and action is None and is_emptied:
             self._change(load="")
-        if state.withdrawn and reinstated_at > state.withdrawn_at:
+        if state.withdrawn and orders.reinstated_at > state.withdrawn_at:
             self._change(withdrawn="", strikes=0)
         if not self._is_saved:
             self._change()

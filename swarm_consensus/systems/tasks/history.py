@@ -79,10 +79,14 @@ class TaskHistory:
         self._board = board
         self.endings = Archive(disk, "endings", NAMES, 512)
         self.events = event_archive(disk)
+        self._followed = (0, 0)  # the epoch and the number of events that the archives know of
         board.on_event, board.on_ending = self._record_event, self._record_ending
 
     def _follow(self) -> None:
         board = self._board
+        if board.epoch and self._followed == (board.epoch, board.events):
+            return
+        self._followed = board.epoch, board.events
         self.endings.follow(board.epoch, board.first_recorded if board.epoch else board.ended, board.ended)
         self.events.follow(board.epoch, 0, board.events)
 

@@ -59,14 +59,14 @@ class TaskRow(msgspec.Struct, frozen=True):
 
 def rows(board: TaskBoard) -> list[TaskRow]:
     """Return the open tasks in the order of submission, then those that have ended, newest first."""
-    found = [_row(entry) for entry in board.open.values()]
+    found = [row_of(entry) for entry in board.open.values()]
     for each in reversed(board.outcomes):
         row = TaskRow(each.name, each.ending, share_done=float(each.ending == "done"))
         found.append(_explained(row, each.robot, each.place, each.why))
     return found
 
 
-def _row(entry: OpenTask) -> TaskRow:
+def row_of(entry: OpenTask) -> TaskRow:
     task, part = entry.task, entry.parts[0]
     owners = tuple([each.robot for each in entry.parts if each.robot])
     stops = list(map(_spec_of, task.stops))

@@ -1,14 +1,14 @@
-"""Where the time of robots and orders goes. It reads only statuses, so it serves simulated runs and flight records."""
+"""Where the time of robots and orders goes. It reads only statuses, so it serves runs, records and the console."""
 
 from __future__ import annotations
 
 import heapq
 import math
 from bisect import bisect_left
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, get_args
+from typing import Any
 
 import numpy as np
 
@@ -17,17 +17,15 @@ from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.shared_log.schema import Agreement
 from swarm_consensus.systems.tasks.component import LEASE
 from swarm_consensus.systems.tasks.signed import printable
-from swarm_consensus.systems.tasks.status import Activity, TaskStatus
+from swarm_consensus.systems.tasks.status import TaskStatus
 
 SLOWEST = 5  # orders whose time is broken down
 USES = ("driving", "waiting", "acting", "charging", "idle", "off")  # of a robot's time
 _CELLS = 60  # along the longer side of the map of waits
-_ACTIVITIES = get_args(Activity)
 _USE_OF = {"travelling": "driving", "surveying": "driving", "staying": "acting", "paused": "waiting"}
 _IN_TRAFFIC = (Reason.WAITING, Reason.BLOCKED, Reason.GIVING_WAY)
 
@@ -46,13 +44,15 @@ class _Order:
 
 
 class ShiftJudge(Judge):
-    def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
-        self._names = [robot.name for robot in robots]
-        self._period = 1.0 / scenario.control.rate_hz
+    """A tick lasts `period`, s, or else as long as the robots'. `names` is the roster, which may grow."""
+
+    def __init__(self, scenario: Scenario, names: Sequence[str], period: float = 0.0) -> None:
+        self.names = names
+        self._period = period or 1.0 / scenario.control.rate_hz
         self._cell = float(np.ptp(fence_corners(scenario.bounds_m), axis=0).max()) / _CELLS  # m
         self._lease = LEASE * (scenario.agreement or Agreement()).election_s / self._period  # ticks
         self._ticks = 0
-        self._uses = [Counter[str]() for _ in robots]  # ticks
+        self._uses = defaultdict[int, Counter[str]](Counter)  # ticks, by robot
         self._waits = Counter[tuple[int, int]]()  # ticks, by cell
         self._submitted: list[tuple[int, int]] = []  # the number of tasks so far, and the tick at which it was reached
         self._open: dict[int, _Order] = {}  # by number
@@ -61,34 +61,25 @@ class ShiftJudge(Judge):
         self._keeps_until: dict[int, float] = {}  # by robot: the tick up to which it would keep that if it failed
         self._slowest: list[_Order] = []  # of those that have ended
         self._leads: list[float] = []  # s, of the orders that are done
-        self._tasks: dict[str, int] = {}  # the index of each name in the spans
-        self._spans: list[list[float]] = []  # robot, task, activity, from and until
-        self._open_spans: dict[int, list[float]] = {}
 
     def look(self, record: TickRecord) -> None:
+        self.sample(record.status)
+
+    def sample(self, statuses: Sequence[Status | None]) -> None:
+        """Take each robot's status in one tick."""
         self._ticks += 1
-        for robot, status in enumerate(record.status):
+        for robot, status in enumerate(statuses):
             report = None if status is None else status.report_of(TaskStatus)
             if status is None or report is None:
-                self._open_spans.pop(robot, None)
                 if self._ticks > self._keeps_until.get(robot, 0):
                     self._held.pop(robot, None)
-                self._spend(robot, "off", f"{self._names[robot]}, which held it and was off")
+                self._spend(robot, "off", f"{self.names[robot]}, which held it and was off")
                 continue
-            self._extend_span(robot, report, record.time)
             self._follow_board(robot, report)
             use, cause = _use_of(status, report)
             self._spend(robot, use, cause)
             if use == "waiting" and report.task is not None:
                 self._waits[round(status.reference[0] / self._cell), round(status.reference[1] / self._cell)] += 1
-
-    def _extend_span(self, robot: int, report: TaskStatus, time: float) -> None:
-        task = -1 if report.task is None else self._tasks.setdefault(report.task.name, len(self._tasks))
-        key, span = [robot, task, _ACTIVITIES.index(report.activity)], self._open_spans.get(robot)
-        if span is None or span[:3] != key:
-            span = self._open_spans[robot] = [*key, time, time]
-            self._spans.append(span)
-        span[4] = time + self._period
 
     def _follow_board(self, robot: int, report: TaskStatus) -> None:
         """Tasks are numbered as they are submitted, so the board's counts tell when that was."""
@@ -100,12 +91,19 @@ class ShiftJudge(Judge):
             self._open.setdefault(number, _Order(task.name, submitted, robot)).holder = robot
         self._held[robot] = 0 if task is None else number
         self._keeps_until[robot] = math.inf if report.is_loaded else self._ticks + self._lease
-        for outcome in [each for each in report.outcomes if each.number in self._open]:
-            order = self._open.pop(outcome.number)
-            order.ended, order.ending = self._ticks, outcome.ending
-            self._ended.add(outcome.number)
-            self._leads += [self._lead(order)] * (outcome.ending == "done")
-            self._slowest = heapq.nlargest(SLOWEST, [*self._slowest, order], key=self._lead)
+        for outcome in report.outcomes:
+            if outcome.number in self._open:
+                self._end(outcome.number, outcome.ending)
+        if len(self._open) > report.open and count == self._submitted[-1][0]:  # an ending was in no status that arrived
+            for missed in sorted(self._open.keys() - self._held.values())[:1]:
+                del self._open[missed]
+
+    def _end(self, number: int, ending: str) -> None:
+        order = self._open.pop(number)
+        order.ended, order.ending = self._ticks, ending
+        self._ended.add(number)
+        self._leads += [self._lead(order)] * (ending == "done")
+        self._slowest = heapq.nlargest(SLOWEST, [*self._slowest, order], key=self._lead)
 
     def _spend(self, robot: int, use: str, cause: str) -> None:
         self._uses[robot][use] += 1
@@ -123,12 +121,12 @@ class ShiftJudge(Judge):
         if not orders:
             return {}
         median, high = np.percentile(self._leads, [50, 95]).round(1).tolist() if self._leads else (None, None)
-        shares = [{use: round(ticks[use] / self._ticks, 3) for use in USES} for ticks in self._uses]
+        shares = [{use: round(ticks[use] / ticks.total(), 3) for use in USES} for ticks in self._uses.values()]
         return {
             "orders_per_hour": round(3600.0 * len(self._leads) / (self._ticks * self._period), 1),
             "lead_time_median_s": median,
             "lead_time_p95_s": high,
-            "robot_time": [{"robot": name, **each} for name, each in zip(self._names, shares, strict=True)],
+            "robot_time": [{"robot": name, **each} for name, each in zip(self.names, shares, strict=False)],
             "slowest_orders": [self._breakdown(order) for order in orders],
         }
 
@@ -144,8 +142,6 @@ class ShiftJudge(Judge):
     def series(self) -> dict[str, Any]:
         waits = [[x * self._cell, y * self._cell, ticks * self._period] for (x, y), ticks in self._waits.items()]
         return {
-            "task_names": np.array(list(self._tasks), dtype=str),
-            "task_spans": np.array(self._spans, dtype=float).reshape(-1, 5),
             "task_waits": np.array(waits, dtype=float).reshape(-1, 3),
             "task_leads": np.array(self._leads, dtype=float),
         }

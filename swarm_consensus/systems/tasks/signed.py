@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 
 from swarm_consensus.systems.operators.commands import Commands
 from swarm_consensus.systems.operators.orders import AROUND, SPARE
@@ -10,13 +10,14 @@ from swarm_consensus.systems.operators.roles import Order
 from swarm_consensus.systems.tasks.board import TaskBoard, TaskOutcome
 from swarm_consensus.systems.tasks.commands import Place
 from swarm_consensus.systems.tasks.history import TaskHistory
-from swarm_consensus.systems.tasks.task import NAME, StoredTask, pack_task, read_task
+from swarm_consensus.systems.tasks.task import NAME, StoredTask, pack_task, pack_tasks, read_tasks
 
 OVERHEAD = AROUND + SPARE + 130  # bytes of a log entry besides the task; 130 are key, number, action and signature
 
 
-def submission(task: StoredTask) -> Order:
-    return Order("task", pack_task(task))
+def submission(*tasks: StoredTask) -> Order:
+    """The log takes all of the tasks, or none."""
+    return Order("task", pack_tasks(tasks))
 
 
 def redirection(moved: StoredTask) -> Order:
@@ -29,11 +30,15 @@ def cancellation(name: str) -> Order:
 
 
 def name_in(order: Order) -> str:
-    """Return the name of the task that an order concerns; '' if it is malformed."""
+    """Return the names of the tasks that an order concerns; '' if it is malformed."""
     if order.action == "cancel":
-        return order.data.decode(errors="replace")
-    task = read_task(order.data)
-    return "" if task is None else task.name
+        return order.data.decode(errors="replace")[:NAME]
+    return ", ".join([task.name for task in read_tasks(order.data)])
+
+
+def title_of(order: Order) -> str:
+    """Return what the ruling on an order calls it."""
+    return f"{order.action} {printable(name_in(order))}"
 
 
 def printable(text: str) -> str:
@@ -43,6 +48,10 @@ def printable(text: str) -> str:
 
 def at(place: Place) -> str:
     return f"at [{place[0] / 100.0:g}, {place[1] / 100.0:g}]"
+
+
+def _first(reasons: Iterable[str]) -> str:
+    return next(filter(None, reasons), "")
 
 
 class SignedTasks:
@@ -64,33 +73,28 @@ class SignedTasks:
         commands.delegate, board.on_change = self, self._journal
 
     def objection(self, order: Order) -> str:
-        task = read_task(order.data) if order.action != "cancel" else None
-        if (
-            task is not None
-            and order.action == "task"
-            and self._history
-            and (why := self._history.objection(task.name))
-        ):
-            return why
-        return "" if task is None else self._objection(task)
+        tasks, history = [] if order.action == "cancel" else read_tasks(order.data), self._history
+        taken = _first(history.objection(task.name) for task in tasks) if history and order.action == "task" else ""
+        return taken or _first(map(self._objection, tasks))
 
     def checked(self, order: Order) -> int | None:
         return self._history.checked if self._history and order.action == "task" else 0
 
     def title(self, order: Order) -> str:
-        return f"{order.action} {printable(name_in(order)[:NAME])}"
+        return title_of(order)
 
     def carry_out(self, index: int, order: Order, tick: int, checked: int | None) -> str:
-        self._is_ordered = True
+        self._is_ordered, tasks = True, read_tasks(order.data)
         self._board.set_time(None if checked is None else tick)
         if order.action == "cancel":
             why = self._board.cancel(index, name_in(order))
-        elif (task := read_task(order.data)) is None or (order.action == "redirect" and len(task.stops) != 1):
+        elif not tasks or (order.action == "redirect" and [len(each.stops) for each in tasks] != [1]):
             why = "the task cannot be read"
         elif order.action == "redirect":
-            why = self._board.redirect(task.name, task.stops[0])
+            why = self._board.redirect(tasks[0].name, tasks[0].stops[0])
         else:
-            why = self._board.add(index, task, checked=checked)
+            why = _first(self._board.objection(task, tasks[:count]) for count, task in enumerate(tasks))
+            why = why or _first(self._board.add(index, task, checked=checked) for task in tasks)
         self._is_ordered = False
         return why
 

@@ -40,10 +40,17 @@ class TasksSystem(System):
 
     def judges(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Any) -> Iterator[Any]:
         from swarm_consensus.systems.tasks.judge import TasksJudge
-        from swarm_consensus.systems.tasks.shift import ShiftJudge
 
         yield TasksJudge(scenario, robots, tell)
-        yield ShiftJudge(scenario, robots)
+        yield from self.status_judges(scenario, robots)
+
+    def status_judges(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterator[Any]:
+        """Yield the evaluators that need no ground truth, and so also serve flight records."""
+        from swarm_consensus.systems.tasks.shift import ShiftJudge
+        from swarm_consensus.systems.tasks.timeline import TimelineJudge
+
+        yield ShiftJudge(scenario, [robot.name for robot in robots])
+        yield TimelineJudge(scenario, robots)
 
     def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:
         from swarm_consensus.systems.tasks.shift import sheets

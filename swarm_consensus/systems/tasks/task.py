@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from hashlib import blake2b
 from typing import Annotated, Any, TypeAlias
 
@@ -102,6 +102,7 @@ class StoredTask(msgspec.Struct, array_like=True, frozen=True, omit_defaults=Tru
 
 
 _decoder = msgspec.msgpack.Decoder(StoredTask)
+_batch_decoder = msgspec.msgpack.Decoder(list[StoredTask])
 _data_decoder: Any = msgspec.json.Decoder(dict[str, Any])
 
 
@@ -114,6 +115,17 @@ def pack_task(task: StoredTask) -> bytes:
 def read_task(data: bytes) -> StoredTask | None:
     """Decode a task; return None if it is malformed."""
     return try_decode(_decoder, data)
+
+
+def pack_tasks(tasks: Sequence[StoredTask]) -> bytes:
+    """Encode one task, or an array of several."""
+    packed = [msgspec.Raw(pack_task(each)) for each in tasks]
+    return msgspec.msgpack.encode(packed[0] if len(packed) == 1 else packed)
+
+
+def read_tasks(data: bytes) -> list[StoredTask]:
+    """Decode the result of `pack_tasks`; return nothing if it is malformed."""
+    return [task] if (task := read_task(data)) is not None else try_decode(_batch_decoder, data) or []
 
 
 def task_of(spec: TaskSpec, angle: float = 0.0) -> StoredTask:

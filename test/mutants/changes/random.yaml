@@ -274,7 +274,7 @@ random 1.39:
             return np.array([self.x / 100.0, self.y / 101.0, altitude if self.z is None else self.z / 100.0])
   origin: drawn with seed 1
 random 1.40:
-  file: systems/tasks/shift.py
+  file: systems/tasks/timeline.py
   old: |2
                 self._spans.append(span)
   new: |2

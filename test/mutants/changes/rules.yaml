@@ -525,7 +525,7 @@ a robot with holes vouches for names:
   guarantee: orders run once
 a proposer ignores old names:
   file: systems/tasks/signed.py
-  old: self._history.objection(task.name)
+  old: history.objection(task.name)
   new: '""'
   origin: docs/specification/gateway.md
   guarantee: orders run once
@@ -541,3 +541,21 @@ the gateway takes any token:
   new: 'True'
   origin: docs/specification/gateway.md
   guarantee: the gateway's token
+a repeated order empties another load:
+  file: systems/tasks/deck.py
+  old: orders.emptied_of in (None, state.load)
+  new: 'True'
+  origin: docs/specification/gateway.md
+  guarantee: loads stay with the robot
+a repeated order overrides another action:
+  file: systems/tasks/deck.py
+  old: orders.reinstated_for in (None, action.task)
+  new: 'True'
+  origin: docs/specification/gateway.md
+  guarantee: loads stay with the robot
+the log takes a part of a batch:
+  file: systems/tasks/signed.py
+  old: self._board.objection(task, tasks[:count])
+  new: '""'
+  origin: docs/specification/gateway.md
+  guarantee: orders run once

@@ -14,6 +14,8 @@ pytest.importorskip("aiohttp")
 from aiohttp.test_utils import TestServer
 from station.console.browser import CHROMIUM, Browser
 from station.console.map_files import floor_plan
+from station.console.operating import MAP
+from station.console.task_world import MARKUP, task_world
 
 from swarm_consensus.evaluation.replay import replay
 from swarm_consensus.evaluation.report import read_run
@@ -100,3 +102,24 @@ def test_ctrl_c_ends_the_console_while_a_page_shows_the_run_on_a_floor_plan(fold
         return process.returncode or 0, said.decode()
 
     assert asyncio.run(whole()) == (0, "")
+
+
+def test_a_replay_shows_the_tasks_that_robots_hold(tmp_path: Path) -> None:
+    tasks = [{"name": MARKUP, "robots": ["c"], "stops": [{"at_m": [-2, 2], "stay_s": 2}, {"at_m": [-1, 2]}]}]
+    world = task_world() | {"tasks": tasks, "duration_s": 18}
+    played = replay(*read_run(run(Options(world, physics="kinematic", out=tmp_path / "run")).folder))
+    assert [each["task"] and each["task"].get("share_done") for each in played["tasks"]][:2] == [0.0, 0.5]
+
+    async def whole() -> None:
+        async with TestServer(ConsoleServer(played["map"], None, run=played).app()) as served, Browser() as browser:
+            await browser.open(str(served.make_url("/")))
+            await browser.until("document.querySelector('.player output') !== null")
+            slider = "document.querySelector('.player input')"
+            for change, text in ((1, f"{MARKUP}c · 1 of 2 stops"), (-1, "")):
+                await browser.value(f"{slider}.value = {played['tasks'][change]['time']}; {slider}.oninput()")
+                assert await browser.text("#held") == text
+                assert (MARKUP in await browser.value(f"(async () => {MAP}.labels().map((e) => e.text))()")) == bool(
+                    text
+                )
+
+    asyncio.run(whole())

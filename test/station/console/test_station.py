@@ -72,8 +72,7 @@ class Airwaves:
                     self.station.take_packet(sealed(encode(frame)))
                 for robot, status in self.status.items():
                     self.station.take_status(NAMES[robot], status)
-            if packet := self.station.outgoing():
-                self.sent.append((self.tick / RATE, packet))
+            self.sent += [(self.tick / RATE, each.packet) for each in self.station.outgoing()]
         return json.loads(json.dumps(self.station.lists(), allow_nan=False))
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from contextlib import closing
 from dataclasses import replace
 from typing import Any
 
@@ -14,14 +15,15 @@ from station.console.task_world import task_world
 from swarm_consensus.network.frame import Frame, encode, pack_ids
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.robot.messages import Status
+from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.station.console.alarms import SETTLE_S
-from swarm_consensus.station.console.reader import PAUSE_S, WAIT_S, RobotReader
 from swarm_consensus.station.console.station import ConsoleStation
+from swarm_consensus.station.play.session import Session
 from swarm_consensus.systems.operators.roles import Ruling
 from swarm_consensus.systems.operators.station import OperatorStation, listener
-from swarm_consensus.systems.shared_log.live import call
+from swarm_consensus.systems.shared_log.queries import read_question
 from swarm_consensus.systems.shared_log.status import LogStatus
 from swarm_consensus.systems.tasks.board import TaskBoard, TaskOutcome
 from swarm_consensus.systems.tasks.status import TaskStatus
@@ -40,7 +42,6 @@ class TaskRig:
         side = OperatorStation(PrivateKey(bytes(32)), b"", listener(WORLD, "abc", "none", None), None)
         self.tick = 0
         self.station = ConsoleStation(WORLD, place(WORLD, np.random.default_rng(0)), side, "", lambda: self.tick / 2)
-        self.reader = RobotReader(self.station, lambda robot, wanted: call(robot, WORLD, wanted, "none"))
         self.tasks, self.logs = dict.fromkeys("abc", TaskStatus("idle")), dict.fromkeys("abc", LED)
         self.asked: list[str] = []
         self.run(4.0)
@@ -53,9 +54,8 @@ class TaskRig:
                 self.station.take_packet(encode(Frame(robot, self.tick, self.tick, ZERO, ZERO, held, False)))
                 reports = self.logs[name], self.tasks[name]
                 self.station.take_status(name, Status("moving", *np.zeros((3, 3)), (), (), (), 0, reports=reports))
-            assert self.station.outgoing() is None  # nothing is signed without an operator
-            if due := self.reader.due(self.tick / 2):
-                self.asked.append(due[0].robot)
+            for packet, robot in self.station.outgoing():  # nothing is signed without an operator
+                self.asked += ["abc"[robot]] * (read_question(packet).part == "tasks")
 
     def alarms(self) -> list[Any]:
         return list(self.station.lists()["alarms"])
@@ -83,12 +83,13 @@ def test_a_find_and_a_failure_are_each_one_alarm_until_they_are_acknowledged() -
 def test_without_a_reply_the_queue_has_what_the_statuses_contain_and_another_robot_is_asked() -> None:
     rig = TaskRig()
     assert rig.asked == []  # no page is open
-    rig.logs["a"] = replace(LED, leader="")
-    rig.tasks["c"] = TaskStatus("travelling", TASK, 4, 1, 2, done=1, outcomes=(TaskOutcome(3, "old", "done", "c"),))
-    for _ in range(round(WAIT_S + PAUSE_S) + 2):
+    rig.tasks["c"] = TaskStatus(
+        "travelling", TASK, 4, 1, 2, open=3, done=1, outcomes=(TaskOutcome(3, "old", "done", "c"),)
+    )
+    for _ in range(8):
         queue = rig.station.lists()["tasks"]
         rig.run(1.0)
-    assert list(dict.fromkeys(rig.asked)) == ["b", "c"]  # a knows no leader, so its board may be old
+    assert set(rig.asked) == set("abc")
     found = [(row.name, row.state, row.owners, row.share_done) for row in queue["rows"]]
     assert found == [("crate", "active", ("c",), 0.5), ("old", "done", (), 1.0)]
     assert "No robot has sent" in queue["problem"]
@@ -109,9 +110,40 @@ def test_without_a_reply_the_queue_has_what_the_statuses_contain_and_another_rob
 def test_an_impossible_order_is_refused_with_its_reason(words: list[str], to: list[str], why: str) -> None:
     station, board = TaskRig().station, TaskBoard()
     board.add(1, TASK)
-    station.take_board("a", board)
+    station.tasks.board = board
     assert why in station.give(words, to)
     assert station.lists()["orders"] == []
+
+
+def test_unsigned_orders_go_to_a_robot_that_knows_the_leader() -> None:
+    rig = TaskRig()
+    rig.logs["a"] = replace(LED, leader="")
+    rig.run(0.5)
+    assert rig.station.contact() == "b"
+
+
+def test_the_history_has_the_figures_since_the_start_and_the_events() -> None:
+    tasks = [{"name": "crate", "robots": ["c"], "stops": [{"at_m": [-2, 2], "stay_s": 2}]}]
+    with closing(Session(Options(task_world() | {"tasks": tasks}, physics="kinematic"))) as session:
+        session.advance(15.0)  # no page is open yet
+        for _ in range(4):
+            history = session.station.lists()["history"]
+            session.advance(0.5)
+    assert [each.kind for each in history["events"]] == ["done", "arrived", "assigned", "submitted"]
+    lead = history["events"][0].time_s - history["events"][-1].time_s
+    [slowest], robots = history["sheets"][1].rows, history["sheets"][2].rows
+    assert (slowest[:2], float(slowest[2])) == (("crate", "done"), pytest.approx(lead, abs=1.5))
+    assert [row[0] for row in robots if row[1] != "0%"] == ["c"]  # it alone has driven
+
+
+def test_an_order_whose_ending_the_station_has_missed_does_not_stay_the_slowest() -> None:
+    rig = TaskRig()
+    rig.tasks = dict.fromkeys("ab", TaskStatus("idle", open=1)) | {"c": TaskStatus("travelling", TASK, 1, open=1)}
+    rig.run(2.0)
+    assert rig.station.lists()["history"]["sheets"][1].rows[0][:2] == ("crate", "open")
+    rig.tasks = dict.fromkeys("abc", TaskStatus("idle", done=9))
+    rig.run(2.0)
+    assert rig.station.lists()["history"]["sheets"] == []
 
 
 def test_unsigned_orders_wait_for_each_others_answers() -> None:

@@ -92,6 +92,10 @@ def test_clicked_stops_are_refused_corrected_served_and_cancelled(in_browser: An
                 await select(browser, 0)
                 await browser.click("#read-journal")
                 await advance_until("#lines", f"c: stranded {MARKUP}it does not answer")
+                await browser.click("#show-history")
+                await advance_until("#task-history", f"{MARKUP}: stranded")
+                await browser.shows("#task-history", f"order: {MARKUP} · state: cancelled")
+                assert not await is_visible(browser, "#queue")
                 assert await browser.value("document.querySelectorAll('img').length") == 0
 
 

@@ -98,6 +98,8 @@ def test_a_robot_leaves_service_and_returns(ports):
         assert any(call(ports["wms"], "GET", "/robots")[1][2]["in_service"] == is_in_service for _ in range(500))
     assert "did you mean" in call(ports["wms"], "POST", "/robots/bot2/suspend")[1]["problems"][0]
     assert call(ports["guest"], "POST", "/robots/bot_2/suspend")[0] == 403
+    assert "add ?task=NAME" in call(ports["wms"], "POST", "/robots/bot_2/empty")[1]["problems"][0]
+    assert [call(ports["wms"], "POST", f"/robots/bot_2/empty?task={'x' * n}")[0] for n in (64, 65)] == [200, 400]
 
 
 @pytest.mark.parametrize("given", ["", "Bearer", f"Bearer {TOKEN}0", f"Basic {TOKEN}", "Bearer \xe9"])

@@ -3,17 +3,23 @@
 from __future__ import annotations
 
 from contextlib import closing
-from itertools import pairwise
+from itertools import pairwise, product
+from random import Random
 from unittest.mock import patch
 
 import pytest
 from experiments.gateway import Depot, delivery, depot, run_shift
+from msgspec.structs import replace
 
 from swarm_consensus import InputError
 from swarm_consensus.station.client.errors import ConflictError, ForbiddenError, NotFoundError, UnconfirmedError
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.tasks import history
+from swarm_consensus.systems.tasks.board import KEPT, OPEN
 from swarm_consensus.systems.tasks.component import TasksComponent
+from swarm_consensus.systems.tasks.device import TaskExecutor
+from swarm_consensus.systems.tasks.signed import submission, title_of
+from swarm_consensus.systems.tasks.status import TaskStatus
 
 
 @pytest.fixture
@@ -89,6 +95,8 @@ def test_without_a_quorum_nothing_is_acknowledged_and_a_retry_runs_once(swarm):
         swarm.submit(client, delivery("a"))
     with pytest.raises(UnconfirmedError, match="no quorum"):
         swarm.result(client.find("a"))
+    with pytest.raises(UnconfirmedError, match="no quorum"):
+        swarm.result(client.tasks())
     swarm.engine.radio_cut = frozenset()
     swarm.wait(10)
     swarm.submit(client, delivery("a"))
@@ -106,6 +114,87 @@ def test_cancelling_twice_is_safe_but_a_task_that_is_done_stays_so(swarm):
         swarm.result(client.cancel("b"))
     with pytest.raises(NotFoundError):
         swarm.result(client.cancel("c"))
+
+
+def test_submissions_that_wait_share_an_order_and_each_gets_its_own_result(swarm):
+    client, titles = swarm.connect("wms"), []
+    client.orders.on_ruling = lambda ruling: titles.append(ruling.action) if ruling.allowed else None
+    validator = swarm.loop.agents[0].part(TasksComponent).validator  # they share it
+    with patch.object(validator, "problems", lambda task, *_: ["no way"] * (task.name == "c")):
+        futures = [client.submit(client.validator.parse_live(delivery(name))) for name in "abcdeefg"]
+        swarm.until(lambda: all(each.done() for each in futures))
+    assert [str(each.exception() or each.result().is_new) for each in futures] == [
+        *("True", "True", "no way", "True"),
+        *("True", "False", "True", "True"),
+    ]
+    assert len(titles) < 6
+    assert [each.task for each in swarm.events(client) if each.kind == "submitted"] == list("abdefg")
+
+
+def test_the_log_takes_all_tasks_of_an_order_or_none(swarm):
+    client = swarm.connect("wms")
+    swarm.wait(8)
+    order = submission(*[client.validator.parse_live(delivery(name)) for name in "aba"])
+    assert not swarm.result(client._start(client.orders.order(order, title_of(order)))).allowed
+    assert swarm.result(client.tasks()) == []
+
+
+def test_a_late_repetition_of_empty_leaves_the_next_load_on_board(swarm):
+    client = swarm.connect("wms")
+
+    def load():
+        return swarm.loop.agents[0].part(TasksComponent).status()["reports"][0].load
+
+    for name in "ab":
+        stops = [{"place": "shelf_0", "action": "load"}, {"place": "belt_0", "stay_s": 99, "action": "unload"}]
+        swarm.submit(client, {"name": name, "robots": ["bot_0"], "stops": stops})
+        swarm.until(load)
+        swarm.result(client.cancel(name))
+        swarm.result(client.command("empty", "bot_0", "a"))
+        swarm.wait(3)
+        assert load() == {"a": "", "b": "b"}[name]
+
+
+def test_reinstate_overrides_only_the_action_that_it_names(swarm):
+    client, tasks = swarm.connect("wms"), swarm.loop.agents[0].part(TasksComponent)
+    next(each for each in swarm.engine.devices if isinstance(each, TaskExecutor)).callback = lambda _: None
+    swarm.submit(client, delivery("a", robots=["bot_0"]))
+    swarm.until(lambda: tasks.action)
+    swarm.result(client.cancel("a"))
+    swarm.until(lambda: tasks.status()["reports"][0].alarm)
+    for task in ("", "a"):
+        swarm.result(client.command("reinstate", "bot_0", task))
+        swarm.wait(2)
+        assert (tasks.action is None) == bool(task)
+
+
+@pytest.mark.slow
+def test_the_most_open_tasks_are_listed_over_a_lossy_radio(swarm):
+    client, rng = swarm.connect("guest"), Random(0)
+    swarm.lost = lambda _: rng.random() < 0.1
+    swarm.wait(8)
+    task = client.validator.parse_live(delivery("a", robots=["bot_0"]))
+    for agent, number in product(swarm.loop.agents, range(OPEN)):
+        agent.part(TasksComponent).board.add(0, replace(task, name=f"order_{number}"))
+    assert len(swarm.result(client.tasks())) == OPEN
+
+
+@pytest.mark.slow
+def test_names_that_no_robot_has_are_given_up_with_an_alarm_and_submissions_go_on(swarm):
+    client = swarm.connect("wms")
+    swarm.submit(client, delivery("a"))
+    ends(swarm, client, "a")
+    swarm.wait(2)
+    for agent in swarm.loop.agents:  # as after a snapshot with endings that no running robot has applied
+        board = agent.part(TasksComponent).board
+        board.counts["done"], board.events = board.counts["done"] + KEPT, board.events + KEPT
+    swarm.wait(20)
+    assert all("lost the names" in each.report_of(TaskStatus).alarm for each in client.statuses().values())
+    assert swarm.submit(client, delivery("b")).is_new
+    assert not swarm.submit(client, delivery("a")).is_new
+    swarm.result(client.command("reinstate", "bot_1", ""))
+    swarm.wait(2)
+    assert [bool(each.report_of(TaskStatus).alarm) for each in client.statuses().values()] == [True, False, True]
 
 
 def test_a_viewer_reads_but_changes_nothing(swarm):

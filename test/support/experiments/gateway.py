@@ -60,6 +60,11 @@ class Depot(SimulatedSwarm):
             self.actions.update([(asked.task, asked.action)] * (not asked.abort)) or at_once(asked)
         )
 
+    def connect(self, operator: str = "") -> SwarmClient:
+        """Add a client that follows the events, as that of a gateway does."""
+        (client := super().connect(operator)).follow_events()
+        return client
+
     def until(self, holds: Callable[[], object], limit: float = 120.0) -> None:
         end = self.engine.time + limit
         while not holds():

@@ -76,6 +76,7 @@ function show(update) {
     queue.update(update.tasks);
     map.setTasks(update.tasks.rows);
   }
+  if (update.history) queue.showHistory(update.history);
   if (update.territories) {
     holders.update(update.territories, latest.plan.orders);
     map.setTerritories(update.territories);

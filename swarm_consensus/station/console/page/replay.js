@@ -1,8 +1,10 @@
-// The console's replay of a finished run: the player, the verdict and the events.
+// The console's replay of a finished run: the player, the verdict, the events and the tasks.
 
 import { get, write, writeEntries } from "./dom.js";
+import { sheetEntries } from "./history.js";
 import { Player } from "./player.js";
 import { showInForce } from "./records.js";
+import { noteOf } from "./tasks.js";
 
 const LEVELS = { held: "ok", FAILED: "error" };
 
@@ -17,6 +19,7 @@ export function showReplay(map, run) {
       level: LEVELS[mark],
       at,
     })),
+    ...sheetEntries(run.sheets ?? []).map((entry) => ({ ...entry, at: null })),
     ...run.events.map(([at, what]) => ({ title: what, note: `${at} s`, at })),
   ];
   writeEntries(get("verdict"), entries);
@@ -24,6 +27,10 @@ export function showReplay(map, run) {
     if (at !== null) get("verdict").children[i].dataset.at = at; // the player seeks there on a click
   });
   const player = new Player(map, get("player"), run);
-  player.onSeek = (_, inForce) => showInForce(get("was-in-force"), inForce, run.map.robots);
+  get("held-heading").hidden = get("held").hidden = !run.tasks?.length;
+  player.onSeek = (_, inForce) => {
+    showInForce(get("was-in-force"), inForce, run.map.robots);
+    writeEntries(get("held"), map.tasks.map((task) => ({ title: task.name, note: noteOf(task, false), level: "ok" })));
+  };
   player.seek(0);
 }

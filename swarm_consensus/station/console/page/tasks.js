@@ -1,6 +1,7 @@
-// The task queue. Only its first rows are elements; the filter finds the others.
+// The task queue, or in its place the history. Only the queue's first rows are elements; the filter finds the others.
 
-import { fixed, get, listed, make, mark, percent, write } from "./dom.js";
+import { fixed, get, listed, make, mark, percent, write, writeEntries } from "./dom.js";
+import { eventEntries, sheetEntries } from "./history.js";
 
 const MOST_OPEN = 40; // rows
 const MOST_ENDED = 15;
@@ -11,7 +12,7 @@ function stateOf(task) {
   return task.state === "done" && task.place_m ? "found" : task.state;
 }
 
-function noteOf(task, isWhole) {
+export function noteOf(task, isWhole) {
   const place = task.place_m && `at ${task.place_m.map((each) => fixed(each, 1)).join(", ")}`;
   const who = [task.robot || listed(task.owners), place].filter(Boolean).join(" ");
   const stops = task.stops.length;
@@ -23,13 +24,31 @@ function noteOf(task, isWhole) {
 
 export class TaskQueue {
   #latest = { rows: [], counts: {}, problem: "" };
+  #history = { sheets: [], events: [] };
   #items = new Map(); // by name
 
   /** `cancel` and `redirect` are called with a task's name. */
   constructor(cancel, redirect) {
     this.cancel = cancel;
     this.redirect = redirect;
-    get("task-filter").addEventListener("input", () => this.update(this.#latest));
+    get("task-filter").addEventListener("input", () => {
+      this.update(this.#latest);
+      this.showHistory(this.#history);
+    });
+    get("show-history").addEventListener("click", () => {
+      const isShown = get("task-history").hidden;
+      get("task-history").hidden = !isShown;
+      get("show-history").ariaPressed = get("task-queue").hidden = isShown;
+      this.showHistory(this.#history);
+    });
+  }
+
+  showHistory(history) {
+    this.#history = history;
+    if (get("task-history").hidden) return;
+    const wanted = get("task-filter").value.trim().toLowerCase();
+    const entries = [...sheetEntries(history.sheets), ...eventEntries(history.events)];
+    writeEntries(get("task-history"), entries.filter(({ title, note }) => `${title} ${note}`.toLowerCase().includes(wanted)));
   }
 
   /** Return a name that no listed task has. */

@@ -1,4 +1,4 @@
-"""Reads journals and the task board from the robots. It knows no transport and no clock: callers pass the time, s."""
+"""Reads a robot's journal for the page. It knows no transport and no clock: callers pass the time, s."""
 
 from __future__ import annotations
 
@@ -7,33 +7,29 @@ from typing import Any
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.station.console.station import ConsoleStation
-from swarm_consensus.systems.operators.journal import flaw, rulings
-from swarm_consensus.systems.shared_log.live import Call, believed
-from swarm_consensus.systems.shared_log.query_client import Wanted
-from swarm_consensus.systems.tasks.listing import board_from
+from swarm_consensus.systems.operators.public import flaw, rulings
+from swarm_consensus.systems.shared_log.public import Call, believed
 
 WAIT_S = 5.0  # s without progress after which a query is abandoned
 PAUSE_S = 1.0  # s between two queries: any viewer of the page can request them, and orders have priority
 SHOWN = 50  # lines of a journal
 
 
-class RobotReader:
+class JournalReader:
     """Makes one query at a time for a station. `call` creates the query to a robot, or raises `SwarmError`."""
 
-    def __init__(self, station: ConsoleStation, call: Callable[[str, Wanted], Call]) -> None:
+    def __init__(self, station: ConsoleStation, call: Callable[[str], Call]) -> None:
         self._station, self._call = station, call
         self._under_way: Call | None = None
-        self._robot, self._is_journal = "", False  # of the latest query
+        self._robot = ""  # of the latest query
         self._free = 0.0  # s, earliest time of the next query
 
     def due(self, now: float) -> tuple[Call, bytes] | None:
         """Return the query and the request to send now, if any. Pass a complete reply on to the station."""
-        station = self._station
         try:
             if self._under_way is None and now >= self._free:
-                journal = station.journal_wanted()
-                self._robot, self._is_journal = journal or station.tasks_wanted(), bool(journal)
-                self._under_way = self._call(self._robot, "journal" if journal else "tasks") if self._robot else None
+                self._robot = self._station.journal_wanted()
+                self._under_way = self._call(self._robot) if self._robot else None
             if (call := self._under_way) is None:
                 return None
             if call.asker.fault or call.asker.silence(now) >= WAIT_S:
@@ -41,15 +37,9 @@ class RobotReader:
             if not call.asker.done:
                 return None if (question := call.asker.due(now)) is None else (call, question)
             with believed(call):
-                if self._is_journal:
-                    station.journal = journal_for_page(call)
-                else:
-                    station.take_board(self._robot, board_from(call.asker.state))
+                self._station.journal = journal_for_page(call)
         except SwarmError as error:
-            if self._is_journal:
-                station.journal = {"robot": self._robot, "wrong": str(error), "lines": []}
-            else:
-                station.take_board(self._robot, None)
+            self._station.journal = {"robot": self._robot, "wrong": str(error), "lines": []}
         self._under_way, self._free = None, now + PAUSE_S
         return None
 

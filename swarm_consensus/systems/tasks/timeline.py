@@ -1,0 +1,67 @@
+"""Which task each robot holds at each time, for the report's timeline and the replay. It reads only statuses."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, get_args
+
+import msgspec
+import numpy as np
+
+from swarm_consensus.evaluation.column import Column
+from swarm_consensus.evaluation.judge import Judge
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.tasks.board import OpenTask, Part
+from swarm_consensus.systems.tasks.listing import row_of
+from swarm_consensus.systems.tasks.status import Activity, TaskStatus
+from swarm_consensus.systems.tasks.task import TaskStop
+
+_ACTIVITIES = get_args(Activity)
+_NO_TASK = (0, 0, ())
+
+
+class TimelineJudge(Judge):
+    def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
+        self._names = [robot.name for robot in robots]
+        self._period = 1.0 / scenario.control.rate_hz
+        self._tasks: dict[str, int] = {}  # the index of each name in the spans
+        self._spans: list[list[float]] = []  # robot, task, activity, from and until
+        self._open_spans: dict[int, tuple[tuple[int, int, str], list[float]]] = {}  # by robot, with what it shows
+        self._held: dict[int, tuple[int, int, tuple[TaskStop, ...]]] = {}  # by robot: number, stops served, and stops
+        self._changes = Column(dtype=np.uint8)
+
+    def look(self, record: TickRecord) -> None:
+        for robot, status in enumerate(record.status):
+            report = None if status is None else status.report_of(TaskStatus)
+            if report is None:
+                self._open_spans.pop(robot, None)
+                continue
+            task = report.task
+            held = _NO_TASK if task is None else (report.number, report.progress if task.stops else 0, task.stops)
+            if held != self._held.get(robot, _NO_TASK):
+                self._held[robot] = held
+                self._note_change(robot, report, record.time)
+            self._extend_span(robot, report, record.time)
+
+    def _note_change(self, robot: int, report: TaskStatus, time: float) -> None:
+        task, part = report.task, Part(report.progress, report.end, self._names[robot])
+        row = None if task is None else row_of(OpenTask(report.number, task, [part], 0))
+        self._changes.extend(msgspec.json.encode({"time": round(time, 2), "robot": robot, "task": row}) + b"\n")
+
+    def _extend_span(self, robot: int, report: TaskStatus, time: float) -> None:
+        task = -1 if report.task is None else self._tasks.setdefault(report.task.name, len(self._tasks))
+        key, (last, span) = (robot, task, report.activity), self._open_spans.get(robot) or (None, [])
+        if key != last:
+            span = [robot, task, _ACTIVITIES.index(report.activity), time, time]
+            self._open_spans[robot] = key, span
+            self._spans.append(span)
+        span[4] = time + self._period
+
+    def series(self) -> dict[str, Any]:
+        found = {
+            "task_names": np.array(list(self._tasks), dtype=str),
+            "task_spans": np.array(self._spans, dtype=float).reshape(-1, 5),
+        }
+        return found | ({"task_changes": self._changes} if len(self._changes) else {})
