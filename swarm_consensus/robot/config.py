@@ -14,7 +14,7 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.fingerprint import Fingerprint
 from swarm_consensus.robot.identity import Trust
 from swarm_consensus.safety.config import Peer, PeopleModel, SafetyConfig
-from swarm_consensus.safety.corridor import Corridor
+from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.vehicle import VehicleModel
 
@@ -68,7 +68,7 @@ class AgentConfig(SafetyConfig):
     apart: float = 0.0  # s for which it may work out of radio range, in a territory
     stacked: bool = False  # a drone with an autopilot may be above or below another robot
     places: Mapping[str, Destination] = field(default_factory=dict)  # those of the world file, by name
-    corridors: tuple[Corridor, ...] = ()  # of those places; none for a multirotor
+    corridors: tuple[ApproachCorridor, ...] = ()  # of those places; none for a multirotor
 
     @property
     def dims(self) -> int:

@@ -6,7 +6,7 @@ import math
 from dataclasses import dataclass
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.safety.corridor import Corridor
+from swarm_consensus.safety.corridor import ApproachCorridor
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -16,7 +16,7 @@ class Destination:
     within: float = math.inf  # m, a tolerance that is tighter than that of every trip
     within_angle: float = 0.05  # rad
     slack: float = math.inf  # m, within which a free point stands in for a position where the robot cannot be
-    corridor: Corridor | None = None  # along which a rover approaches and leaves
+    corridor: ApproachCorridor | None = None  # along which a rover approaches and leaves
     name: str = ""  # of a place in the world file
     is_parking: bool = False  # an idle robot may wait there
     is_controlled: bool = False  # the user's docking controller drives along the corridor

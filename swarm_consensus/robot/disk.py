@@ -3,12 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Final, Protocol
 
 from swarm_consensus.receipts import Receipt
 
 if TYPE_CHECKING:
     from swarm_consensus.network.gossip import ChunkStore, FileChunk
+
+# The files on which the admission of a robot rests. A user's system cannot write them.
+LEDGER_FILE: Final = "members"
+NEAR_ZONE_FILE: Final = "near_zone"
+SILENCE_FILE: Final = "silent"
+TERRITORY_FILE: Final = "territories"
 
 
 class Disk(Protocol):

@@ -8,7 +8,7 @@ from swarm_consensus.safety.known_places import KnownPlaces
 from swarm_consensus.safety.lost_robots import LostRobots
 
 
-class Census:
+class PeerCensus:
     """Lists and bitmaps of robot indices, without the robot's `own`.
 
     Attributes

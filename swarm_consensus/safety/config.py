@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.safety.corridor import Corridor
+from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.vehicle import VehicleModel
 
@@ -86,7 +86,7 @@ class SafetyConfig:
     anywhere: bool
     begins: bool
     parking: tuple[Prism, ...]
-    corridors: tuple[Corridor, ...]
+    corridors: tuple[ApproachCorridor, ...]
     stacked: bool
     land_after: int
 

@@ -25,7 +25,7 @@ _LIMIT: Final = Limit("corridor")
 
 
 @dataclass(frozen=True, slots=True)
-class Corridor:
+class ApproachCorridor:
     """The straight way of `length`, m, that ends at (x, y), m, with a `heading`, rad."""
 
     x: float
@@ -54,12 +54,12 @@ class CorridorRule:
         The distance between its setpoint and walls there, m.
     """
 
-    def __init__(self, corridors: tuple[Corridor, ...], vehicle: VehicleModel) -> None:
+    def __init__(self, corridors: tuple[ApproachCorridor, ...], vehicle: VehicleModel) -> None:
         self.corridors = corridors
         self._end: float = vehicle.offset + _OVERRUN + vehicle.localisation[0]  # m beyond the pose, of the setpoint
         self.clearance: float = vehicle.radius - vehicle.offset
-        self.requested: Corridor | None = None
-        self.active: Corridor | None = None
+        self.requested: ApproachCorridor | None = None
+        self.active: ApproachCorridor | None = None
         self._is_placed = False  # since the last update
 
     @property
@@ -83,7 +83,7 @@ class CorridorRule:
         elif requested != active and has_room and max([ahead for ahead, _ in _ends(active, own)]) <= -active.length:
             self.active = None
 
-    def _contains(self, corridor: Corridor, own: RobotPlace, edge: float, behind: float) -> bool:
+    def _contains(self, corridor: ApproachCorridor, own: RobotPlace, edge: float, behind: float) -> bool:
         first, last = -corridor.length - behind, self._end + edge
         return all(first < ahead <= last and abs(left) <= HALF_WIDTH + edge for ahead, left in _ends(corridor, own))
 
@@ -98,5 +98,5 @@ class CorridorRule:
         into.add(sine, -cosine, 0.0, 0.0, gain * max(HALF_WIDTH + left, 0.0), _LIMIT)
 
 
-def _ends(corridor: Corridor, own: RobotPlace) -> list[tuple[float, float]]:
+def _ends(corridor: ApproachCorridor, own: RobotPlace) -> list[tuple[float, float]]:
     return [corridor.coordinates(own.x, own.y), corridor.coordinates(own.u, own.v)]

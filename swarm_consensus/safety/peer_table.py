@@ -19,7 +19,7 @@ from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import ROBOTS, ROUNDING, Anchor, LinkClaim, Trail, unpack_ids
 from swarm_consensus.safety.advertisements import Advertisements
-from swarm_consensus.safety.census import Census
+from swarm_consensus.safety.census import PeerCensus
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.cylinder import Gap
 from swarm_consensus.safety.error_bounds import ErrorBound
@@ -54,7 +54,7 @@ class PeerTable:
         self.margins = Margins(config)
         self._advertisements = Advertisements()
         self.silent = LostRobots(config, self.places, self.liveness, self._advertisements)
-        self.census = Census(config.index)
+        self.census = PeerCensus(config.index)
         self.lost: tuple[int, ...] = ()  # presumed failed, or absent
         self._dropped: tuple[int, ...] = ()  # lost robots whose links were dropped
         self.adrift: tuple[int, ...] = ()  # robots whose vehicles are not under control

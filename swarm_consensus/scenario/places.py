@@ -9,21 +9,21 @@ from typing import Any
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.destination import Destination
-from swarm_consensus.safety.corridor import Corridor
+from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.scenario import Place
+from swarm_consensus.scenario import NamedPlace
 
 SLACK = 0.25  # m, from a stop or a place to the nearest point that the robot can reach
 
 
-def corridor_of(place: Place, model: VehicleModel) -> Corridor | None:
+def corridor_of(place: NamedPlace, model: VehicleModel) -> ApproachCorridor | None:
     """Return the corridor in which a vehicle approaches a place. A multirotor needs none."""
     if not place.approach_m or place.heading_rad is None or model.dims == 3:
         return None
-    return Corridor(place.at_m[0], place.at_m[1], place.heading_rad, place.approach_m)
+    return ApproachCorridor(place.at_m[0], place.at_m[1], place.heading_rad, place.approach_m)
 
 
-def destination_of(place: Place, model: VehicleModel, position: Array, takes_commands: bool) -> Destination:
+def destination_of(place: NamedPlace, model: VehicleModel, position: Array, takes_commands: bool) -> Destination:
     """Return a place for a vehicle, whose `position` there is (3,) m."""
     corridor = corridor_of(place, model)
     return Destination(

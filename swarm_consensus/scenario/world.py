@@ -42,7 +42,7 @@ class Obstacle(Strict, frozen=True):
     uncompared = "known from_s until_s"
 
 
-class Place(Strict, frozen=True):
+class NamedPlace(Strict, frozen=True):
     """A named pose, for stops, docks and orders."""
 
     name: str  # unique name of 1 to 64 printable characters, without `,` and `:`
@@ -450,7 +450,7 @@ class Scenario(Strict, frozen=True):
     floor_plan: str = ""  # YAML file of a Nav2 map, relative to the world file: the console's background
     obstacles: list[Obstacle] = []  # walls, other obstacles and no-fly zones
     parking_m: list[list[Point]] = []  # polygons in which switched-off robots are put down; needs `starts: anywhere`
-    places: list[Place] = []  # up to 1,000 named poses, such as stations and parking places
+    places: list[NamedPlace] = []  # up to 1,000 named poses, such as stations and parking places
     people: People | None = None  # robots with a scanner slow down near people; default: they assume static obstacles
     pedestrians: list[Pedestrian] = []  # simulated people
     vehicles: dict[str, Vehicle] = {}  # your vehicle models by name, in addition to the presets

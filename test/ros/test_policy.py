@@ -49,7 +49,7 @@ def node(ros: int, request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[N
     elif request.param == "preflight":
         made = PreflightNode(["scout"], 1.0, lambda: None)
     else:
-        call = SimpleNamespace(asker=None, topics=("/scout/asked", "/scout/told"))
+        call = SimpleNamespace(asker=None, robot="scout")
         made = QueryNode(cast("Call", call), 1.0, lambda: None)
     yield made
     made.destroy_node()

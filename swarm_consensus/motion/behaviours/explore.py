@@ -23,8 +23,8 @@ from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, S
 from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.mapping_team import SiteExplorer
 from swarm_consensus.motion.behaviours.common.survey import SIGHT, TRACKING_MARGIN, AreaSurvey, unexplored_at
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction
-from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.safety.obstacles import Prism, blocking_walls
 
 GAIN = 1.0  # 1/s

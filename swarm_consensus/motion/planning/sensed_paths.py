@@ -22,7 +22,7 @@ from swarm_consensus.motion.planning.budget import Budget, BudgetSpent
 from swarm_consensus.motion.planning.detour import Detour
 from swarm_consensus.motion.planning.lattice import NOTHING, Lattice, distances
 from swarm_consensus.motion.planning.path_planner import GRAZE, ShortestPaths
-from swarm_consensus.motion.progress import ProgressWatch
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.safety.obstacles import Prism
 
 _REVIEW: Final = 0.19  # s between the reviews of a detour

@@ -14,10 +14,10 @@ from swarm_consensus.network.seal import Identity
 from swarm_consensus.receipts import Receipt
 from swarm_consensus.robot.admission.notices import Addition, read_notice, roster_digest
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.disk import LEDGER_FILE, Disk
 from swarm_consensus.safety.ledger import NEWCOMER, Ledger, Seat, Stage
 
-FILE: Final = "members"
+FILE: Final = LEDGER_FILE
 
 
 class StoredLedger(msgspec.Struct):

@@ -11,11 +11,11 @@ from typing import Final
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.receipts import Receipt, is_durable
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.disk import NEAR_ZONE_FILE, Disk
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.perception import Perception
 
-FILE: Final = "near_zone"  # marked if it is not empty
+FILE: Final = NEAR_ZONE_FILE  # marked if it is not empty
 _MARK: Final = b"something may be within a scanner's minimum range\n"
 _CLEAR_S: Final = 3  # for which the zones are clear before the mark is removed, which bounds the rate of writes
 _STORING: Final = Hold(Reason.DISK, "stopped until it has stored that an obstacle is near its scanner")

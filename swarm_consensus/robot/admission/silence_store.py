@@ -14,11 +14,11 @@ from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.receipts import Receipt, is_durable
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.disk import SILENCE_FILE, Disk
 from swarm_consensus.safety.census import bits_of
 from swarm_consensus.safety.lease import Lease
 
-FILE: Final = "silent"
+FILE: Final = SILENCE_FILE
 
 
 class StoredSilence(msgspec.Struct):

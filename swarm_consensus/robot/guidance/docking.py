@@ -9,14 +9,14 @@ import numpy as np
 from msgspec.structs import replace
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.progress import ProgressWatch
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.destination import Destination
-from swarm_consensus.robot.guidance.positioning import Positioning, Steering, commanded
+from swarm_consensus.robot.guidance.positioning import Positioning, UnicycleSteering, commanded
 from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.tracking.following import VehiclePose
-from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, SPEED, Corridor
+from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, SPEED, ApproachCorridor
 from swarm_consensus.safety.reasons import Hold, Reason
 
 _LINED_UP: Final = 0.05  # m from the entrance, at which a rover turns into the corridor
@@ -30,12 +30,12 @@ _LOOKAHEAD: Final = 0.15  # m, least distance over which a lateral error is corr
 class Docking:
     """From near the entrance to rest at the pose. A rover that misses its tolerance tries again."""
 
-    def __init__(self, config: AgentConfig, destination: Destination, corridor: Corridor) -> None:
+    def __init__(self, config: AgentConfig, destination: Destination, corridor: ApproachCorridor) -> None:
         self._config = config
         self._destination = destination
         self._corridor = corridor
         self._within = min(destination.within, HALF_WIDTH)
-        self._steering = Steering(config)
+        self._steering = UnicycleSteering(config)
         self._watch = ProgressWatch(0.005)
         self._stopping: Positioning | None = None  # at the end
         self._is_lined_up = False
@@ -105,9 +105,9 @@ class Docking:
         return commanded(self._steering.command(_CREEP - ahead - coasting, angle, SPEED), pose.heading)
 
 
-def leaving(config: AgentConfig, corridor: Corridor, pose: VehiclePose) -> Override:
+def leaving(config: AgentConfig, corridor: ApproachCorridor, pose: VehiclePose) -> Override:
     """Return how a rover leaves a corridor: backwards, unless its scanners would not see the way."""
-    steering, scanners = Steering(config), config.vehicle.scanners
+    steering, scanners = UnicycleSteering(config), config.vehicle.scanners
     reverses = not scanners or sum([each.field_of_view for each in scanners]) >= 0.99 * math.tau
     angle = _course_error(steering, corridor, pose, -1.0, 0.0 if reverses else math.pi)
     distance = corridor.coordinates(pose.position[0], pose.position[1])[0] + corridor.length + 2.0 * MOUTH
@@ -115,7 +115,9 @@ def leaving(config: AgentConfig, corridor: Corridor, pose: VehiclePose) -> Overr
     return commanded(command, pose.heading)
 
 
-def _course_error(steering: Steering, corridor: Corridor, pose: VehiclePose, way: float, turned: float) -> float:
+def _course_error(
+    steering: UnicycleSteering, corridor: ApproachCorridor, pose: VehiclePose, way: float, turned: float
+) -> float:
     """Return the turn that leads to the centre line, rad, on the `way` in (1) or out (-1), `turned` by an angle."""
     _, left = corridor.coordinates(pose.position[0], pose.position[1])
     lookahead = max(2.0 * SPEED / steering.gain, _LOOKAHEAD)  # for a damping ratio of 0.7

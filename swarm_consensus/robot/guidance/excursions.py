@@ -15,7 +15,7 @@ import shapely
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.excursion import PACE, SPARE_S, ExcursionPhase, ExcursionPlan, round_trip
-from swarm_consensus.motion.progress import ProgressWatch
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.network.frame import unpack_ids
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.admission.interface import Admission

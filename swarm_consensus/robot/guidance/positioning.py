@@ -10,8 +10,8 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import saturate
-from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.rest import RestDetector
 from swarm_consensus.robot.messages import STOP, VelocityCommand
@@ -33,7 +33,7 @@ class _Stage(Enum):
     DONE = auto()
 
 
-class Steering:
+class UnicycleSteering:
     """Commands for a differential drive that is slow enough to be treated as a unicycle."""
 
     def __init__(self, config: AgentConfig) -> None:
@@ -73,7 +73,7 @@ class Positioning:
         self._within = within
         self._heading = heading
         self._within_angle = within_angle
-        self._steering = Steering(config)
+        self._steering = UnicycleSteering(config)
         self._stage = _Stage.STOPPING if is_close else _Stage.CLOSING
         self._closing = ProgressWatch(0.5 * _CLOSE)
         self.rest = RestDetector(config, _SPEED)

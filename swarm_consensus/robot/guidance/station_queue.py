@@ -11,21 +11,23 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.guidance import PathGuide
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, Corridor
+from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, ApproachCorridor
 
 ROOM: Final = 0.8  # m beyond their separation, between the entrance and the first robot that waits
 _BRAKING: Final = 1.0  # m before its place in the queue, at which a robot chooses where to wait
 _OVERDUE_S: Final = 10.0  # for which a station is free before the robots ahead in the queue lose their turn
 
 
-def is_in_corridor(corridor: Corridor, place: Sequence[float], margin: float = 0.0) -> bool:
+def is_in_corridor(corridor: ApproachCorridor, place: Sequence[float], margin: float = 0.0) -> bool:
     """Return whether a place, m, is in a corridor or at its entrance, or within a margin of them, m."""
     ahead, left = corridor.coordinates(place[0], place[1])
     edge = MOUTH + HALF_WIDTH + margin
     return -corridor.length - edge < ahead < MOUTH + margin and abs(left) < edge
 
 
-def waiting_place(corridor: Corridor, here: Sequence[float], radius: float, aside: float, guide: PathGuide) -> Array:
+def waiting_place(
+    corridor: ApproachCorridor, here: Sequence[float], radius: float, aside: float, guide: PathGuide
+) -> Array:
     """Return a point at `radius` from the entrance, m, on the side of `here`.
 
     It is `aside` of the way out, m, if both `here` and the entrance can see such a point.
@@ -51,7 +53,7 @@ class StationQueue:
         Whether it waits for robots that are ahead in the queue.
     """
 
-    def __init__(self, corridor: Corridor, period: float, guide: PathGuide) -> None:
+    def __init__(self, corridor: ApproachCorridor, period: float, guide: PathGuide) -> None:
         self._corridor = corridor
         self._guide = guide
         self._period = period

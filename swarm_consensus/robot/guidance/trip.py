@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.motion.behaviour import Situation, straight
 from swarm_consensus.motion.behaviours.go_to import go_to
-from swarm_consensus.motion.progress import ProgressWatch
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.docking import Docking
@@ -41,7 +41,7 @@ _TURNING: Final = 0.2  # rad/s, beyond the noise of odometry
 _WAITING: Final = 0.25  # weight of the time for which a robot waits for right of way, unless it waits for a lost robot
 
 
-class Outcome(Enum):
+class TripOutcome(Enum):
     """The state of a trip. One that is blocked or unreachable goes on trying, and its client decides whether to end."""
 
     UNDER_WAY = "under way"
@@ -87,7 +87,7 @@ class Trip:
         )
         self.target = position
         self.watch = ProgressWatch(_STEP, _DETOUR)
-        self.outcome = Outcome.UNDER_WAY
+        self.outcome = TripOutcome.UNDER_WAY
         self.passes = False
         self.is_there = False
         self.remaining = math.inf
@@ -108,14 +108,14 @@ class Trip:
     @property
     def obstacle(self) -> str:
         """Why the trip is blocked or unreachable; '' if it is neither."""
-        if self.outcome is Outcome.UNREACHABLE:
+        if self.outcome is TripOutcome.UNREACHABLE:
             return ": ".join(filter(None, ("no path leads there", self.blocker)))
-        return self.blocker or "no progress" if self.outcome is Outcome.BLOCKED else ""
+        return self.blocker or "no progress" if self.outcome is TripOutcome.BLOCKED else ""
 
     @property
     def is_handed_over(self) -> bool:
         """Whether the user's docking controller may be driving."""
-        return self.destination.is_controlled and self.is_there and self.outcome is not Outcome.ARRIVED
+        return self.destination.is_controlled and self.is_there and self.outcome is not TripOutcome.ARRIVED
 
     def restart(self) -> None:
         """Forget the progress so far, and the lack of it."""
@@ -143,18 +143,20 @@ class Trip:
         elif is_trying and not self._is_closed:
             self._watch_progress(context, self.remaining if positioning is None else positioning.remaining)
         if positioning is not None and positioning.is_done:
-            self.outcome = Outcome.ARRIVED
+            self.outcome = TripOutcome.ARRIVED
         elif self.watch.idle <= self._patience:
-            self.outcome = Outcome.UNDER_WAY
-        elif self.outcome is Outcome.UNDER_WAY:
-            self.outcome = Outcome.BLOCKED if self._has_path(context) else Outcome.UNREACHABLE
+            self.outcome = TripOutcome.UNDER_WAY
+        elif self.outcome is TripOutcome.UNDER_WAY:
+            self.outcome = TripOutcome.BLOCKED if self._has_path(context) else TripOutcome.UNREACHABLE
 
     def _may_have_moved(self, context: TickContext) -> bool:
         """Return whether something else has driven the robot, so that it must come to rest at the pose anew."""
         if self._context is None or self._context.tick < context.tick - self._robot.config.rate:
             return True
         turns = context.odometry is not None and abs(context.odometry.angular_velocity[2]) > _TURNING
-        stirs = self.must_stand and self.outcome is Outcome.ARRIVED  # under a stop, it tracks its setpoint with noise
+        stirs = (
+            self.must_stand and self.outcome is TripOutcome.ARRIVED
+        )  # under a stop, it tracks its setpoint with noise
         return self._steered < self._context.tick and (stirs or turns or any(context.moves))
 
     def _plan(self, context: TickContext) -> None:

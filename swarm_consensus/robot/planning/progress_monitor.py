@@ -7,7 +7,7 @@ from typing import Final
 
 from swarm_consensus.arrays import Vector, norm, spatial
 from swarm_consensus.motion.behaviour import PreferredVelocity
-from swarm_consensus.motion.progress import ProgressWatch
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Reason

@@ -22,7 +22,7 @@ from swarm_consensus.network.kinds import PacketHandler
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.corridor import Corridor
+from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.reasons import Hold
 
@@ -54,7 +54,7 @@ class Override(msgspec.Struct, frozen=True):
     command: VelocityCommand | None = None  # passes through the filter instead, unless right of way changes that
     cause: Hold | None = None  # for the status
     heading: float | None = None  # rad, counter-clockwise from east, that a multirotor turns to face
-    corridor: Corridor | None = None  # that a rover wants to enter or stay in, with a `command`
+    corridor: ApproachCorridor | None = None  # that a rover wants to enter or stay in, with a `command`
 
 
 # Not in a compiled module, which would refuse numpy arrays and numpy numbers.

@@ -21,8 +21,7 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.excursion import Excursion
 from swarm_consensus.network.gossip import ChunkStore
 from swarm_consensus.receipts import Receipt
-from swarm_consensus.robot.admission import ledger_store, near_zone_store, silence_store, territory_store
-from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.disk import LEDGER_FILE, NEAR_ZONE_FILE, SILENCE_FILE, TERRITORY_FILE, Disk
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.sortie import local_orders
@@ -41,8 +40,7 @@ _METHODS: Final = {  # that a view offers, by the name of the class
 }
 _PATH_QUERIES: Final = ("distance", "way", "waypoint")  # of the planner's guidance, which has several classes
 _OWN_FILES: Final = frozenset(
-    {module.FILE for module in (ledger_store, local_orders, near_zone_store, silence_store, territory_store)}
-    | {local_orders.UNCHECKED}
+    {LEDGER_FILE, NEAR_ZONE_FILE, SILENCE_FILE, TERRITORY_FILE, local_orders.FILE, local_orders.UNCHECKED}
 )
 _PLAIN: Final = (type(None), int, float, complex, str, bytes, Enum, np.generic, msgspec.Raw, shapely.Geometry)
 

@@ -9,7 +9,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.progress import ProgressWatch
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence

@@ -18,7 +18,7 @@ from swarm_consensus.systems.operators.public import CommandSpec, GroundStations
 from swarm_consensus.systems.shared_log.public import LogComponent
 from swarm_consensus.systems.tasks.public import (
     KEPT,
-    Answer,
+    ExecutorAnswer,
     StoredTask,
     TaskAction,
     TaskBoard,
@@ -47,10 +47,10 @@ class _TaskRequest:
     holder: Agent | SimulatedStation | None = None  # that proposes it
 
 
-def answer_of(result: object) -> Answer | bool | None:
+def answer_of(result: object) -> ExecutorAnswer | bool | None:
     """Interpret what a user's executor has returned. Raises `InputError` for a mapping that is no answer."""
-    if isinstance(result, Mapping) and result.keys() & set(Answer.__struct_fields__):
-        return read_form(dict(result), Answer, "the executor's answer")
+    if isinstance(result, Mapping) and result.keys() & set(ExecutorAnswer.__struct_fields__):
+        return read_form(dict(result), ExecutorAnswer, "the executor's answer")
     return None if result is None else bool(result)
 
 
@@ -67,7 +67,7 @@ class TaskRequests:
     station in range of all robots signs it as the first administrator whose key never expires.
     """
 
-    def __init__(self, loop: TickLoop, executor: Callable[[TaskAction], Answer | bool | None] | None) -> None:
+    def __init__(self, loop: TickLoop, executor: Callable[[TaskAction], ExecutorAnswer | bool | None] | None) -> None:
         require_tasks(loop.engine.scenario)
         self._loop, devices = loop, loop.engine.devices
         self._executor = next(each for each in devices if isinstance(each, TaskExecutor))

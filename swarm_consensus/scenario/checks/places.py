@@ -6,10 +6,10 @@ from collections.abc import Iterator
 
 import shapely
 
-from swarm_consensus.safety.corridor import HALF_WIDTH, Corridor
+from swarm_consensus.safety.corridor import HALF_WIDTH, ApproachCorridor
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.scenario import Place, Scenario
+from swarm_consensus.scenario import NamedPlace, Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems, point_problems
 from swarm_consensus.scenario.checks.paths import blocked, free_regions
 from swarm_consensus.scenario.models import models_of
@@ -43,7 +43,7 @@ def name_problems(path: str, name: str) -> Iterator[str]:
         yield f"{path} is {spell(name)}, must be 1 to {LONGEST_NAME} printable characters without , and :"
 
 
-def _form_problems(place: Place, index: int, owners: dict[str, int]) -> Iterator[str]:
+def _form_problems(place: NamedPlace, index: int, owners: dict[str, int]) -> Iterator[str]:
     path, name = f"places[{index}]", place.name
     yield from name_problems(f"{path}.name", name)
     if owners.setdefault(name, index) != index:
@@ -68,7 +68,7 @@ def site_problems(scenario: Scenario) -> Iterator[str]:
                 yield f"places[{index}]{found[0]}"
 
 
-def objection(scenario: Scenario, place: Place, model: VehicleModel, free: shapely.Geometry) -> str:
+def objection(scenario: Scenario, place: NamedPlace, model: VehicleModel, free: shapely.Geometry) -> str:
     """Return why a vehicle cannot arrive at a place or leave it, as the end of the place's path and a sentence; or ''.
 
     `free` is where its setpoint may be outside a corridor.
@@ -90,7 +90,9 @@ def objection(scenario: Scenario, place: Place, model: VehicleModel, free: shape
     return f".at_m is [{x:g}, {y:g}], too near an obstacle or the geofence; move it to [{u:.2f}, {v:.2f}]{repair}"
 
 
-def _corridor_objection(scenario: Scenario, corridor: Corridor, model: VehicleModel, free: shapely.Geometry) -> str:
+def _corridor_objection(
+    scenario: Scenario, corridor: ApproachCorridor, model: VehicleModel, free: shapely.Geometry
+) -> str:
     entrance = corridor.point(-corridor.length)
     if not free.contains(shapely.Point(entrance).buffer(_ROOM + model.offset)):
         where = f"so the rover lines up at [{entrance[0]:.2f}, {entrance[1]:.2f}], which is too near a wall"

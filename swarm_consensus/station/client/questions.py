@@ -36,7 +36,7 @@ _Result = TypeVar("_Result")
 Steps: TypeAlias = Generator[None, None, _Result]  # an operation, which yields until the next poll
 
 
-class Outgoing(NamedTuple):
+class StationPacket(NamedTuple):
     packet: bytes
     robot: int | None = None  # to which a question is addressed; None: an order, for all
 
@@ -44,7 +44,7 @@ class Outgoing(NamedTuple):
 class Questions:
     """`ears` has the robots' keys. `send` takes each question, and `clock` returns the time, s."""
 
-    def __init__(self, ears: FrameVerifier, send: Callable[[Outgoing], None], clock: Callable[[], float]) -> None:
+    def __init__(self, ears: FrameVerifier, send: Callable[[StationPacket], None], clock: Callable[[], float]) -> None:
         self.ears = ears
         self.patience = PATIENCE_S
         self._send = send
@@ -117,7 +117,7 @@ class Questions:
             self._turn()
         if self._robot >= 0:
             packet = pack_question(msgspec.structs.replace(question, number=number, robot=self._robot))
-            self._send(Outgoing(packet, self._robot))
+            self._send(StationPacket(packet, self._robot))
         self._replies[number] = None
         while self._replies[number] is None and self._clock() < due:
             yield
@@ -152,7 +152,7 @@ class Questions:
             reader = self._reader = QueryClient(robot, "tasks", first, accept, AGAIN_S, RADIO_ROOM)
             while not (reader.done or reader.fault or reader.silence(self._clock()) > HEARD_S):
                 if (question := reader.due(self._clock())) is not None:
-                    self._send(Outgoing(question, robot))
+                    self._send(StationPacket(question, robot))
                 yield
             self.is_led = self.is_led if reader.known is None else reader.known.leader is not None
             if reader.done and (self.is_led or not needs_leader):

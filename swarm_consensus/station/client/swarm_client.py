@@ -20,7 +20,7 @@ from swarm_consensus.station.client.batches import Batches
 from swarm_consensus.station.client.errors import BusyError, ConflictError, NotFoundError, UnconfirmedError
 from swarm_consensus.station.client.event_feed import Cursor, EventFeed
 from swarm_consensus.station.client.orders import OrderSender
-from swarm_consensus.station.client.questions import Outgoing, Questions, Steps
+from swarm_consensus.station.client.questions import Questions, StationPacket, Steps
 from swarm_consensus.systems.operators.public import OnlyTask, OperatorStation, Order, Ruling, order
 from swarm_consensus.systems.shared_log.public import Known, layout_of
 from swarm_consensus.systems.tasks.public import (
@@ -62,7 +62,7 @@ class SwarmClient:
     def __init__(self, scenario: Scenario, side: OperatorStation, clock: Callable[[], float] = time.monotonic) -> None:
         self._lock = threading.RLock()
         self._clock = clock
-        self._outbox: list[Outgoing] = []
+        self._outbox: list[StationPacket] = []
         self._questions = Questions(side.ears, self._outbox.append, clock)
         self.orders = OrderSender(side, self._questions, clock)
         self.orders.patience += layout_of(scenario).order_delay
@@ -105,7 +105,7 @@ class SwarmClient:
         with self._lock:
             self._statuses[robot] = status, self._clock() - age
 
-    def poll(self) -> list[Outgoing]:
+    def poll(self) -> list[StationPacket]:
         """Advance all requests, and return the packets to transmit."""
         with self._lock:
             for future, steps in list(self._running.items()):
@@ -118,7 +118,7 @@ class SwarmClient:
                     del self._running[future]
                     future.set_exception(error)
             outgoing, self._outbox[:] = list(self._outbox), []
-            return [Outgoing(packet), *outgoing] if (packet := self.orders.due()) else outgoing
+            return [StationPacket(packet), *outgoing] if (packet := self.orders.due()) else outgoing
 
     def _start(self, steps: Steps[_Result]) -> Future[_Result]:
         future = Future[_Result]()

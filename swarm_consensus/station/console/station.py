@@ -18,7 +18,7 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import is_worker
-from swarm_consensus.station.client.questions import Outgoing
+from swarm_consensus.station.client.questions import StationPacket
 from swarm_consensus.station.client.requester import AGAIN_S
 from swarm_consensus.station.client.swarm_client import SwarmClient
 from swarm_consensus.station.console.actions import Action, ActionRequest
@@ -222,7 +222,7 @@ class ConsoleStation:
             self._scenario = scenario
             self._side, self._ears, self.book.count = side, side.ears, len(robots)
 
-    def outgoing(self) -> list[Outgoing]:
+    def outgoing(self) -> list[StationPacket]:
         """Return the packets to transmit now. The polling period bounds the latency of a halt."""
         with self._lock:
             now = self._clock()

@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 
 from swarm_consensus import __version__
-from swarm_consensus.station.gateway.forms import Committed, Problem, RobotState
+from swarm_consensus.station.gateway.forms import Committed, RequestFailure, RobotState
 from swarm_consensus.systems.operators.public import ROBOT_ORDERS
 from swarm_consensus.systems.shared_log.public import LAST
 from swarm_consensus.systems.tasks.public import EVENTS, NAME, NAMES, TaskEvent, TaskSpec, TaskState
@@ -45,12 +45,15 @@ def _response(meaning: str, media_type: str, schema: Mapping[str, Any]) -> dict[
 
 
 def _operation(name: str, text: str, successes: Mapping[int, Any], *failures: int, **more: Any) -> dict[str, Any]:
-    responses = {**successes, **{code: _json("Problem", _FAILURES[code]) for code in sorted({401, 429, *failures})}}
+    responses = {
+        **successes,
+        **{code: _json("RequestFailure", _FAILURES[code]) for code in sorted({401, 429, *failures})},
+    }
     return {"operationId": name, "summary": text, "responses": {str(k): v for k, v in responses.items()}, **more}
 
 
 def _schemas() -> dict[str, Any]:
-    kinds = (TaskSpec, TaskState, TaskEvent, RobotState, Committed, Problem)
+    kinds = (TaskSpec, TaskState, TaskEvent, RobotState, Committed, RequestFailure)
     schemas = msgspec.json.schema_components(kinds, ref_template=_PREFIX + "{name}")[1]
     for name in ("TaskSpec", "StopSpec", "SurveySpec", "SearchSpec"):
         schemas[name]["additionalProperties"] = False

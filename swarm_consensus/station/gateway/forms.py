@@ -16,7 +16,7 @@ RATE, BURST = 100, 1000  # requests per second, and at once
 LISTENERS = 64  # to /events at a time
 
 
-class Problem(msgspec.Struct, frozen=True):
+class RequestFailure(msgspec.Struct, frozen=True):
     """Why a request has failed."""
 
     error: Literal["invalid", "unauthorised", "forbidden", "not_found", "conflict", "too_large", "busy", "unconfirmed"]

@@ -34,7 +34,7 @@ from swarm_consensus.station.gateway.forms import (
     LISTENERS,
     RATE,
     Committed,
-    Problem,
+    RequestFailure,
     read_task_body,
     robot_state,
 )
@@ -62,7 +62,9 @@ def _json(content: object, status: int = 200, **headers: str) -> web.Response:
 
 def _problem(status: int, error: Any, *problems: str, **headers: str) -> web.Response:
     texts = tuple([shortened(each).encode(errors="replace").decode() for each in problems])
-    return _json(Problem(error, texts), status, **headers, **({"Retry-After": "1"} if status in (429, 503) else {}))
+    return _json(
+        RequestFailure(error, texts), status, **headers, **({"Retry-After": "1"} if status in (429, 503) else {})
+    )
 
 
 class GatewayServer:

@@ -6,11 +6,11 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import TickInput
-from swarm_consensus.station.client.questions import Outgoing
+from swarm_consensus.station.client.questions import StationPacket
 
 
 def transmit(
-    packets: Iterable[Outgoing],
+    packets: Iterable[StationPacket],
     agents: Sequence[Agent],
     reached: Mapping[int, TickInput],
     now: float,

@@ -16,7 +16,7 @@ from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.network.kinds import DOCK, PacketHandler
 from swarm_consensus.robot.devices import Devices
-from swarm_consensus.robot.guidance.trip import Outcome, Trip
+from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
 from swarm_consensus.robot.plugins.component import Override, Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -127,7 +127,7 @@ class ChargingComponent(SystemComponent):
         if self._trip is None or self._trip.destination is not destination:
             self._trip = Trip(self._robot, destination)
         self._trip.update(context)
-        if self._trip.outcome is not Outcome.ARRIVED:
+        if self._trip.outcome is not TripOutcome.ARRIVED:
             what = f"driving to {self.charging.docks[permit[0]].name}"
             self.errand = dataclasses.replace(self.errand, what=what, target=self._trip.target[:2], token=None)
 

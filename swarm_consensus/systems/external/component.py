@@ -16,7 +16,7 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import saturate
-from swarm_consensus.robot.guidance.trip import Outcome, Trip
+from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
 from swarm_consensus.robot.messages import STOP, ExternalInput, Goal, VelocityCommand
 from swarm_consensus.robot.plugins.component import Override, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -171,9 +171,9 @@ class ExternalControl(SystemComponent):
         trip.update(context)
         assert self.progress is not None
         self.progress.remaining = trip.remaining
-        if trip.outcome is Outcome.UNDER_WAY:
+        if trip.outcome is TripOutcome.UNDER_WAY:
             return trip.steer(situation)
-        self._arrived = trip.outcome is Outcome.ARRIVED
+        self._arrived = trip.outcome is TripOutcome.ARRIVED
         if self._arrived:
             self._end_trip(GoalState.SUCCEEDED)
         else:

@@ -28,7 +28,7 @@ from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.destination import Destination
-from swarm_consensus.robot.guidance.trip import Outcome, Trip
+from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -135,7 +135,7 @@ class OrderedGoal:
         at_rest = self._settled or trip.watch.idle >= SETTLED_S
         if len(self._points) == 1:
             self._settled = at_rest and not trip.passes and self._is_crowded(context, trip.target, 1.0)
-            is_there = trip.outcome is Outcome.ARRIVED if trip.destination.has_pose else trip.passes
+            is_there = trip.outcome is TripOutcome.ARRIVED if trip.destination.has_pose else trip.passes
             robot.progress.at_goal = is_there or self._settled
             return
         is_held = any(limit.kind in ("link", "sight") and limit.robot in self._ahead for limit in context.active)

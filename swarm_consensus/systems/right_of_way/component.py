@@ -19,8 +19,8 @@ from msgspec.structs import replace
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.planning.budget import Resumable
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import saturate
-from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.robot.plugins.component import SystemComponent

@@ -60,7 +60,7 @@ class ActionResult(msgspec.Struct, array_like=True, frozen=True, tag=0):
     loaded: bool | None = None  # whether a load is on board now; None: an action that fails has moved none
 
 
-class Answer(Strict, frozen=True):
+class ExecutorAnswer(Strict, frozen=True):
     """A result as a user's executor gives it."""
 
     error: str = ""

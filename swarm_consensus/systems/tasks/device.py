@@ -13,8 +13,8 @@ from swarm_consensus.scenario.identities import verifier_of, voice_of
 from swarm_consensus.simulation.device import Device, Now, Site
 from swarm_consensus.systems.tasks.actions import (
     TOPIC,
-    Answer,
     Detection,
+    ExecutorAnswer,
     Reply,
     TaskAction,
     pack_reply,
@@ -37,16 +37,20 @@ class ActionEffect:
     request: TaskAction
 
 
-def _at_once(request: TaskAction) -> Answer:
+def _at_once(request: TaskAction) -> ExecutorAnswer:
     """An action that is to be aborted, and has no result, was never begun."""
-    return Answer("it was not begun", loaded=handling_of(request.action) == UNLOAD) if request.abort else Answer()
+    return (
+        ExecutorAnswer("it was not begun", loaded=handling_of(request.action) == UNLOAD)
+        if request.abort
+        else ExecutorAnswer()
+    )
 
 
 class TaskExecutor(Device):
     """Confirms each action at once. It checks no token, so that the verdict sees what an unguarded executor would.
 
     `callback` decides instead, if it is set. It is called for each request until it returns True (done), False
-    (failed) or an `Answer` for that key, so None means that the action is still running.
+    (failed) or an `ExecutorAnswer` for that key, so None means that the action is still running.
     """
 
     def __init__(self, site: Site) -> None:
@@ -57,8 +61,8 @@ class TaskExecutor(Device):
             scenario.radio.loss,
             [each.name for each in site.robots],
         )
-        self.callback: Callable[[TaskAction], Answer | bool | None] = _at_once
-        self._results: dict[str, Answer] = {}  # by key
+        self.callback: Callable[[TaskAction], ExecutorAnswer | bool | None] = _at_once
+        self._results: dict[str, ExecutorAnswer] = {}  # by key
         self._searches: dict[str, SearchSpec] = {}  # those with a target, by name
         self._replies: list[tuple[int, Reply]] = []  # for the next tick, each with its robot
         self._effects: list[ActionEffect] = []  # of this tick
@@ -93,7 +97,9 @@ class TaskExecutor(Device):
         answer = self._results[request.key] if request.key in self._results else self.callback(request)
         if answer is None:
             return
-        answer = answer if isinstance(answer, Answer) else Answer("" if answer else "the executor says so")
+        answer = (
+            answer if isinstance(answer, ExecutorAnswer) else ExecutorAnswer("" if answer else "the executor says so")
+        )
         result = answer.result(request.key, request.token)
         if not (request.abort and result.error):  # a robot that takes the task over may still do the action
             self._results[request.key] = answer

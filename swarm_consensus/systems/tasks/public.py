@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING
 from swarm_consensus.systems.exports import lazy_exports
 
 if TYPE_CHECKING:
-    from swarm_consensus.systems.tasks.actions import Answer, TaskAction
+    from swarm_consensus.systems.tasks.actions import ExecutorAnswer, TaskAction
     from swarm_consensus.systems.tasks.archive import LOST
     from swarm_consensus.systems.tasks.board import (
         KEPT,

@@ -7,7 +7,7 @@ import math
 from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.destination import Destination
-from swarm_consensus.robot.guidance.trip import THERE, Outcome, Trip
+from swarm_consensus.robot.guidance.trip import THERE, Trip, TripOutcome
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -117,7 +117,7 @@ class StopsExecution(Execution):
         self.milestones.watch(trip, self.progress)
         self.remaining = trip.remaining if self.progress == self._first and not (trip.is_there or self._stayed) else 0.0
         self.activity, self.blocked = "travelling", trip.obstacle or self._station_error * self.is_loaded
-        if not (trip.outcome is Outcome.ARRIVED if trip.destination.has_pose else trip.is_there):
+        if not (trip.outcome is TripOutcome.ARRIVED if trip.destination.has_pose else trip.is_there):
             return
         if not self._stayed:
             self.milestones.note("arrived", self.progress, stop.name)
@@ -132,7 +132,7 @@ class StopsExecution(Execution):
             return
         if not stop.action:
             self._advance()
-        elif trip.outcome is Outcome.ARRIVED:
+        elif trip.outcome is TripOutcome.ARRIVED:
             self._start_action(part)
         else:
             self.activity = "travelling"  # it comes to rest

@@ -15,8 +15,8 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.making_way import making_way
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction, saturate
-from swarm_consensus.motion.progress import ProgressWatch
 from swarm_consensus.robot.guidance.trip import BLOCKED_S
 from swarm_consensus.robot.planning.progress_monitor import blocker
 from swarm_consensus.robot.plugins.component import Override

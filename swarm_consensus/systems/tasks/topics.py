@@ -16,7 +16,7 @@ from swarm_consensus.scenario.checks.fields import point_problems
 from swarm_consensus.scenario.limits import shortened
 from swarm_consensus.scenario.syntax.form import problems
 from swarm_consensus.systems.operators.roles import ROBOT_ORDERS
-from swarm_consensus.systems.tasks.actions import Answer, TaskAction
+from swarm_consensus.systems.tasks.actions import ExecutorAnswer, TaskAction
 from swarm_consensus.systems.tasks.task import NAME, StoredTask, content_of
 
 if TYPE_CHECKING:
@@ -33,7 +33,7 @@ class _Cancellation(Strict, frozen=True):
     name: str
 
 
-class _ActionOutcome(Answer, frozen=True, kw_only=True):
+class _ActionOutcome(ExecutorAnswer, frozen=True, kw_only=True):
     key: str
 
 

@@ -478,7 +478,7 @@ a robot drives off during an action:
   guarantee: actions run at rest
 an action begins on the way:
   file: systems/tasks/serving.py
-  old: 'elif trip.outcome is Outcome.ARRIVED:'
+  old: 'elif trip.outcome is TripOutcome.ARRIVED:'
   new: 'else:'
   origin: docs/specification/stations.md
   guarantee: actions run at rest

@@ -23,7 +23,7 @@ from scipy.spatial.distance import pdist, squareform
 
 from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.motion.behaviour import Briefing, Situation
-from swarm_consensus.motion.progress import ProgressWatch
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.safety.topology_control import FORM
 
 TAUT = 0.92  # share of the longest link from which it is about to block

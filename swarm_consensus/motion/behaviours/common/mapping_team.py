@@ -34,8 +34,8 @@ from swarm_consensus.motion.mapping.frontiers import Frontiers, Work, advance
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, Points
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction, saturate
-from swarm_consensus.motion.progress import ProgressWatch
 
 GAIN = 2.0  # 1/s
 NOTE_S, PLAN_S, KEPT_S = 0.2, 1.0, 2.0  # s between notes, between target selections, and for which a note is valid

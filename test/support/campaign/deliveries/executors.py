@@ -15,7 +15,7 @@ from campaign.judge import Finding
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.simulation.engine import Engine
-from swarm_consensus.systems.tasks.actions import Answer, TaskAction
+from swarm_consensus.systems.tasks.actions import ExecutorAnswer, TaskAction
 from swarm_consensus.systems.tasks.status import TaskStatus
 
 AT_REST = 0.02  # m/s, at the start of an action
@@ -29,7 +29,7 @@ class _Motion:
 
     request: TaskAction
     ends: float  # s
-    answer: Answer
+    answer: ExecutorAnswer
     pose: tuple[float, float, float]  # m and rad, at its start
     is_aborted: bool = False
 
@@ -54,7 +54,7 @@ class Executors:
         self._engine, self._rng, self._longest = engine, Random(f"{seed} executors"), longest
         self._index = {robot.name: index for index, robot in enumerate(engine.robots)}
         self._has_sensor = self._rng.random() < sensors
-        self._results: dict[str, dict[str, Answer]] = defaultdict(dict)  # by robot and key
+        self._results: dict[str, dict[str, ExecutorAnswer]] = defaultdict(dict)  # by robot and key
         self._taken: set[str] = set()  # tasks whose load has left its shelf
         self.running: dict[str, _Motion] = {}  # by robot
         self.decks: dict[str, str] = {}
@@ -63,7 +63,7 @@ class Executors:
         self.failing = 0.0
         self.findings: list[Finding] = []
 
-    def answer(self, request: TaskAction) -> Answer | None:
+    def answer(self, request: TaskAction) -> ExecutorAnswer | None:
         robot, motion = request.robot, self.running.get(request.robot)
         if request.key in self._results[robot]:
             return self._results[robot][request.key]
@@ -72,9 +72,9 @@ class Executors:
         elif motion is not None and request.abort and not motion.is_aborted:
             motion.is_aborted = True
             if self._rng.random() < 0.7:  # otherwise it is too late
-                motion.ends, motion.answer = self._engine.time + self._rng.uniform(0.0, 2.0), Answer("aborted")
+                motion.ends, motion.answer = self._engine.time + self._rng.uniform(0.0, 2.0), ExecutorAnswer("aborted")
         elif motion is None and request.abort:
-            return self._with_sensor(robot, Answer("it is not running"))
+            return self._with_sensor(robot, ExecutorAnswer("it is not running"))
         elif motion is None:
             self._begin(request)
         return None
@@ -89,11 +89,11 @@ class Executors:
             self._find("second_load", f"{robot} loads {request.task}, with {on_board} on board")
         if loads is False and on_board != request.data.get("load", request.task):
             self._find("empty_delivery", f"{robot} unloads {request.task}, with {on_board} on board")
-        answer = Answer()
+        answer = ExecutorAnswer()
         if robot in self.broken:
-            answer = Answer("the lift is stuck", rng.choice(["", "", "robot"]))
+            answer = ExecutorAnswer("the lift is stuck", rng.choice(["", "", "robot"]))
         elif rng.random() < self.failing:
-            answer = Answer("it has failed", rng.choice(["", "robot", "station", "task"]))
+            answer = ExecutorAnswer("it has failed", rng.choice(["", "robot", "station", "task"]))
         ends = self._engine.time + self._longest * rng.random() ** 2
         self.running[robot] = _Motion(request, ends, answer, self._pose(index))
 
@@ -109,7 +109,7 @@ class Executors:
                         "motion_during_action", f"{robot} has moved {moved:.2f} m or rad in {motion.request.key}"
                     )
             if motion is not None and not is_alive and self._rng.random() < 0.5:
-                motion.answer = Answer("the power has failed")
+                motion.answer = ExecutorAnswer("the power has failed")
             if motion is not None and (self._engine.time >= motion.ends or not is_alive):
                 self._end(self.running.pop(robot))
             if not is_alive:
@@ -130,8 +130,8 @@ class Executors:
             self.delivered.add(self.decks.pop(request.robot, ""))
         self._results[request.robot][request.key] = self._with_sensor(request.robot, motion.answer)
 
-    def _with_sensor(self, robot: str, answer: Answer) -> Answer:
-        return Answer(answer.error, answer.fault, robot in self.decks if self._has_sensor else None)
+    def _with_sensor(self, robot: str, answer: ExecutorAnswer) -> ExecutorAnswer:
+        return ExecutorAnswer(answer.error, answer.fault, robot in self.decks if self._has_sensor else None)
 
     def _pose(self, index: int) -> tuple[float, float, float]:
         truth = self._engine.truth
