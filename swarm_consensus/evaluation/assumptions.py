@@ -196,6 +196,7 @@ class AssumptionJudge(Judge):
             is_parked = self._parking.intersects(shapely.Point(places[robot]))
             is_allowed = not any(alive) or (is_parked and self._may_be_parked(record, robot))
             self._off[robot] = (places[robot] if is_allowed else self._off[robot][0]), "A11"
+            self._check_room(record, robot)
         for robot, (stopped, assumption) in self._off.items():
             moved, bound = math.dist(places[robot], stopped), self._coasting[robot]
             if moved <= bound or robot in record.off_site:
@@ -206,6 +207,16 @@ class AssumptionJudge(Judge):
             if not (joins or (falls and assumption == "A5")):
                 self._note(record.time, assumption, robot, "travel since it was switched off in m", moved, bound)
         self._off = {robot: self._off.get(robot, (places[robot], "A5")) for robot, on in enumerate(alive) if not on}
+
+    def _check_room(self, record: TickRecord, robot: int) -> None:
+        """A11: a world file can put a robot down inside another, which a person cannot."""
+        places, present = record.truth.position, set(range(len(self._robots))) - record.off_site
+        for other in sorted(present - {robot}) if robot in present else ():
+            distance = math.dist(places[robot], places[other])
+            least = self._robots[robot].model.radius + self._robots[other].model.radius
+            if distance < least:
+                what = f"distance to {self._robots[other].name} when it is put down in m"
+                self._note(record.time, "A11", robot, what, distance, least)
 
     def _may_be_parked(self, record: TickRecord, robot: int) -> bool:
         """Return whether the running robots have had time to close the parking areas, and none is too near."""

@@ -192,6 +192,15 @@ def test_what_a_world_file_scripts_is_found_at_its_time(world: dict[str, Any], e
     assert found == [pytest.approx(each, abs=0.03) for each in expected]
 
 
+def test_a_robot_that_is_put_down_inside_a_parked_one_breaks_a11() -> None:
+    robots = [A, B, A | {"name": "c", "position_m": [-3, 0]}]
+    faults = [
+        moved(placed_s=1.8)["faults"][0] | {"robot": name, "position_m": [x, 4]} for name, x in (("b", 3), ("c", 3.1))
+    ]
+    [breach] = run(robots=robots, faults=faults, **PARKING).breaches
+    assert (breach.assumption, breach.value) == ("A11", pytest.approx(0.1))
+
+
 class Misled(Agent):
     """Its odometry jumps by 4 m after a second."""
 
