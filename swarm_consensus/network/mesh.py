@@ -247,6 +247,11 @@ class Mesh:
         return (message,)
 
     @property
+    def has_unchecked(self) -> bool:
+        """Whether signed messages wait for `checked`."""
+        return bool(self._unchecked)
+
+    @property
     def waits(self) -> bool:
         """Whether a parcel is due to be sent."""
         return any(track.due <= self._tick for track in self._waiting.values())
@@ -293,17 +298,18 @@ class Mesh:
         tracks = self._tracks.setdefault(origin, {})
         track = tracks.get(key)
         if not parcel.data:
-            if track is not None and unicast_destination(parcel) is not None:
+            if track is not None and unicast_destination(parcel.to) is not None:
                 self._suppress(parcel, track)
             elif track is not None:
                 track.heard_from.add(sender)
             return None
-        destination = unicast_destination(parcel)
+        destination = unicast_destination(parcel.to)
         if origin == self._own:
             if track is not None:
                 self._note_heard(sender, parcel, track, destination)
             return None
-        self._learn(origin, parcel.hops + 1)
+        if parcel.hops < self.distance(origin):  # the shortest recent hop distance
+            self._distance[origin] = (parcel.hops + 1, self._tick)
         if track is None and len(tracks) >= TRACKS:
             self.counts["crowded"] += 1
             return None
@@ -315,11 +321,6 @@ class Mesh:
         if destination == self._own or not (track.parcel or track.told or track.nearer):
             self._pass_on(parcel, track, destination)
         return payload
-
-    def _learn(self, origin: int, hops: int) -> None:
-        """Record the shortest recent hop distance to an origin."""
-        if hops <= self.distance(origin):
-            self._distance[origin] = (hops, self._tick)
 
     def _note_heard(self, sender: int, parcel: Parcel, track: ParcelTrack, destination: int | None) -> None:
         track.heard_from.add(sender)
@@ -358,7 +359,7 @@ class Mesh:
 
     def _worded(self, parcel: Parcel) -> Parcel:
         """Return the parcel with this robot's distance to the destination filled in."""
-        destination = unicast_destination(parcel)
+        destination = unicast_destination(parcel.to)
         near = UNKNOWN if destination is None else 0 if destination == self._own else self.distance(destination)
         return parcel if near == parcel.nearness else msgspec.structs.replace(parcel, nearness=near)
 
@@ -380,6 +381,8 @@ class Mesh:
             return []
         order = sorted(queues, key=lambda origin: (origin - self._turn) % self._count)
         self._turn = order[0] + 1
+        if len(order) == len(queues[order[0]]) == 1:
+            return queues[order[0]]
         for queue in queues.values():
             queue.sort(key=self._is_long)
         first: list[ParcelTrack] = []

@@ -6,6 +6,7 @@ number. It is not a signature: `Authors` authenticates the origin when frames ha
 
 from __future__ import annotations
 
+from functools import lru_cache
 from hashlib import blake2b
 from typing import Annotated
 
@@ -54,9 +55,10 @@ def write(parcel: Parcel) -> Raw:
     return Raw(_encoder.encode(parcel))
 
 
-def unicast_destination(parcel: Parcel) -> int | None:
-    """Return the destination of a unicast parcel, else None."""
-    ids = unpack_ids(parcel.to)
+@lru_cache(maxsize=1024)
+def unicast_destination(to: bytes) -> int | None:
+    """Return the destination if a parcel's `to` has only one, else None."""
+    ids = unpack_ids(to)
     return next(iter(ids)) if len(ids) == 1 else None
 
 

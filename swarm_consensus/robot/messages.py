@@ -204,7 +204,10 @@ class Status:
 
     def report_of(self, kind: type[_Report]) -> _Report | None:
         """Return the first report of a class; None if its system is not enabled or not running."""
-        return next(iter(self.reports_of(kind)), None)
+        for each in self.reports:
+            if isinstance(each, kind):
+                return each
+        return None
 
     @property
     def text(self) -> str:

@@ -41,7 +41,8 @@ class Relay(SystemComponent):
 
     def meet(self, sender: int) -> None:
         self.mesh.meet(sender)
-        self._dispatch(self.mesh.checked())
+        if self.mesh.has_unchecked:
+            self._dispatch(self.mesh.checked())
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         if isinstance(message, Parcels):
@@ -49,7 +50,9 @@ class Relay(SystemComponent):
 
     def _dispatch(self, messages: Iterable[tuple[int, bytes]]) -> None:
         for origin, payload in messages:
-            any(reader(origin, payload) for reader in self.readers)
+            for reader in self.readers:
+                if reader(origin, payload):
+                    break
 
     def say(self, room: int) -> tuple[Raw, ...]:
         return self.mesh.take(room)

@@ -10,6 +10,7 @@ neither are stops that it may be serving out of radio range.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import lru_cache
 from hashlib import blake2b
 from typing import Literal, TypeAlias
 
@@ -104,6 +105,7 @@ class _BoardState(msgspec.Struct, array_like=True):
 _state_decoder = msgspec.msgpack.Decoder(_BoardState)
 
 
+@lru_cache(maxsize=64)  # each robot asks for the next task of the world file in every tick
 def _digest(name: str) -> bytes:
     return blake2b(name.encode(), digest_size=6).digest()
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import lru_cache
 from hashlib import blake2b
 from typing import Annotated, Any, TypeAlias
 
@@ -34,6 +35,7 @@ def centimetres(metres: float) -> int:
     return round(100.0 * metres)
 
 
+@lru_cache(maxsize=256)
 def handling_of(action: str) -> str:
     """Return `LOAD` or `UNLOAD` if an action moves a load, however it is capitalised, and else ''."""
     return _HANDLING.get(action.strip().lower(), "")
