@@ -99,7 +99,7 @@ export class Player {
     this.map.setTerritories([...latest.values()]);
   }
 
-  // The tasks that robots hold, as rows of the queue. A robot that is off keeps its last.
+  // The tasks that robots hold, as rows of the queue.
   showTasks() {
     const past = (this.run.tasks ?? []).filter(({ time }) => time <= this.time + 0.001);
     if (past.length === (this.taskChanges ?? 0)) return;

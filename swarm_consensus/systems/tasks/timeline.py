@@ -20,6 +20,7 @@ from swarm_consensus.systems.tasks.task import TaskStop
 
 _ACTIVITIES = get_args(Activity)
 _NO_TASK = (0, 0, ())
+_OFF = TaskStatus("idle")
 
 
 class TimelineJudge(Judge):
@@ -30,6 +31,7 @@ class TimelineJudge(Judge):
         self._spans: list[list[float]] = []  # robot, task, activity, from and until
         self._open_spans: dict[int, tuple[tuple[int, int, str], list[float]]] = {}  # by robot, with what it shows
         self._held: dict[int, tuple[int, int, tuple[TaskStop, ...]]] = {}  # by robot: number, stops served, and stops
+        self._loaded: set[int] = set()  # robots
         self._changes = Column(dtype=np.uint8)
 
     def look(self, record: TickRecord) -> None:
@@ -37,16 +39,20 @@ class TimelineJudge(Judge):
             report = None if status is None else status.report_of(TaskStatus)
             if report is None:
                 self._open_spans.pop(robot, None)
+                if not record.alive[robot] and robot not in self._loaded:  # its lease on the task ends
+                    self._follow_task(robot, _OFF, record.time)
                 continue
-            task = report.task
-            held = _NO_TASK if task is None else (report.number, report.progress if task.stops else 0, task.stops)
-            if held != self._held.get(robot, _NO_TASK):
-                self._held[robot] = held
-                self._note_change(robot, report, record.time)
+            if report.is_loaded != (robot in self._loaded):
+                self._loaded ^= {robot}
+            self._follow_task(robot, report, record.time)
             self._extend_span(robot, report, record.time)
 
-    def _note_change(self, robot: int, report: TaskStatus, time: float) -> None:
-        task, part = report.task, Part(report.progress, report.end, self._names[robot])
+    def _follow_task(self, robot: int, report: TaskStatus, time: float) -> None:
+        task = report.task
+        held = _NO_TASK if task is None else (report.number, report.progress if task.stops else 0, task.stops)
+        if held == self._held.get(robot, _NO_TASK):
+            return
+        self._held[robot], part = held, Part(report.progress, report.end, self._names[robot])
         row = None if task is None else row_of(OpenTask(report.number, task, [part], 0))
         self._changes.extend(msgspec.json.encode({"time": round(time, 2), "robot": robot, "task": row}) + b"\n")
 

@@ -1,5 +1,6 @@
 """A robot requests an action only while the log keeps the task for it, and never gives a load back."""
 
+import json
 from unittest.mock import patch
 
 import pytest
@@ -65,3 +66,12 @@ def test_the_timeline_of_a_run_covers_each_robot_from_start_to_end():
     for robot in range(3):
         own = spans[spans[:, 0] == robot]
         assert (own[:, 4] - own[:, 3]).sum() == pytest.approx(2.0, abs=0.25)  # one tick is 0.2 s
+
+
+@pytest.mark.slow
+def test_a_replay_takes_the_task_from_a_robot_that_is_off_without_a_load():
+    tasks = [delivery("order", [6, 1.2], [3, 1.2]) | {"robots": ["bot_1"]}]
+    sim = Simulation(world(tasks, faults=[{"robot": "bot_1", "crash_s": 7}], duration_s=8))
+    sim.run()
+    taken, lost = map(json.loads, sim.series()["task_changes"].tobytes().splitlines())
+    assert (taken["task"]["owners"], lost["task"], lost["time"]) == (["bot_1"], None, pytest.approx(7, abs=0.25))

@@ -7,10 +7,10 @@ function cells(columns, row) {
   return row.map((cell, i) => cell && `${columns[i]}: ${cell}`).filter(Boolean).join(" · ");
 }
 
-/** Return an entry for each row of the tables. */
+/** Return an entry for each row of the tables. A table's title stands above its first row. */
 export function sheetEntries(sheets) {
-  return sheets.flatMap(({ title, columns, rows }) => rows.map((row) => (
-    { title, note: cells(columns, row), level: "idle" }
+  return sheets.flatMap(({ title, columns, rows }) => rows.map((row, i) => (
+    { title: i ? "" : title, note: cells(columns, row), level: "idle" }
   )));
 }
 
