@@ -16,7 +16,7 @@ from swarm_consensus.evaluation.judge import Judge, Sheet
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import LARGEST, Scenario
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.shared_log.schema import Agreement
 from swarm_consensus.systems.tasks.component import LEASE
@@ -54,7 +54,7 @@ class ShiftJudge(Judge):
         self._ticks = 0
         self._uses = defaultdict[int, Counter[str]](Counter)  # ticks, by robot
         self._waits = Counter[tuple[int, int]]()  # ticks, by cell
-        self._submitted: list[tuple[int, int]] = []  # the number of tasks so far, and the tick at which it was reached
+        self._submitted = [(0, 0)]  # the number of tasks so far, and the tick at which it was reached
         self._open: dict[int, _Order] = {}  # by number
         self._ended: set[int] = set()
         self._held: dict[int, int] = {}  # by robot: the number of the task in its last status
@@ -78,16 +78,17 @@ class ShiftJudge(Judge):
             self._follow_board(robot, report)
             use, cause = _use_of(status, report)
             self._spend(robot, use, cause)
-            if use == "waiting" and report.task is not None:
+            if use == "waiting" and report.task is not None and abs(status.reference).max() <= LARGEST:
                 self._waits[round(status.reference[0] / self._cell), round(status.reference[1] / self._cell)] += 1
 
     def _follow_board(self, robot: int, report: TaskStatus) -> None:
         """Tasks are numbered as they are submitted, so the board's counts tell when that was."""
         count, task, number = report.open + report.done + report.failed + report.cancelled, report.task, report.number
-        if count > (self._submitted[-1][0] if self._submitted else 0):
+        if count > self._submitted[-1][0]:
             self._submitted.append((count, self._ticks))
         if task is not None and task.stops and self._held.get(robot) != number and number not in self._ended:
-            submitted = self._submitted[bisect_left(self._submitted, (number, 0))][1]
+            at = bisect_left(self._submitted, (number, 0))  # a console's statuses are untrusted, and may have any
+            submitted = self._submitted[at][1] if at < len(self._submitted) else self._ticks
             self._open.setdefault(number, _Order(task.name, submitted, robot)).holder = robot
         self._held[robot] = 0 if task is None else number
         self._keeps_until[robot] = math.inf if report.is_loaded else self._ticks + self._lease

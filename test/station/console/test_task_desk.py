@@ -83,9 +83,7 @@ def test_a_find_and_a_failure_are_each_one_alarm_until_they_are_acknowledged() -
 def test_without_a_reply_the_queue_has_what_the_statuses_contain_and_another_robot_is_asked() -> None:
     rig = TaskRig()
     assert rig.asked == []  # no page is open
-    rig.tasks["c"] = TaskStatus(
-        "travelling", TASK, 4, 1, 2, open=3, done=1, outcomes=(TaskOutcome(3, "old", "done", "c"),)
-    )
+    rig.tasks["c"] = TaskStatus("travelling", TASK, 4, 1, 2, done=1, outcomes=(TaskOutcome(3, "old", "done", "c"),))
     for _ in range(8):
         queue = rig.station.lists()["tasks"]
         rig.run(1.0)
@@ -134,6 +132,14 @@ def test_the_history_has_the_figures_since_the_start_and_the_events() -> None:
     [slowest], robots = history["sheets"][1].rows, history["sheets"][2].rows
     assert (slowest[:2], float(slowest[2])) == (("crate", "done"), pytest.approx(lead, abs=1.5))
     assert [row[0] for row in robots if row[1] != "0%"] == ["c"]  # it alone has driven
+
+
+def test_a_false_status_does_not_stop_the_station() -> None:
+    rig, report = TaskRig(), TaskStatus("waiting", TASK, 99, open=-1, outcomes=(TaskOutcome(99, "crate", "done"),))
+    rig.station.take_status("a", Status("moving", *np.full((3, 3), np.inf), (), (), (), 0, reports=(report,)))
+    rig.tick += 1
+    assert rig.station.outgoing() == []
+    assert rig.station.tasks.history.for_page()["sheets"][1].rows[0][:2] == ("crate", "done")
 
 
 def test_an_order_whose_ending_the_station_has_missed_does_not_stay_the_slowest() -> None:
