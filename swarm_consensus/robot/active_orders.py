@@ -31,6 +31,18 @@ class TripGoal:
     stay: float | None  # s
 
 
+@dataclass(frozen=True, slots=True)
+class Confirmation:
+    """An operator's word that a person has dealt with a load or an action."""
+
+    tick: int = -1
+    task: str | None = None  # whose load or action it concerns; None: any
+
+    def covers(self, task: str, since: int) -> bool:
+        """Return whether it concerns a task, and was given after a tick."""
+        return self.tick > since and self.task in (None, task)
+
+
 class ActiveOrders:
     """The orders in force; `task` is the initial one."""
 
@@ -51,10 +63,8 @@ class ActiveOrders:
         self.altitude: float | None = None  # m, ordered for multirotors; it applies with the next `change`
         self.is_finished = False  # the mission has no work left, so a drone that has an autopilot returns and lands
         self.suspended = ""  # the operator who has taken the robot out of service
-        self.reinstated_at = -1  # tick of the last `reinstate`
-        self.reinstated_for: str | None = None  # the task whose action it may override; None: any
-        self.emptied_at = -1  # tick of the last `empty`
-        self.emptied_of: str | None = None  # the task whose load it concerns; None: any
+        self.reinstated = Confirmation()  # the last `reinstate`
+        self.emptied = Confirmation()  # the last `empty`
         self.acting: Hold | None = None  # an action of a task is running
         # written by the life cycle, for systems:
         self.cruises = False  # the robot neither is on the ground, nor takes off, returns or lands

@@ -26,7 +26,7 @@ from swarm_consensus.motion.behaviours import WITH_GOAL
 from swarm_consensus.network.frame import Note, packed
 from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.network.kinds import ORDER
-from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.active_orders import ActiveOrders, Confirmation
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Trust
@@ -631,14 +631,15 @@ class OrderDesk:
         active_orders.halt_yields = bool(disarmed) and is_newer and halt_is_older and not active_orders.uncertain
 
     def _copy_service(self, active_orders: ActiveOrders) -> None:
-        obeyed, brought = self._obeyed, self.machine.brought
+        obeyed = self._obeyed
         active_orders.suspended = obeyed["suspension"][1].author if "suspension" in obeyed else ""
         if "reinstatement" in obeyed:
-            active_orders.reinstated_at = brought(obeyed["reinstatement"][0].index)
-            active_orders.reinstated_for = task_in(obeyed["reinstatement"][0].order)
+            active_orders.reinstated = self._confirmation(obeyed["reinstatement"][0])
         if "deck" in obeyed:
-            active_orders.emptied_at = brought(obeyed["deck"][0].index)
-            active_orders.emptied_of = task_in(obeyed["deck"][0].order)
+            active_orders.emptied = self._confirmation(obeyed["deck"][0])
+
+    def _confirmation(self, given: StandingOrder) -> Confirmation:
+        return Confirmation(self.machine.brought(given.index), task_in(given.order))
 
     # reporting
 

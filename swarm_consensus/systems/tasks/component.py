@@ -16,7 +16,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.kinds import TASK, PacketHandler
-from swarm_consensus.robot.active_orders import TripGoal
+from swarm_consensus.robot.active_orders import Confirmation, TripGoal
 from swarm_consensus.robot.devices import EXECUTOR
 from swarm_consensus.robot.plugins.component import Override, Subscriber, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -129,14 +129,14 @@ class TasksComponent(SystemComponent):
         """Carry out `suspend`, `reinstate` or `empty`, in a swarm without operators."""
         orders = self._robot.active_orders
         if order == "suspend":
-            orders.reinstated_at = -1
+            orders.reinstated = Confirmation()
             self._deck.withdraw(SUSPENDED)
         elif order == "reinstate":
-            orders.reinstated_at = self._tick + 1
+            orders.reinstated = Confirmation(self._tick + 1)
         elif self._deck.state.action is not None:
             raise InputError([f"an action is running on {self._name}; cancel its task, or wait until it has ended"])
         else:
-            orders.emptied_at = self._tick + 1
+            orders.emptied = Confirmation(self._tick + 1)
 
     def report_find(self, place: Sequence[float] | None = None) -> None:
         """End the search that this robot works on, or else the oldest. `place` is [x, y], m; None: where it is."""
@@ -267,7 +267,7 @@ class TasksComponent(SystemComponent):
         is_idle = execution is None and deck.action is None and self._client.is_current
         if deck.load and is_idle and deck.load not in self.board.named:
             return f"it has the load of {deck.load}; give it a task that unloads, or unload it and order empty"
-        if self._backfill.forgot_at > self._robot.active_orders.reinstated_at:
+        if self._backfill.forgot_at > self._robot.active_orders.reinstated.tick:
             return "it has lost the names of some ended tasks, which could run again; repeat none, and order reinstate"
         return ""
 

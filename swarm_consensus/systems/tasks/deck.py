@@ -73,13 +73,12 @@ class Deck:
             self.inquire(self.state.action)
         state, action = self.state, self.state.action
         # An earlier `reinstate` was meant for something else, such as a suspension.
-        is_in_time = orders.reinstated_at > self._aborted_at + self._patience
-        if action is not None and action.abort and is_in_time and orders.reinstated_for in (None, action.task):
+        overdue_at = self._aborted_at + self._patience
+        if action is not None and action.abort and orders.reinstated.covers(action.task, overdue_at):
             self._end_unknown(action, "an operator has overridden it")
-        is_emptied = orders.emptied_at > state.loaded_at and orders.emptied_of in (None, state.load)
-        if state.load and action is None and is_emptied:
+        if state.load and action is None and orders.emptied.covers(state.load, state.loaded_at):
             self._change(load="")
-        if state.withdrawn and orders.reinstated_at > state.withdrawn_at:
+        if state.withdrawn and orders.reinstated.tick > state.withdrawn_at:
             self._change(withdrawn="", strikes=0)
         if not self._is_saved:
             self._change()
