@@ -32,7 +32,7 @@ DRIVERS = {  # executable, and an example of `connection`
     "crazyflie": ("crazyflie_node", "cf231, its name in crazyflies.yaml"),
 }
 # Arguments of the MAVLink driver only.
-MAVLINK = {"system": "0", "configure": "false", "restore": "false", "backup": "", "level": "true"}
+MAVLINK = {"system": "0", "configure": "false", "restore": "false", "backup": "", "level": "true", "camera": "true"}
 CONFIG = Path(__file__).resolve().parents[1] / "config"
 TOPICS = {name: name for name in ("odom", "cmd_vel", "readings", "battery", "cmd_vel_in", "plan", "goal_pose")}
 TOPICS |= {name: name for name in map(scan_topic, range(8))}  # as many as a vehicle can have
@@ -144,6 +144,12 @@ def generate_launch_description() -> LaunchDescription:
                 choices=["true", "false"],
                 description="false: altitude is measured from sea level, not from the ground under the vehicle",
             ),
+            DeclareLaunchArgument(
+                "camera",
+                default_value=MAVLINK["camera"],
+                choices=["true", "false"],
+                description="false: your own program triggers the camera, not the autopilot",
+            ),
             *(
                 DeclareLaunchArgument(name, default_value=topic, description=f"topic to use for {name}")
                 for name, topic in TOPICS.items()
@@ -210,7 +216,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
             if not argument("system").isdecimal():
                 raise InputError([f"system:={argument('system')}: not a whole number from 0 to 255"])
             settings |= {"system": int(argument("system"))}
-            settings |= {name: argument(name) == "true" for name in ("configure", "restore", "level")}
+            settings |= {name: argument(name) == "true" for name in ("configure", "restore", "level", "camera")}
             settings["backup"] = ParameterValue(argument("backup"), value_type=str)
         nodes.append(node(executable, [settings]))
     foreign = [f"{name}:={argument(name)}" for name, usual in MAVLINK.items() if argument(name) != usual]

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 SEMI_MAJOR = 6378137.0  # m, of WGS 84
 FLATTENING = 1.0 / 298.257223563
 _SQUARED = FLATTENING * (2.0 - FLATTENING)  # squared eccentricity
+_STEPS = 5  # of an iteration that reduces the error a hundredfold each time
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +29,16 @@ def from_origin(origin: GeoPlace, latitude: float, longitude: float) -> tuple[fl
     dx, dy, dz = x - x0, y - y0, z - z0
     outward = math.cos(lam) * dx + math.sin(lam) * dy
     return math.cos(lam) * dy - math.sin(lam) * dx, math.cos(phi) * dz - math.sin(phi) * outward
+
+
+def to_degrees(origin: GeoPlace, east: float, north: float) -> tuple[float, float]:
+    """Return the latitude and longitude of a point of the world frame, m: the inverse of `from_origin`."""
+    latitude, longitude = origin.latitude, origin.longitude
+    for _ in range(_STEPS):
+        x, y = from_origin(origin, latitude, longitude)
+        longitude += math.degrees((east - x) / (SEMI_MAJOR * max(math.cos(math.radians(latitude)), 1e-6)))
+        latitude += math.degrees((north - y) / SEMI_MAJOR)
+    return latitude, math.remainder(longitude, 360.0)
 
 
 def _geocentric(latitude: float, longitude: float, altitude: float) -> tuple[float, float, float]:

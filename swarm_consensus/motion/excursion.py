@@ -57,6 +57,8 @@ class Excursion:
         Until the robot must turn back, s.
     is_held_back
         For some seconds, links have kept the robot from its goal.
+    needs_grounded
+        This drone is in the air, and has a quorum only with drones that are on the ground and may be switched off.
     refusal
         Why the last request failed; '' if it did not.
     """
@@ -68,6 +70,7 @@ class Excursion:
         self.closed: shapely.Geometry = shapely.Polygon()
         self.away: list[tuple[int, int]] = []
         self.time_left, self.is_held_back, self.refusal = math.inf, False, ""
+        self.needs_grounded = False
 
     def request(
         self,

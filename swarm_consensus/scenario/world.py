@@ -23,7 +23,9 @@ from swarm_consensus.scenario.registry import owner_of
 from swarm_consensus.scenario.vehicles import FASTEST, ErrorBound, Origin, Vehicle
 
 _ROUNDED = 1e-9  # s
-FaultKind = Literal["low_battery", "gnss_glitch", "gnss_loss", "pilot_takeover", "driver_restart", "autopilot_restart"]
+FaultKind = Literal[
+    "low_battery", "gnss_glitch", "gnss_loss", "pilot_takeover", "driver_restart", "autopilot_restart", "camera"
+]
 Offset = Annotated[float, Meta(ge=-1000.0, le=1000.0)]  # m
 Speed = Annotated[float, Meta(ge=-FASTEST, le=FASTEST)]  # m/s
 
@@ -211,6 +213,7 @@ class Fault(Strict, frozen=True):
     position_m: Point | None = None  # [x, y] where it is put down; default: its start, if it was removed
     heading_rad: Number | None = None  # its heading there; default: as at its start
     new_computer: bool = False  # true: it restarts with a blank disk
+    new_battery: bool = False  # true: it restarts with a full battery, unless it is in the air
     mute_s: NotNegative | None = None  # instead of crash_s: from this time, no robot receives its frames
     deaf_s: NotNegative | None = None  # instead of crash_s: from this time, it receives no frames
     until_s: Positive | None = None  # when its radio works again; default: never

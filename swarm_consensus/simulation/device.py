@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 import numpy as np
@@ -32,6 +32,7 @@ class Now:
     time: float  # s
     position: Array  # (n, 3) m, of the robots' bodies
     alive: NDArray[bool_]  # (n,)
+    drones: Mapping[int, Any] = field(default_factory=dict)  # the driver and autopilot of each robot that has them
 
 
 class Device:

@@ -3,8 +3,8 @@
 `begin` returns each robot's input for the tick. The caller runs the robots, in memory or over DDS, and passes their
 outputs to `finish`. The engine never sees a robot's internal state, and a robot never sees the ground truth.
 
-Between two ticks the caller may do what people do on a site: `shut_down`, `switch_off`, `carry`, `switch_on`, `notify`,
-`put_down` and `take_away` an obstacle, or set `radio_cut`.
+Between two ticks the caller may do what people do on a site: `shut_down`, `switch_off`, `carry`, `change_battery`,
+`switch_on`, `notify`, `put_down` and `take_away` an obstacle, or set `radio_cut`.
 """
 
 from __future__ import annotations
@@ -237,6 +237,20 @@ class Engine:
         fresh = self.scenario.control.starts == "anywhere" and (robot in self._clean or robot in self._unused)
         self._switch(PowerEvent(robot, on=True, first=fresh or new_computer, new_computer=new_computer))
 
+    def change_battery(self, robot: int) -> None:
+        """Give a full battery to a robot that is switched off. A drone's autopilot boots again with the robot."""
+        if self.alive[robot] or self._is_airborne(robot):
+            why = "is running; switch it off" if self.alive[robot] else "is in the air; let it land"
+            raise InputError([f"{self.robots[robot].name} {why} before changing its battery"])
+        if self._drones is not None and robot in self._drones:
+            self._drones.switch_off(robot)
+            self._drones.drones[robot].firmware.change_battery()
+        if self.batteries is not None:
+            self.batteries.fill(robot)
+
+    def _is_airborne(self, robot: int) -> bool:
+        return self._drones is not None and robot in self._drones and self._drones.drones[robot].firmware.armed
+
     def carry(self, robot: int, place: Sequence[float] | None, heading: float = 0.0) -> None:
         """Put a robot that is switched off on the ground at [x, y], m, with a heading, rad; None: off the site."""
         if self.alive[robot]:
@@ -334,6 +348,8 @@ class Engine:
         elif action.what == "join" and robot not in self.off_site:
             self._switch(PowerEvent(robot, on=True, first=True))
         elif action.what == "restart" and robot not in self.off_site:
+            if action.new_battery and not self._is_airborne(robot):
+                self.change_battery(robot)
             self.switch_on(robot, new_computer=action.new_computer)
 
     def _switch(self, event: PowerEvent) -> None:
@@ -391,7 +407,8 @@ class Engine:
 
     @property
     def _now(self) -> Now:
-        return Now(self.tick, self.time, self._truth.position, self.alive)
+        drones = {} if self._drones is None else self._drones.drones
+        return Now(self.tick, self.time, self._truth.position, self.alive, drones)
 
     @property
     def _powered_radios(self) -> NDArray[np.bool_]:

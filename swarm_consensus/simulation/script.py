@@ -31,6 +31,7 @@ class ScriptedAction:
     place: Sequence[float] | None = None  # carry: [x, y], m; None: off the site
     heading: float = 0.0  # carry: rad
     new_computer: bool = False  # restart
+    new_battery: bool = False  # restart
 
 
 def script_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> dict[int, list[ScriptedAction]]:
@@ -66,7 +67,10 @@ def _fault(fault: Fault, row: int, robot: PlacedRobot) -> Iterator[tuple[float, 
             ScriptedAction(row, "carry", place, robot.heading if fault.heading_rad is None else fault.heading_rad),
         )
     if fault.restart_s is not None:
-        yield fault.restart_s, ScriptedAction(row, "restart", new_computer=fault.new_computer)
+        yield (
+            fault.restart_s,
+            ScriptedAction(row, "restart", new_computer=fault.new_computer, new_battery=fault.new_battery),
+        )
 
 
 def depot_of(scenario: Scenario, robots: Sequence[PlacedRobot], robot: int) -> tuple[float, float]:

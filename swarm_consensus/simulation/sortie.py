@@ -132,6 +132,8 @@ class SimulatedDrone:
                 firmware.estimator.offset = complex(*fault.offset_m or GLITCH)
             case "gnss_loss":
                 firmware.estimator.jammed = True
+            case "camera":
+                firmware.camera_fails = True
             case "pilot_takeover":
                 firmware.take_over(fault.velocity_m_s or ZERO)
                 if fault.lands and fault.until_s is None:
@@ -150,6 +152,8 @@ class SimulatedDrone:
             firmware.estimator.offset = 0j
         elif fault.kind == "gnss_loss":
             firmware.estimator.jammed = False
+        elif fault.kind == "camera":
+            firmware.camera_fails = False
         elif fault.kind == "pilot_takeover":
             firmware.hand_back(fault.lands)
 
@@ -181,6 +185,7 @@ class SortieDrones:
                 task = FlightTask(robot.model, robot.speed, altitude, zero, configure=True)
                 faults = [fault for fault in sortie.faults if fault.robot == robot.name]
                 firmware = kind(sortie, robot.model, zero, 1.0 / self._rate, own)
+                firmware.parameters[firmware.traits.camera] = 1
                 self.drones[row] = SimulatedDrone(task, firmware, robot.joins, faults)
                 world.set_motors(row, False)
 

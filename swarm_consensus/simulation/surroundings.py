@@ -19,8 +19,8 @@ from swarm_consensus.simulation.device import Device, Site
 class Batteries:
     r"""One battery per robot, all of the same type.
 
-    They drain with time and motion, and charge at docks. A robot with an empty battery loses power permanently: nothing
-    carries it to a charger.
+    They drain with time and motion, and charge at docks. A robot with an empty battery loses power until it gets
+    another: nothing carries it to a charger.
 
     .. math:: E \leftarrow \min(C, E + T (\min(P, P_{max}) - P_0 - e \lVert v \rVert))
 
@@ -41,6 +41,11 @@ class Batteries:
     def share(self) -> Array:
         """State of charge from 0 to 1, shape (n,)."""
         return self.energy / self._battery.capacity_j
+
+    def fill(self, robot: int) -> None:
+        """Give a robot a full battery."""
+        self.energy = self.energy.copy()
+        self.energy[robot], self.empty[robot] = self._battery.capacity_j, False
 
     def sensed(self) -> list[float]:
         """Return the state of charge that each robot measures, rounded to float32 as in sensor_msgs/BatteryState."""

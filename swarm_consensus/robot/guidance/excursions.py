@@ -1,8 +1,8 @@
 """Carries out a robot's excursions: it claims a territory, leaves, returns in time, and releases the territory.
 
 Behaviours and systems ask through `Excursion`. Three excursions need no request: to a goal beyond the links, the way
-home, and that of a drone which the others would leave without a quorum. All of this only proposes; the guarantees rest
-on `Territories`.
+home, and that of a drone which the others would leave without a quorum, by parting or on the ground. All of this
+only proposes; the guarantees rest on `Territories`.
 """
 
 from __future__ import annotations
@@ -37,6 +37,7 @@ _CLAIM_S: Final = 4.0  # beyond `lost_after_s`, after which it withdraws a claim
 _NARROW_S: Final = 5.0  # between two releases of the corridor behind it
 _STUCK_S: Final = 20.0  # without progress on its way back, after which it releases the territory wherever it can
 _THERE: Final = 0.15  # m
+_HOME: Final = 1.0  # m from its pad, within which a drone that is cut off lands where it should
 _NEAR: Final = 0.9  # share of a link's maximum length, at which it certainly forms
 _CLAIMING: Final = Hold(Reason.PARTING, "waiting for the others to grant its territory")
 _REJOINING: Final = Hold(Reason.PARTING, "waiting for a majority, to release its territory")
@@ -68,6 +69,8 @@ class ExcursionControl:
         self._admission = admission
         self._rate = config.rate
         self._speed = config.roster[config.index].speed
+        self._lands: bool = config.roster[config.index].lands
+        self._half_second: int = max(config.rate // 2, 1)  # ticks
         self.hold: Hold | None = None
         self.goal: Array | None = None
         self._automatic: ExcursionPlan | None = None  # the last plan that nobody has requested
@@ -83,6 +86,8 @@ class ExcursionControl:
 
     def observe(self, now: TickContext) -> None:
         excursion, territories = self._excursion, self._territories
+        if self._lands and now.tick % self._half_second == 0:
+            excursion.needs_grounded = self._needs_grounded(now)
         if not (
             territories.is_used or excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery
         ):
@@ -111,6 +116,15 @@ class ExcursionControl:
         if self._orders.descends and self._sortie.homeward is None:  # a landing ranks above the way back
             self.goal = None
         self._sortie.awaits_territory = self.hold is _CLAIMING or (self.goal is not None and not self._is_stuck)
+
+    def _needs_grounded(self, now: TickContext) -> bool:
+        """Return whether the robots that a person cannot switch off for a battery change are no quorum."""
+        known, own = now.neighbours, self._config.index
+        if len(self._config.roster) < 3 or not self._sortie.lands_if_cut_off:  # of two, the one in the air has it
+            return False
+        flying = [robot for robot in known.census.running if not known.is_grounded(robot)]
+        holders = [robot for robot, each in self._territories.table.entries.items() if each.rings]
+        return not known.liveness.is_quorum(bits_of([own, *[each for each in flying if each not in holders]]))
 
     def _enter(self, phase: ExcursionPhase, tick: int) -> None:
         if phase is not self._excursion.phase:
@@ -185,7 +199,8 @@ class ExcursionControl:
                 return None
             place = shapely.Point(home or now.here.numbers[:2])
             return ExcursionPlan(place, math.inf if home else (due - now.tick) / self._rate, is_urgent=True)
-        if not excursion.is_held_back:
+        is_far = home is not None and math.dist(now.here.numbers[:2], home) > _HOME
+        if not (excursion.is_held_back or (excursion.needs_grounded and is_far)):
             return None
         if home is not None:
             return ExcursionPlan(shapely.Point(home), math.inf, is_urgent=True)
@@ -263,10 +278,16 @@ class ExcursionControl:
             excursion.plan = plan if is_same else None
         elif self._waits(plan) and self._leave_a_quorum(now):
             excursion.plan = None
-        if is_down or goes_home or not own.due:
+        if self._works_on(plan) and home is None and not is_down:
+            excursion.plan = plan if excursion.needs_grounded or not self._territories.release() else None
+        elif is_down or goes_home or not own.due:
             self._leave_for_good(now, own, home if goes_home else None, is_down)
         elif not self._sortie.has_goal or home is not None:
             self._return_in_time(now, own, home is not None)
+
+    def _works_on(self, plan: ExcursionPlan | None) -> bool:
+        """Return whether a plan is a system's request to go on with its work while the others may be switched off."""
+        return plan is not None and plan is not self._automatic and plan.is_urgent and math.isinf(plan.duration)
 
     def _lingers(self, now: TickContext, own: Territory) -> bool:
         """Return whether the robots near it still need it: to learn that it leaves, or as voters for their claims."""

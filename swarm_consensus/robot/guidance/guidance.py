@@ -210,7 +210,8 @@ class MotionGuidance:
             velocity = body.towards(shield.setpoint)
         if tracking.stall.blocked:
             velocity = shortened(velocity[0], velocity[1], velocity[2], tracking.speed)
-        before = shield.velocity if perception.people is None else perception.people.resumed(shield.velocity, velocity)
+        before = tracking.velocity
+        before = before if perception.people is None else perception.people.resumed(before, velocity)
         x, y, z = eased(body.traits, velocity, before, self._period)
         if perception.has_scanners:
             x, y, z = shortened(x, y, z, perception.setpoint_limit(self._speed))

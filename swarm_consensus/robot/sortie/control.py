@@ -226,6 +226,8 @@ class SortieControl:
             self.orders.note_flight(None if place is None else (place[0], place[1], self._pad.ground))
         if life.state in (LifeState.PILOT, LifeState.FAILSAFE):
             self.uncontrolled = True
+        elif vehicle in (LifeState.PREFLIGHT, LifeState.READY) and not self.vehicle.is_lost:  # it stands in its column
+            self.uncontrolled = False
         elif life.released:
             self.uncontrolled = self.uncontrolled or (vehicle is LifeState.IN_SWARM and not self._is_down)
         elif vehicle is LifeState.IN_SWARM or life.motors == "armed":

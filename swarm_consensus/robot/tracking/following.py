@@ -78,7 +78,7 @@ class DifferentialDrive:
 """A quaternion x, y, z, w."""
 _RESERVE: Final[float] = RESERVE
 _LEASH: Final[float] = LEASH
-_EASE: Final = 0.7  # share of the braking deceleration with which a preferred velocity may change
+EASE: Final = 0.7  # share of the braking deceleration with which a preferred velocity may change
 
 
 class Traits:
@@ -126,7 +126,7 @@ def eased(traits: Traits, asked: Vector, before: Vector, period: float) -> Vecto
     if not traits.trails:
         return asked
     x, y, z = asked[0] - before[0], asked[1] - before[1], asked[2] - before[2]
-    most, change = _EASE * traits.braking * period, math.sqrt(x * x + y * y + z * z)
+    most, change = EASE * traits.braking * period, math.sqrt(x * x + y * y + z * z)
     share = most / change if change > most else 1.0
     return before[0] + share * x, before[1] + share * y, before[2] + share * z
 
@@ -288,6 +288,14 @@ def tracking_command(
     return VelocityCommand(np.array((forward * scale, 0.0, 0.0)), turn * scale)
 
 
+def reached_share(traits: Traits, pose: VehiclePose, velocity: Vector) -> float:
+    """Return the share of a `velocity`, m/s, that a vehicle with inertia already has in that direction; else 0."""
+    if not traits.trails:
+        return 0.0
+    (x, y, z), (u, v, w) = _followed_velocity(traits, pose), velocity
+    return min(max((x * u + y * v + z * w) / max(u * u + v * v + w * w, 1e-18), 0.0), 1.0)
+
+
 def admitted_share(
     traits: Traits,
     setpoint: Vector,
@@ -296,18 +304,39 @@ def admitted_share(
     heading: float,
     period: float,
     margin: WallMargin | None,
+    reached: float = 0.0,
 ) -> float:
     """Return the share of the setpoint's `velocity`, m/s, that the vehicle can follow in this tick.
 
     `rest_point` is where the tracked point would stop, m. A `margin` lowers the limits of speed and tracking error.
+    `reached` is from `reached_share`. That much of the step adds nothing to the lead, since the vehicle advances too.
     """
     x, y, z = setpoint[0] - rest_point[0], setpoint[1] - rest_point[1], setpoint[2] - rest_point[2]
-    u, v, w = velocity
     bound = traits.tracking if margin is None else margin.bound
-    share = _admitted((x, y, z if traits.flies else 0.0), velocity, period, _LEASH * bound)
+    leash, z = _LEASH * bound, z if traits.flies else 0.0
+    share = _admitted((x, y, z), velocity, period, leash)
+    if share < 1.0 and reached > 0.0:
+        share = max(share, min(reached + _spare((x, y, z), velocity, leash) / period, 1.0))
+    return min(share, speed_share(traits, (x, y, z), velocity, heading, period, margin))
+
+
+def _spare(gap: Vector, velocity: Vector, leash: float) -> float:
+    """Return the largest t, s, with ``|gap + t velocity| <= leash``. It is negative if the setpoint leads by more."""
+    (x, y, z), (u, v, w) = gap, velocity
+    away, speed2 = x * u + y * v + z * w, u * u + v * v + w * w
+    root2 = away * away + speed2 * (leash * leash - (x * x + y * y + z * z))
+    return (math.sqrt(root2) - away) / speed2 if root2 >= 0.0 else -math.inf
+
+
+def speed_share(
+    traits: Traits, gap: Vector, velocity: Vector, heading: float, period: float, margin: WallMargin | None
+) -> float:
+    """Return the share of a `velocity`, m/s, that the vehicle's turning and the nearest wall allow. `gap` is in m."""
+    (x, y, _), (u, v, w), share = gap, velocity, 1.0
     if traits.drive is not None:
+        bound = traits.tracking if margin is None else margin.bound
         cosine, sine = math.cos(heading), math.sin(heading)
-        share = min(share, traits.drive.admitted(cosine * y - sine * x, cosine * v - sine * u, bound, period))
+        share = traits.drive.admitted(cosine * y - sine * x, cosine * v - sine * u, bound, period)
     if margin is not None:
         share = min(share, margin.speed / max(math.sqrt(u * u + v * v + w * w), 1e-9))
     return share

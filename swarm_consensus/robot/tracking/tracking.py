@@ -13,7 +13,14 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import STOP, TickInput, VelocityCommand
 from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.robot.tracking.body import Body, VehicleControl
-from swarm_consensus.robot.tracking.following import VehiclePose, admitted_share, in_body, tracking_command
+from swarm_consensus.robot.tracking.following import (
+    VehiclePose,
+    admitted_share,
+    in_body,
+    reached_share,
+    speed_share,
+    tracking_command,
+)
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, UNUSED, twist_fault, usable
 from swarm_consensus.robot.tracking.stall_monitor import GENTLE, StallMonitor
 from swarm_consensus.safety.constraints import FilterResult
@@ -175,6 +182,9 @@ class VehicleTracking(SetpointFollower):
         This tick's usable odometry; None if there is none, and `blind` then says why.
     passes
         A user's filtered command, which replaces that of the tracking controller in this tick.
+    velocity
+        That which was last fed forward, m/s. It is the setpoint's, except while that waits for a vehicle which lags.
+        Such a vehicle keeps the speed that it has, since a slower command would make it lag further.
     """
 
     def __init__(self, config: AgentConfig, shield: Shield) -> None:
@@ -194,6 +204,8 @@ class VehicleTracking(SetpointFollower):
         self._has_coasted = False  # it has missed ticks, and has not been near its setpoint since
         self.is_stale = False  # no odometry has arrived, as opposed to an unusable one
         self.passes: VelocityCommand | None = None
+        self._kept = 0.0  # least share of this tick's filtered velocity that is fed forward
+        self.velocity = STILL
 
     def observe(self, given: TickInput, started: bool) -> VehiclePose | None:
         """Read the odometry, and return `pose`. `started`: the start pose has passed its check."""
@@ -205,6 +217,7 @@ class VehicleTracking(SetpointFollower):
         was_wrong = self._twist.is_wrong
         self.pose = None if fault or pose is None else self._twist.checked(pose, given.tick)
         self.passes = None
+        self._kept = 0.0
         if self._twist.is_wrong != was_wrong:
             self.body.response.forget()
         self.is_stale = self.pose is None and not fault
@@ -248,7 +261,13 @@ class VehicleTracking(SetpointFollower):
             self._rest_point(setpoint, body.off is not None and not self.regains),
             self._shield.filter.margin,
         )
-        return admitted_share(body.traits, setpoint, rest_point, velocity, pose.heading, self._period, margin)
+        traits, heading, period = body.traits, pose.heading, self._period
+        reached = reached_share(traits, pose, velocity)
+        share = admitted_share(traits, setpoint, rest_point, velocity, heading, period, margin, reached)
+        if share < reached and not self._shield.blind_landing.is_granted:
+            gap = (setpoint[0] - rest_point[0], setpoint[1] - rest_point[1], setpoint[2] - rest_point[2])
+            self._kept = min(reached, speed_share(traits, gap, velocity, heading, period, margin))
+        return share
 
     def _rest_point(self, setpoint: Vector, sinks: bool) -> Vector:
         """Return the stopping point, m. A drone that `sinks` away from its setpoint makes no horizontal correction."""
@@ -257,6 +276,8 @@ class VehicleTracking(SetpointFollower):
     def command(self, step: ShieldStep, stop: ActiveStop | None, decision: TickDecision) -> VelocityCommand:
         """Return the vehicle's command until the next tick."""
         pose, sensed = self.pose, self._shield.peers.sensed
+        share, (x, y, z) = max(step.share, self._kept), step.velocity
+        self.velocity = (share * x, share * y, share * z) if share > step.share else self._shield.velocity
         command = STOP if pose is None or (stop is not None and stop.idle) else self._follow(pose, step, stop, decision)
         may_turn = stop is None or stop.hold is ALONE
         if sensed is not None and sensed.glance is not None and pose is not None and may_turn:
@@ -291,7 +312,8 @@ class VehicleTracking(SetpointFollower):
             self._perception.tracking_limit(self.speed),
         )
         velocity = STILL if self._has_coasted else step.velocity
-        command = self._track(pose, step.start, rest_point, velocity, step.share, speed, shield.filter.margin)
+        share = max(step.share, self._kept)
+        command = self._track(pose, step.start, rest_point, velocity, share, speed, shield.filter.margin)
         return body.response.excited(command) if stop is None else command
 
     def _gap(self, setpoint: Vector) -> float:

@@ -1,6 +1,7 @@
 """The driver node for ArduPilot and PX4 multirotors, with the topics of `swarm_consensus.ros.drivers.driver_node`.
 
-It also publishes OBSTACLE_DISTANCE as ``scan`` (`swarm_consensus.ros.drivers.obstacle_relay`).
+It also publishes OBSTACLE_DISTANCE as ``scan`` (`swarm_consensus.ros.drivers.obstacle_relay`), takes a picture for
+each ``task/trigger``, and confirms it on ``task/picture``.
 Its parameters are in `PARAMETERS`. The state machine is `swarm_consensus.vehicles.mavlink.pilot`.
 """
 
@@ -15,12 +16,14 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+import msgspec
 import shapely
 from diagnostic_msgs.msg import DiagnosticStatus
 from sensor_msgs.msg import BatteryState
+from std_msgs.msg import String
 
 from swarm_consensus.cdr import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
-from swarm_consensus.errors import SwarmError
+from swarm_consensus.errors import UNREADABLE, SwarmError
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.drivers.driver_node import DriverNode, load_multirotor, vehicle_to_ros
@@ -28,8 +31,10 @@ from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
+from swarm_consensus.ros.qos import TEXTS
 from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.scenario.world import top_of
+from swarm_consensus.scenario.roster import is_listed
+from swarm_consensus.scenario.world import Scenario, top_of
 from swarm_consensus.vehicles.mavlink.backup import add_to_backup, read_backup
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
 from swarm_consensus.vehicles.mavlink.link import OBSTACLES, Link, dialect
@@ -37,6 +42,7 @@ from swarm_consensus.vehicles.mavlink.pilot import RESTORED, FlightReport, Fligh
 from swarm_consensus.vehicles.mavlink.place import Seen
 from swarm_consensus.vehicles.mavlink.requests import Request, Write
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES, connect
+from swarm_consensus.vehicles.pictures import PICTURE, TRIGGER, Trigger
 
 if TYPE_CHECKING:
     from swarm_consensus.ros.drivers.obstacle_relay import ObstacleRelay
@@ -54,6 +60,7 @@ PARAMETERS = {
         "File in which configure saves the values that it changes; default ~/.swarm/parameters/ROBOT.param",
     ),
     "level": (bool, "True (default): altitude is above the ground under the vehicle; false: from sea level"),
+    "camera": (bool, "True (default): the autopilot triggers the camera; false: your own program does"),
 }
 
 
@@ -73,10 +80,20 @@ class MavlinkNode(DriverNode):
         self._flight, self._link, self._robot = pilot, link, robot
         self._frames = pack_texts(WORLD_FRAME, f"{robot}/base_link")
         self._obstacles: ObstacleRelay | None = None
+        self._pictures: Any = None  # the publisher of the confirmations
         if pilot.scanners:
             from swarm_consensus.ros.drivers import obstacle_relay  # noqa: PLC0415 - not all drones have a scanner
 
             self._obstacles = obstacle_relay.ObstacleRelay(self, robot, pilot.scanners)
+
+    def drive_camera(self) -> None:
+        """Serve the robot's triggers with the autopilot's camera."""
+        self._pictures = self.create_publisher(String, PICTURE, TEXTS)
+        self.create_subscription(String, TRIGGER, self._on_trigger, TEXTS)
+
+    def _on_trigger(self, message: String) -> None:
+        with suppress(*UNREADABLE):  # any node can publish there
+            self._flight.camera.trigger(msgspec.json.decode(message.data, type=Trigger).number, self._steady())
 
     def send(self, request: Request) -> None:
         """Send a request to the autopilot. Raises `SwarmError` if a value cannot be saved before it is changed."""
@@ -96,6 +113,8 @@ class MavlinkNode(DriverNode):
             elif self._obstacles is not None:
                 motion = self._flight.heard.motion
                 self._obstacles.forward(message, now, None if motion is None else heading(motion.attitude))
+        for picture in self._flight.camera.confirmed():
+            self._pictures.publish(String(data=msgspec.json.encode(picture).decode()))
         self._flight.others = tuple(sorted(self._link.others))
         if self.restored is not None and not self._flight.heard.armed and self._flight.report(now).why == RESTORED:
             with suppress(OSError):
@@ -160,8 +179,17 @@ def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask
         extent=(farthest, scenario.altitude_m[1]),
         area=area.buffer(-own.model.radius),
         restore=read_backup(_backup(given, own.name)) if restores else None,
+        needs_camera=given.get("camera", True) and needs_camera(scenario, own.name),
     )
     return own.name, task
+
+
+def needs_camera(scenario: Scenario, robot: str) -> bool:
+    """Return whether a survey of the world file may need confirmed pictures from a robot."""
+    surveys = [
+        task.survey or task.search for task in scenario.tasks if not task.robots or is_listed(robot, task.robots)
+    ]
+    return any(each is not None and each.camera is not None and each.camera.feedback for each in surveys)
 
 
 def _backup(given: Mapping[str, Any], robot: str) -> Path:
@@ -180,8 +208,10 @@ def run(arguments: list[str]) -> None:
             node = MavlinkNode(Pilot(task), link, robot, namespace=robot)
             backup, restores = _backup(given, robot), task.restore is not None
             node.backup, node.restored = (None, backup) if restores else (backup, None)
+            if camera := given.get("camera", True):
+                node.drive_camera()
             used = {"robot": robot, "system": lambda: link.system, "level": task.level, "backup": str(backup)}
-            used |= {"configure": task.configure and not restores, "restore": restores}
+            used |= {"configure": task.configure and not restores, "restore": restores, "camera": camera}
             offer_parameters(node, PARAMETERS, given | used)
             loop = EventLoop(node)
             try:

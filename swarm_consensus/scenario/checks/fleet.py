@@ -33,7 +33,7 @@ from swarm_consensus.scenario.world import FAULT_STARTS, starts_of, stop_of
 _ANYWHERE = "control.starts is 'file'; set it to 'anywhere'"
 _MEASURES = "your robot's outer radius R in m and its top speed V in m/s"
 _IMPORTED = ("drone", Vehicle("multirotor", like=CAUTIOUS["multirotor"]))  # as `swarm import` writes it for a survey
-_POWER_KEYS = ("restart_s", "removed_s", "placed_s", "position_m", "heading_rad", "new_computer")
+_POWER_KEYS = ("restart_s", "removed_s", "placed_s", "position_m", "heading_rad", "new_computer", "new_battery")
 _REPAIR = "list the robot without 'added', and restart all robots with that world file"
 
 
@@ -126,8 +126,9 @@ def _order_problems(scenario: Scenario, path: str, fault: Fault) -> Iterator[str
 
 
 def _carrying_problems(scenario: Scenario, path: str, fault: Fault) -> Iterator[str]:
-    if fault.new_computer and fault.restart_s is None:
-        yield f"{path}.new_computer is true, but the robot never restarts; add restart_s"
+    for key in ("new_computer", "new_battery"):
+        if getattr(fault, key) and fault.restart_s is None:
+            yield f"{path}.{key} is true, but the robot never restarts; add restart_s"
     if fault.position_m is None:
         for key, value in (("placed_s", fault.placed_s), ("heading_rad", fault.heading_rad)):
             if value is not None and fault.removed_s is None:

@@ -29,6 +29,7 @@ from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 DEFAULTS = {
     "GUID_TIMEOUT": 3.0, "GUID_OPTIONS": 0, "DISARM_DELAY": 10, "ARMING_SKIPCHK": 0, "FLTMODE_GCSBLOCK": 0,
     "FS_THR_ENABLE": 1, "FS_GCS_ENABLE": 0, "FS_DR_ENABLE": 2, "FS_EKF_ACTION": 1, "FS_EKF_THRESH": 0.8,
+    "CAM1_TYPE": 0,
     "FS_OPTIONS": 16, "BATT_MONITOR": 4, "BATT_FS_LOW_ACT": 0, "BATT_FS_CRT_ACT": 0, "BATT_LOW_VOLT": 10.5,
     "BATT_LOW_MAH": 0.0, "BATT_CRT_VOLT": 0.0, "BATT_CRT_MAH": 0.0, "FENCE_ENABLE": 0, "FENCE_AUTOENABLE": 0,
     "FENCE_TYPE": 7, "FENCE_ACTION": 1, "FENCE_RADIUS": 150.0, "FENCE_ALT_MAX": 100.0, "FENCE_ALT_MIN": -10.0,
@@ -54,6 +55,7 @@ class SimulatedArduPilot(Firmware):
         protocol=ARDUPILOT,
         version=0x04070000,
         parameters=DEFAULTS,
+        camera="CAM1_TYPE",
         rates={0: 1.0},
         estimator=EstimatorTraits(
             flag_delay=1.5, flag_hold=10.2, reset=10.05, fix_delay=0.5, dead_reckoning=7.3, recovery=1.0, bias=0.04

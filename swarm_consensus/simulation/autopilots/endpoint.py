@@ -16,6 +16,7 @@ from swarm_consensus.simulation.autopilots.firmware import (
     Firmware,
     MavlinkMessage,
 )
+from swarm_consensus.vehicles.mavlink.camera import IMAGE_CAPTURED
 from swarm_consensus.vehicles.mavlink.jumps import HORIZONTAL_95
 from swarm_consensus.vehicles.mavlink.link import COMPANION
 from swarm_consensus.vehicles.mavlink.px4 import LOWERS
@@ -27,6 +28,7 @@ from swarm_consensus.vehicles.mavlink.requests import (
     SET_INTERVAL,
     SET_MODE,
     TAKE_OFF,
+    TAKE_PICTURE,
     FenceRead,
     FlightOrder,
     ParameterRead,
@@ -76,7 +78,7 @@ class MavlinkEndpoint:
         }
         self._is_px4 = protocol.sub_modes
         if self._is_px4:
-            self._makers |= {_ALTITUDE: self._altitude, _CURRENT_MODE: self._current_mode}
+            self._makers |= {_ALTITUDE: self._altitude, _CURRENT_MODE: self._current_mode, IMAGE_CAPTURED: lambda: None}
         self._mode = ("", "")
         self._byte_rate, self._slowed_until = math.inf, 0.0
         self.reset()
@@ -152,6 +154,9 @@ class MavlinkEndpoint:
             return FAILED if mode is None else firmware.select(mode)
         if number == TAKE_OFF:
             return firmware.take_off(values)
+        if number == TAKE_PICTURE:
+            firmware.outbox += filter(None, [firmware.take_picture() if values[4] == 1.0 else None])
+            return ACCEPTED
         if number in (SET_INTERVAL, REQUEST_MESSAGE):
             return self._stream(round(values[0]), values[1] * 1e-6 if number == SET_INTERVAL else None)
         if number == RUN_CHECKS:

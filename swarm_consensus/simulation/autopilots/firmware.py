@@ -129,6 +129,7 @@ class FirmwareTraits:
     land_detection: float  # s, from touchdown until the autopilot reports it
     critical_charge: float  # state of charge at which the battery failsafe triggers
     battery_delay: float  # s, for which the charge must have been that low
+    camera: str  # the parameter that enables the camera
 
 
 class Firmware(ABC):
@@ -156,6 +157,8 @@ class Firmware(ABC):
         self.failsafe = ""
         self.charge = 1.0
         self.battery_critical = False
+        self.camera_fails = False
+        self.pictures = 0  # that the camera has taken
         self.switch_engaged = False  # ArduPilot's safety switch or PX4's kill switch, which prevents arming
         self.awaits_button = False  # PX4's safety button has not been pressed
         self.has_battery = True  # false: only USB powers the autopilot
@@ -263,6 +266,21 @@ class Firmware(ABC):
         """Stop the motors."""
         self.armed = self.airborne = self.pilot_lands = False
         self._climbs_from = math.inf
+
+    def change_battery(self) -> None:
+        self.charge = 1.0
+        self.battery_critical = False
+
+    def take_picture(self) -> MavlinkMessage | None:
+        """Trigger the camera, and return the feedback. A camera that is not set up, or has failed, gives none."""
+        if self.frame is None or self.camera_fails or not self.parameters[self.traits.camera]:
+            return None
+        self.pictures += 1
+        north, east, _ = self.frame.to_global(self.estimator.position)
+        if self.traits.protocol.streamed:
+            fields = {"image_index": self.pictures - 1, "lat": north, "lon": east, "capture_result": 1}
+            return MavlinkMessage(mavpackettype="CAMERA_IMAGE_CAPTURED", **fields)
+        return MavlinkMessage(mavpackettype="CAMERA_FEEDBACK", img_idx=self.pictures, lat=north, lng=east)
 
     def take_over(self, sticks: Vector) -> None:
         """Let the pilot switch to a manual mode and fly at a velocity in the world frame, m/s."""

@@ -32,6 +32,7 @@ from swarm_consensus.vehicles.mavlink.px4 import PX4
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 
 DEFAULTS = {
+    "TRIG_MODE": 0,
     "COM_OF_LOSS_T": 1.0, "COM_OBL_RC_ACT": 0, "COM_RC_OVERRIDE": 1, "COM_RC_IN_MODE": 3, "NAV_RCL_ACT": 2,
     "NAV_DLL_ACT": 0, "COM_LOW_BAT_ACT": 3, "BAT_LOW_THR": 0.15, "BAT_CRIT_THR": 0.07, "BAT_EMERGEN_THR": 0.05,
     "COM_FAIL_ACT_T": 5.0, "COM_FLTT_LOW_ACT": 3, "COM_FLT_TIME_MAX": -1, "COM_WIND_MAX": -1.0, "COM_WIND_MAX_ACT": 0,
@@ -65,6 +66,7 @@ class SimulatedPx4(Firmware):
         protocol=PX4,
         version=0x011000FF,
         parameters=DEFAULTS,
+        camera="TRIG_MODE",
         rates={0: 1.0, 1: 5.0, 24: 5.0, 31: 50.0, 32: 30.0, 49: 1.0, 230: 1.0, 242: 0.5, 245: 5.0, 436: 0.5},
         estimator=EstimatorTraits(
             flag_delay=0.0, flag_hold=0.0, reset=7.0, fix_delay=0.1, dead_reckoning=5.1, recovery=1.1, bias=0.2

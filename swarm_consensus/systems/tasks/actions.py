@@ -6,9 +6,10 @@ that has taken the task over. It then has the same `key`, and a higher `token`.
 
 from __future__ import annotations
 
-from typing import Any, Literal, TypeAlias
+from typing import Annotated, Any, Literal, TypeAlias
 
 import msgspec
+from msgspec import Meta
 
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.errors import try_decode
@@ -17,6 +18,7 @@ from swarm_consensus.scenario import Strict
 from swarm_consensus.systems.tasks.commands import Place, Why, shortened
 from swarm_consensus.systems.tasks.task import Name, read_data
 
+TRIGGER_NOTE = "trigger"  # the topic of the number of a trigger in a frame, for a simulated camera
 TOPIC = "action"  # of the note in a robot's frame
 Fault: TypeAlias = Literal["", "robot", "station", "task"]  # what has caused an error; '': unknown
 
@@ -80,7 +82,15 @@ class Detection(msgspec.Struct, array_like=True, frozen=True, tag=1):
     place: Place
 
 
-Reply: TypeAlias = ActionResult | Detection
+class Exposure(msgspec.Struct, array_like=True, frozen=True, tag=2):
+    """A simulated camera confirms a picture, as a real one does with `PictureTaken`."""
+
+    number: Count
+    latitude: Annotated[float, Meta(ge=-90.0, le=90.0)] | None = None
+    longitude: Annotated[float, Meta(ge=-180.0, le=180.0)] | None = None
+
+
+Reply: TypeAlias = ActionResult | Detection | Exposure
 _request_decoder = msgspec.msgpack.Decoder(TaskAction)
 _reply_decoder: msgspec.msgpack.Decoder[Reply] = msgspec.msgpack.Decoder(Reply)
 

@@ -18,9 +18,10 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.systems.charging.reserve import DETOUR
-from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard
+from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.commands import Bid
 from swarm_consensus.systems.tasks.lanes import Lanes
+from swarm_consensus.systems.tasks.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.task import EXTENT, UNLOAD, StoredTask
 from swarm_consensus.systems.tasks.validation import TaskValidator
 

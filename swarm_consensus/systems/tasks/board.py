@@ -30,55 +30,24 @@ from swarm_consensus.systems.tasks.commands import (
     read,
 )
 from swarm_consensus.systems.tasks.events import KINDS, EventKind, StoredEvent
-from swarm_consensus.systems.tasks.task import StoredTask, TaskStop, content_of
+from swarm_consensus.systems.tasks.parts import ATTEMPTS, PARTS, OpenTask, Part
+from swarm_consensus.systems.tasks.retakes import (
+    LARGEST_GAPS,
+    named_gaps,
+    note_progress,
+    reopen_pictures,
+    restore_pictures,
+)
+from swarm_consensus.systems.tasks.task import EXTENT, StoredTask, TaskStop, content_of
 
 OPEN = 1000  # most open tasks
 KEPT = 100  # outcomes that are retained; older ones remain as counts
 FILED = 4096  # tasks of world files that are remembered, so that a restart does not submit them again
-PARTS = 256  # most parts of a survey
-ATTEMPTS = 4  # times that robots may be blocked without any progress before a task fails
 MARGIN = 2  # tenths of a second by which a bid must beat a robot that is approaching
 STALE = "repeat it: many tasks have ended since its name was checked"
 _OVERTAKEN = 1000  # ticks by which a command may be older than the last; beyond that, a clock was set back
 _RETURNED = {"blocked": "it is blocked", "releasing": "it has other duties", "failed": "its action has failed"}
 Ending: TypeAlias = Literal["done", "failed", "cancelled"]
-
-
-class Part(msgspec.Struct, array_like=True, omit_defaults=True):
-    """The progress from `start` up to `end` that remains, and the lease on it."""
-
-    start: int
-    end: int
-    robot: str = ""  # the holder; '' if the part is free
-    token: int = 0
-    renewed: int = 0  # tick of the holder's clock at which it proposed the latest renewal
-    place: Place = (0, 0)  # cm, of the holder then
-    cost: int = 0  # the bid to beat; 0 once the holder has begun
-    is_loaded: bool = False
-    stranded: str = ""  # why a holder that keeps the part does not go on
-    attempts: int = 0  # that ended blocked since the last progress
-    due: int = 0  # as in the holder's latest `Update`
-    retries: int = 0  # likewise
-    failed_on: tuple[str, ...] = ()  # the robots on which the action of the next stop has failed
-
-
-class OpenTask(msgspec.Struct, array_like=True):
-    number: int  # unique in this log
-    task: StoredTask
-    parts: list[Part]
-    ended_before: int  # tasks that had ended at its submission: a measure of age that needs no clock
-    why: str = ""  # a part has failed
-    content: bytes = b""  # the digest of the task as it was submitted
-
-    @property
-    def state(self) -> Literal["waiting", "active", "stranded"]:
-        if any(part.stranded for part in self.parts):
-            return "stranded"
-        return "active" if any(part.robot for part in self.parts) else "waiting"
-
-    @property
-    def share_done(self) -> float:
-        return 1.0 - sum([part.end - part.start for part in self.parts]) / self.task.extent
 
 
 class TaskOutcome(msgspec.Struct, array_like=True, frozen=True):
@@ -88,6 +57,7 @@ class TaskOutcome(msgspec.Struct, array_like=True, frozen=True):
     robot: str = ""  # that finished it or made the find, or that still has its load
     place: Place | None = None  # cm, of the find or of that load
     why: str = ""
+    has_gaps: bool = False  # a survey is done, apart from the gaps that `why` names
 
 
 class _BoardState(msgspec.Struct, array_like=True):
@@ -121,6 +91,8 @@ class TaskBoard:
     ----------
     open, named
         The open tasks in the order of submission, by number and by name.
+    surveys
+        Those of them that have an area, by number.
     held
         Each robot's task and part, by its name.
     loads
@@ -158,6 +130,7 @@ class TaskBoard:
         )
         self.open = {each.number: each for each in state.open}
         self.named = {each.task.name: each for each in state.open}
+        self.surveys = {each.number: each for each in state.open if each.task.area is not None}
         self.held = {part.robot: (each, part) for each in state.open for part in each.parts if part.robot}
         self._filed, self.tick = dict.fromkeys(state.filed), state.tick
         self.loads = state.loads
@@ -238,6 +211,8 @@ class TaskBoard:
         self.submitted += 1
         entry = OpenTask(self.submitted, task, [Part(0, task.extent)], self.ended, content=content_of(task))
         self.open[entry.number] = self.named[task.name] = entry
+        if task.area is not None:
+            self.surveys[entry.number] = entry
         self.on_change(index, task.name, "submitted", None)
         self._emit("submitted", entry)
         return ""
@@ -272,6 +247,7 @@ class TaskBoard:
             self.loads[update.robot] = update.load
         elif update.load is not None:
             self.loads.pop(update.robot, None)
+        self._follow_pictures(update)
         if update.robot in self.held:
             entry, part = self.held[update.robot]
             if update.token == part.token and update.proposed >= part.renewed:  # not one from before a restart
@@ -279,11 +255,21 @@ class TaskBoard:
         if update.robot and update.robot not in self.held:
             any(self._award(bid, update) for bid in update.bids)
 
+    def _follow_pictures(self, update: Update) -> None:
+        """Reopen what a lost drone has photographed, and close it again if that drone is back before another has."""
+        for entry in list(self.surveys.values()):
+            for robot in update.lost:
+                reopen_pictures(entry, robot)
+            if restore_pictures(entry, update.robot) and not entry.parts:
+                self._finish(entry, update.robot)
+
     def _advance(self, entry: OpenTask, part: Part, update: Update) -> None:
         for each in update.milestones or ():
             tick = update.proposed - each.age
             self._record(StoredEvent(tick, each.kind, entry.task.name, update.robot, each.stop, each.detail))
         if update.progress > part.start:
+            if entry.task.area is not None:
+                note_progress(entry, part, update)
             part.start, part.attempts, part.failed_on = update.progress, 0, ()
         part.retries = update.retries
         part.failed_on += (update.robot,) * (update.phase == "failed")
@@ -319,7 +305,8 @@ class TaskBoard:
         self._token += 1
         taken = Part(start, end, update.robot, self._token, update.proposed, update.place, bid.cost)
         taken.attempts, taken.retries, taken.failed_on = part.attempts, part.retries, part.failed_on
-        at, rest, part.end = entry.parts.index(part), Part(end, part.end), start
+        rest = Part(end, part.end, retries=part.retries, taken_by=part.taken_by)
+        at, part.end = entry.parts.index(part), start
         entry.parts[at : at + 1] = [each for each in (part, taken, rest) if each.start < each.end]
         self.held[update.robot] = entry, taken
         self._emit("assigned", entry, update.robot)
@@ -352,8 +339,13 @@ class TaskBoard:
         del self.held[part.robot]
         entry.parts.remove(part)
         if not entry.parts:
-            why = entry.why or ("nothing was found" if entry.task.kind == "search" else "")
-            self._end(entry, "failed" if entry.why else "done", part.robot, None, why)
+            self._finish(entry, part.robot)
+
+    def _finish(self, entry: OpenTask, robot: str) -> None:
+        """End a task of which no work is left."""
+        causes = [entry.why or ("nothing was found" if entry.task.kind == "search" else ""), named_gaps(entry.gaps)]
+        has_failed = bool(entry.why) or sum([each.end - each.start for each in entry.gaps]) > LARGEST_GAPS * EXTENT
+        self._end(entry, "failed" if has_failed else "done", robot, None, "; ".join(filter(None, causes)))
 
     def _abandon(self, entry: OpenTask, ending: Ending, why: str, is_empty: bool = False) -> None:
         """End a task early, and record where its load is."""
@@ -368,7 +360,16 @@ class TaskBoard:
         for part in entry.parts:
             self.held.pop(part.robot, None)
         del self.open[entry.number], self.named[entry.task.name]
-        outcome = TaskOutcome(entry.number, entry.task.name, ending, robot, place, why)
+        self.surveys.pop(entry.number, None)
+        outcome = TaskOutcome(
+            entry.number,
+            entry.task.name,
+            ending,
+            robot,
+            place,
+            why,
+            ending == "done" and place is None and bool(entry.gaps),
+        )
         self.outcomes = [*self.outcomes, outcome][-KEPT:]
         self.counts[ending] += 1
         self.on_change(self._index, outcome.name, ending, outcome)

@@ -11,7 +11,7 @@ from swarm_consensus.agreement.host import LogClient
 from swarm_consensus.agreement.lease import Grantor, Holder, LeaseSettings
 from swarm_consensus.agreement.semaphore import PermitGrant, Place
 from swarm_consensus.errors import InputError
-from swarm_consensus.systems.tasks.board import OPEN, STALE, Part, TaskBoard
+from swarm_consensus.systems.tasks.board import OPEN, STALE, TaskBoard
 from swarm_consensus.systems.tasks.commands import (
     TASKS,
     Cancel,
@@ -25,6 +25,7 @@ from swarm_consensus.systems.tasks.commands import (
     shortened,
 )
 from swarm_consensus.systems.tasks.history import TaskHistory
+from swarm_consensus.systems.tasks.parts import Part
 from swarm_consensus.systems.tasks.task import StoredTask, pack_task
 
 _UNSURE = "the log has not confirmed this; see `swarm task list` before you repeat it"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -26,7 +27,7 @@ from swarm_consensus.scenario import LARGEST, Scenario
 from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks.actions import TOPIC, ActionResult, TaskAction, read_reply
+from swarm_consensus.systems.tasks.actions import TOPIC, TRIGGER_NOTE, ActionResult, Exposure, TaskAction, read_reply
 from swarm_consensus.systems.tasks.allocation import Bidder
 from swarm_consensus.systems.tasks.backfill import Backfill
 from swarm_consensus.systems.tasks.board import TaskBoard
@@ -35,16 +36,22 @@ from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Find, Redirect
 from swarm_consensus.systems.tasks.deck import Deck
 from swarm_consensus.systems.tasks.execution import SurveyExecution
 from swarm_consensus.systems.tasks.history import TaskHistory
+from swarm_consensus.systems.tasks.shutter import Picture
 from swarm_consensus.systems.tasks.signed import SignedTasks, at
 from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.task import NAME, StoredTask, centimetres
 from swarm_consensus.systems.tasks.topics import TaskTopics
 from swarm_consensus.systems.tasks.validation import TaskValidator
 from swarm_consensus.systems.tasks.worker import TaskWorker
+from swarm_consensus.vehicles.pictures import CONFIRM_S, PictureTaken, Trigger
 
 AGAIN_S = 0.2  # between two requests for one action
 SUSPENDED = "suspended"
 SHOWN = 3  # outcomes, and stranded loads, in the status
+PICTURES, PICTURES_S = (
+    32,
+    CONFIRM_S + 1.5,
+)  # most pictures in the status, and their greatest age; nodes send it twice a second
 _COUNTS = 90  # bytes of a page of events, besides those
 _RENEWAL, LEASE = 2, 6  # election timeouts between two renewals, and in a lease
 
@@ -93,7 +100,9 @@ class TasksComponent(SystemComponent):
         self._context: TickContext | None = None
         self._tick = 0
         self._asked: tuple[TaskAction | None, int] = None, 0  # the last request in a frame, and its tick
-        self.triggers: Sequence[Any] = ()  # of the camera, in this tick
+        self.triggers: Sequence[Trigger] = ()  # of the camera, in this tick
+        self._pictures: deque[Picture] = deque(maxlen=PICTURES)  # the latest
+        self._unsaid: Trigger | None = None  # for a simulated camera
         self._trigger_count = 0
         self._topics = TaskTopics(self, config.rate)
         if (operators := robot.components.find(OperatorsComponent)) is not None:
@@ -166,12 +175,15 @@ class TasksComponent(SystemComponent):
         if self._deck.request is not None:
             self._deck.finish(result)
 
+    def confirm_picture(self, taken: PictureTaken) -> None:
+        if isinstance(self._worker.execution, SurveyExecution):
+            self._worker.execution.shutter.confirm(taken)
+
     def subscriptions(self) -> Mapping[str, Subscriber]:
         return self._topics.subscriptions()
 
     def publications(self) -> Mapping[str, Sequence[str]]:
-        execution = self._worker.execution
-        return self._topics.publications("" if execution is None else execution.task.name)
+        return self._topics.publications()
 
     # The tick
 
@@ -184,6 +196,8 @@ class TasksComponent(SystemComponent):
         if isinstance(reply, ActionResult):
             if (action := self._deck.request) is not None and action.token == reply.token:
                 self.finish_action(reply)
+        elif isinstance(reply, Exposure):
+            self.confirm_picture(PictureTaken(reply.number, reply.latitude, reply.longitude))
         elif reply is not None and reply.robot == self._name and reply.task in self.board.named:
             self._find(Find(self.board.named[reply.task].number, self._name, reply.place))
 
@@ -211,9 +225,13 @@ class TasksComponent(SystemComponent):
         worker, self._context = self._worker, context
         worker.observe(context)
         self._hold()
-        if isinstance(worker.execution, SurveyExecution) and worker.is_working:
-            self.triggers = worker.execution.follower.triggers
+        if isinstance(worker.execution, SurveyExecution):
+            self.triggers = worker.execution.shutter.triggers
             self._trigger_count += len(self.triggers)
+            self._pictures += worker.execution.shutter.pictures
+            self._unsaid = self.triggers[-1] if self.triggers else self._unsaid
+        while self._pictures and abs(self._tick * self._robot.config.period - self._pictures[0].time_s) > PICTURES_S:
+            self._pictures.popleft()
 
     def prefer(self, situation: Situation) -> Override | None:
         execution, self._worker.asked_at = self._worker.steering, situation.tick
@@ -226,6 +244,9 @@ class TasksComponent(SystemComponent):
         return None if execution is None else execution.route()
 
     def say(self, room: int) -> tuple[Raw, ...]:
+        if (trigger := self._unsaid) is not None:
+            self._unsaid = None
+            return note(TRIGGER_NOTE, msgspec.msgpack.encode(trigger.number))
         request, (last, tick) = self.action, self._asked
         if request is None or (request == last and 0 <= self._tick - tick < AGAIN_S * self._robot.config.rate):
             return ()
@@ -251,6 +272,7 @@ class TasksComponent(SystemComponent):
             load=deck.load,
             out_of_service=self._worker.out_of_service,
             alarm=self._alarm(),
+            pictures=tuple(self._pictures),
         )
         if execution is not None:
             report.task, report.number, report.token = execution.task, execution.number, execution.token

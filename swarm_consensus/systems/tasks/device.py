@@ -20,6 +20,7 @@ from swarm_consensus.systems.tasks.actions import (
     pack_reply,
     read_request,
 )
+from swarm_consensus.systems.tasks.camera import height_of, spacing
 from swarm_consensus.systems.tasks.schema import SearchSpec, TaskSpec
 from swarm_consensus.systems.tasks.task import LOAD, UNLOAD, centimetres, handling_of
 
@@ -90,7 +91,7 @@ class TaskExecutor(Device):
         for name, search in self._searches.items():
             x, y = search.target_m or (0.0, 0.0)
             for robot, (u, v, z) in enumerate(now.position.tolist()):
-                if math.hypot(u - x, v - y) <= search.swath_m / 2 and abs(z - (search.altitude_m or z)) <= _LEVEL:
+                if math.hypot(u - x, v - y) <= spacing(search)[1] / 2 and abs(z - (height_of(search) or z)) <= _LEVEL:
                     self._replies.append((robot, Detection(name, self._names[robot], (centimetres(x), centimetres(y)))))
 
     def _execute(self, robot: int, request: TaskAction) -> None:

@@ -4,15 +4,20 @@ from __future__ import annotations
 
 import math
 
+import shapely
+
 from swarm_consensus.arrays import Array
+from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.systems.tasks.board import OpenTask, Part
-from swarm_consensus.systems.tasks.commands import Fail
+from swarm_consensus.systems.tasks.commands import Fail, Gap
+from swarm_consensus.systems.tasks.gaps import Gaps
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.milestones import Milestones
+from swarm_consensus.systems.tasks.parts import OpenTask, Part
+from swarm_consensus.systems.tasks.shutter import Shutter
 from swarm_consensus.systems.tasks.status import Activity
 from swarm_consensus.systems.tasks.surveying import LaneFollower
 from swarm_consensus.systems.tasks.task import STOPS
@@ -45,6 +50,7 @@ class Execution:
         self.retries = part.retries
         self.milestones = Milestones()
         self.failure: Fail | None = None  # the task cannot be done
+        self.gap: Gap | None = None  # of a survey, for the next update
         self.has_failed = False  # its action has failed on this robot, which leaves it to the others
 
     @property
@@ -71,20 +77,40 @@ class Execution:
 
 
 class SurveyExecution(Execution):
-    def __init__(self, entry: OpenTask, part: Part, robot: RobotContext, lanes: Lanes) -> None:
+    """Its `progress` may go into the log: each picture before it is confirmed, or in `gap` or an earlier one."""
+
+    def __init__(self, entry: OpenTask, part: Part, robot: RobotContext, lanes: Lanes, origin: GeoPlace | None) -> None:
         super().__init__(entry, part)
         assert entry.task.area is not None
-        self.follower, self.remaining = LaneFollower(entry.task.area, lanes, robot, part.start), 0.0
+        self.shutter = Shutter(entry.task.name, origin, entry.task.area.is_confirmed)
+        self._gaps = Gaps(lanes)
+        self.follower = LaneFollower(entry.task.area, lanes, robot, part.start, self.shutter, self._gaps)
+        self.remaining = 0.0
         self._lanes = lanes
 
     def ahead(self) -> list[tuple[Array, float]]:
-        first, *others = self._lanes.between(self.progress, self.end)[:STOPS]
+        first, *others = self._lanes.between(min(self.follower.progress, self.end - 1), self.end)[:STOPS]
         return [(first, LEAST_S), *[(place, 0.0) for place in others]]
+
+    def area(self) -> shapely.Geometry:
+        """Return the convex hull of the lanes that are left, m."""
+        return shapely.MultiPoint(self._lanes.between(min(self.progress, self.end - 1), self.end)).convex_hull
+
+    def begin(self, time: float, part: Part) -> None:
+        """Begin a tick at a time, s, also one in which the robot does not work."""
+        for start, end in self.shutter.begin(time):
+            self._gaps.add(start, end, False)
+        self._settle(part)
+
+    def _settle(self, part: Part) -> None:
+        settled = max(int(min(self.follower.progress, self.shutter.unconfirmed)), part.start)
+        self.progress, self.gap = self._gaps.report(part.start, settled, part.end)
 
     def update(self, context: TickContext, part: Part, has_lease: bool, is_trying: bool) -> None:
         follower = self.follower
         follower.update(context, part.end, has_lease)
-        self.progress, self.blocked = follower.progress, follower.blocked if has_lease and is_trying else ""
+        self._settle(part)
+        self.blocked = follower.blocked if has_lease and is_trying else ""
         self.activity = "surveying" if follower.on_lane else "travelling" if has_lease else "waiting"
 
     def override(self, situation: Situation) -> Override | None:

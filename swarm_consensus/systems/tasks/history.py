@@ -14,8 +14,9 @@ import msgspec
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.systems.tasks.archive import LOST, Archive
-from swarm_consensus.systems.tasks.board import KEPT, Ending, OpenTask, TaskBoard, TaskOutcome, name_is_taken
+from swarm_consensus.systems.tasks.board import KEPT, Ending, TaskBoard, TaskOutcome, name_is_taken
 from swarm_consensus.systems.tasks.events import StoredEvent
+from swarm_consensus.systems.tasks.parts import OpenTask
 from swarm_consensus.systems.tasks.task import CONTENT, content_of, read_data
 
 NAMES = 100_000  # of ended tasks that are remembered

@@ -15,6 +15,7 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.systems.tasks.axis_lanes import axis_lanes, covered_share, line_count
 from swarm_consensus.systems.tasks.task import EXTENT, SurveyArea
 
 MOST_LANES = 500
@@ -28,8 +29,11 @@ _MM, _LINE = 0.001, 2**44
 Stretches: TypeAlias = NDArray[np.int64]
 
 
-def best_angle(shape: shapely.Geometry, swath: float) -> float:
-    """Return the direction of lanes, rad, with the least distance if a turn costs 3 swaths; that of a long edge."""
+def best_angle(shape: shapely.Geometry, swath: float, braking: float = 0.0) -> float:
+    """Return the direction of a long edge, rad, in which lanes take the least time.
+
+    A turn takes as long as 3 swaths of a lane, or as the distance that slowing down for it costs, `braking`, m.
+    """
     rings = shapely.get_rings(shapely.get_parts([shape, shape.convex_hull]))
     edges = np.concatenate([np.zeros((1, 2)), *[np.diff(shapely.get_coordinates(ring), axis=0) for ring in rings]])
     longest = edges[np.argsort(-_norm(edges), kind="stable")[:_ANGLES]]
@@ -38,13 +42,15 @@ def best_angle(shape: shapely.Geometry, swath: float) -> float:
         rows = _LaneRows(_turned(shape, -angle), swath)
         if rows.count > MOST_LANES:
             return 1e12 * rows.count
-        return float((np.diff(rows.spans(1, 0.49)) * _MM + 3.0 * swath).sum())
+        return float((np.diff(rows.spans(1, 0.49)) * _MM + max(3.0 * swath, swath + braking)).sum())
 
     return float(min(np.unique(np.arctan2(longest[:, 1], longest[:, 0]).round(6) % np.pi).tolist(), key=cost))
 
 
 def lane_count(area: SurveyArea) -> int:
     """Return the number of lanes without obstacles; beyond `MOST_LANES` only a lower bound, which is quick to find."""
+    if area.width_cm:
+        return line_count(area, (1.0 - OVERLAP) * area.swath_cm / 100.0) * (len(area.corners[0]) - 1)
     rows = _LaneRows(_turned(area.shape, -1e-6 * area.angle_urad), area.swath_cm / 100.0)
     return rows.count if rows.count > MOST_LANES else len(rows.spans(1, 0.49))
 
@@ -60,18 +66,33 @@ class Lanes:
         The start and the end of each lane in the order of travel, (count, 2, 2) m.
     marks
         The progress at those points, (count, 2), from 0 to `EXTENT`.
-    length
-        Of the lanes and the ways between them, m.
+    lengths, length
+        Of each lane, (count,), and of all lanes with the ways between them, m.
     covered_share
         The share of the area that the lanes cover, apart from the obstacles that `free` surrounds.
     """
 
     def __init__(self, area: SurveyArea, free: shapely.Geometry, error: float = 0.0) -> None:
         angle, swath, shape = 1e-6 * area.angle_urad, area.swath_cm / 100.0, area.shape
-        self._swath, self._corner = swath, np.array(shape.bounds[:2])
-        rows = _LaneRows(_turned(shape, -angle), max(swath - error, 0.75 * swath))
-        self._free = _turned(free.buffer(-_INSET), -angle)
+        self.swath, self._corner = swath, np.array(shape.bounds[:2])
+        strip, self._free = max(swath - error, 0.75 * swath), _turned(free.buffer(-_INSET), -angle)
+        self._unturned = _rotation(-angle)
         shapely.prepare(self._free)
+        if area.width_cm:  # its angle is 0
+            tour = axis_lanes(area, (1.0 - OVERLAP) * strip, self._free)
+            self.covered_share = covered_share(area, tour, self._free)
+        else:
+            tour = self._sweep(_LaneRows(_turned(shape, -angle), strip), area.first_end)
+        steps = np.zeros((len(tour), 2))
+        steps[1:, 0], steps[:, 1] = self._ways(tour[:-1, 1], tour[1:, 0]), _norm(tour[:, 1] - tour[:, 0])
+        self.count, self.length = len(tour), float(steps.sum())
+        self.marks = np.rint(steps.cumsum().reshape(-1, 2) * EXTENT / (self.length or 1.0)).astype(int)
+        self.ends: Array = tour @ _rotation(angle)
+        self.lengths: Array = steps[:, 1]
+
+    def _sweep(self, rows: _LaneRows, first_end: int) -> Array:
+        """Return the ends of the lanes in the order of travel, and set `covered_share`."""
+        swath = self.swath
         wanted, allowed = rows.spans(1, 0.49), rows.inside(self._free)
         lanes = _overlap(2, wanted, allowed)
         closed = _longer(_overlap(1, wanted, lanes[:, ::-1]), swath)
@@ -81,12 +102,13 @@ class Lanes:
         self.covered_share = self._share(rows, np.concatenate((lanes, patches)), allowed)
         tour = rows.segments(lanes)
         if len(tour) <= MOST_LANES:  # a survey with more is refused
+            tour = tour[:: -1 if first_end & 2 else 1, :: -1 if first_end & 1 else 1]
             tour = self._with_patches(self._shortened(self._nearest_first(tour)), rows.segments(patches))
-        steps = np.zeros((len(tour), 2))
-        steps[1:, 0], steps[:, 1] = self._ways(tour[:-1, 1], tour[1:, 0]), _norm(tour[:, 1] - tour[:, 0])
-        self.count, self.length = len(tour), float(steps.sum())
-        self.marks = np.rint(steps.cumsum().reshape(-1, 2) * EXTENT / (self.length or 1.0)).astype(int)
-        self.ends: Array = tour @ _rotation(angle)
+        return tour
+
+    def is_free(self, start: Array, end: Array) -> bool:
+        """Return whether the straight way between two points, (2,) m, is within the free space."""
+        return bool(self._free.covers(shapely.LineString(np.array((start, end)) @ self._unturned)))
 
     def lane_at(self, progress: float) -> int:
         """Return the number of the first lane that ends after this progress; `count` if there is none."""
@@ -107,7 +129,7 @@ class Lanes:
 
     def cut(self, progress: int, is_whole: bool = False) -> int:
         """Return a progress near this one at which to divide the work: a lane's start, if near or if `is_whole`."""
-        starts, within = self.marks[:, 0], np.inf if is_whole else min(2.0 * self._swath, 0.01 * self.length)
+        starts, within = self.marks[:, 0], np.inf if is_whole else min(2.0 * self.swath, 0.01 * self.length)
         near = starts[np.abs(starts - progress) * self.length < within * EXTENT]
         return int(near[np.abs(near - progress).argmin()]) if len(near) else progress
 
@@ -116,7 +138,7 @@ class Lanes:
         outlines = shapely.polygons(shapely.get_exterior_ring(shapely.get_parts(self._free)))
         obstacles = _overlap(1, rows.inside(outlines), free[:, ::-1])
         wanted = _overlap(1, rows.inside(rows.shape), obstacles[:, ::-1])
-        flown = flown + np.multiply((-1, 1), round(0.5 * self._swath / _MM))
+        flown = flown + np.multiply((-1, 1), round(0.5 * self.swath / _MM))
         covered = _overlap(2, wanted, _overlap(1, flown - _LINE, flown, flown + _LINE))
         return float(np.diff(covered).sum() / max(np.diff(wanted).sum(), 1))
 
@@ -125,7 +147,7 @@ class Lanes:
         pairs = np.stack(np.broadcast_arrays(starts, ends), axis=1)
         ways = _norm(pairs[:, 1] - pairs[:, 0])
         far = np.flatnonzero(
-            ways >= 2.0 * self._swath
+            ways >= 2.0 * self.swath
         )  # a way to the next lane may graze the obstacle at which both end
         ways[far[~shapely.covers(self._free, shapely.linestrings(pairs[far]))]] *= _DETOUR
         return ways
@@ -138,7 +160,7 @@ class Lanes:
             taken[order[-2:]] = math.inf
             away = _norm(points - points[order[-1]]) + taken
             best = int(away.argmin())
-            if away[best] >= 2.0 * self._swath:
+            if away[best] >= 2.0 * self.swath:
                 near = away.argsort(kind="stable")[: min(_TRIED, left)]
                 best = int(near[self._ways(points[order[-1]][None], points[near]).argmin()])
             order += [best, best ^ 1]
@@ -149,7 +171,7 @@ class Lanes:
         ways = np.concatenate(([0.0], self._ways(tour[:-1, 1], tour[1:, 0]), [0.0]))
         for rank in range(min(_SHORTENED, len(tour) - 1)):
             one = int(np.argsort(-ways, kind="stable")[rank // 2])
-            if ways[one] < 2.0 * self._swath:
+            if ways[one] < 2.0 * self.swath:
                 break
             before, after = np.zeros((2, len(ways)))  # the two new ways, for each other way that is replaced
             before[1:], after[:-1] = _norm(tour[:, 1] - tour[one - 1, 1]), _norm(tour[:, 0] - tour[one, 0])

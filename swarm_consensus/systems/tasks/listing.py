@@ -20,7 +20,7 @@ from swarm_consensus.systems.operators.commands import Commands, read_brought, r
 from swarm_consensus.systems.operators.orders import COMMANDS
 from swarm_consensus.systems.operators.roles import DELEGATED, Order, body_of
 from swarm_consensus.systems.shared_log.reading import read_log
-from swarm_consensus.systems.tasks.board import OpenTask, TaskBoard
+from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.commands import (
     TASKS,
     Cancel,
@@ -33,6 +33,7 @@ from swarm_consensus.systems.tasks.commands import (
     Update,
     read,
 )
+from swarm_consensus.systems.tasks.parts import OpenTask
 from swarm_consensus.systems.tasks.schema import StopSpec
 from swarm_consensus.systems.tasks.signed import SignedTasks, at, name_in, printable
 from swarm_consensus.systems.tasks.task import TaskStop, read_data

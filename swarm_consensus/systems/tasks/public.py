@@ -7,16 +7,7 @@ from swarm_consensus.systems.exports import lazy_exports
 if TYPE_CHECKING:
     from swarm_consensus.systems.tasks.actions import ExecutorAnswer, TaskAction
     from swarm_consensus.systems.tasks.archive import LOST
-    from swarm_consensus.systems.tasks.board import (
-        KEPT,
-        OPEN,
-        STALE,
-        OpenTask,
-        Part,
-        TaskBoard,
-        TaskOutcome,
-        name_is_taken,
-    )
+    from swarm_consensus.systems.tasks.board import KEPT, OPEN, STALE, TaskBoard, TaskOutcome, name_is_taken
     from swarm_consensus.systems.tasks.commands import TASKS
     from swarm_consensus.systems.tasks.component import TasksComponent
     from swarm_consensus.systems.tasks.device import TaskExecutor
@@ -31,6 +22,7 @@ if TYPE_CHECKING:
         state_of,
     )
     from swarm_consensus.systems.tasks.listing import TaskRow, board_from, read_board, require_tasks, rows, tasks_table
+    from swarm_consensus.systems.tasks.parts import OpenTask, Part
     from swarm_consensus.systems.tasks.schema import TaskSpec
     from swarm_consensus.systems.tasks.shift import ShiftJudge, sheets
     from swarm_consensus.systems.tasks.signed import at, cancellation, name_in, redirection, submission, title_of

@@ -17,8 +17,9 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.territory import ClaimStage
 from swarm_consensus.systems.tasks.allocation import Bidder
-from swarm_consensus.systems.tasks.board import Part, TaskBoard
+from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.execution import Execution
+from swarm_consensus.systems.tasks.parts import Part
 
 GATHER_S = 3.0  # between the plan and the request, so that all who leave can still reach the log
 CLAIM_S = 10.0  # allowed for the log's record, and again for the claim
@@ -101,7 +102,7 @@ class Rounds:
             is_beyond = far[0] and gained > 0.75 * reach
             self._count = max([*far, False].index(False), 1)
         self.waits = False
-        if not (is_beyond or self._excursion.is_held_back):
+        if not (is_beyond or self._excursion.is_held_back or (is_survey and self._excursion.needs_grounded)):
             return
         away = [each for each in robot.territories.table.entries.values() if each.leaves]
         awaited = [each for each in away if each.due > tick]

@@ -13,10 +13,11 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.scenario.places import SLACK
 from swarm_consensus.systems.tasks.actions import ActionResult, TaskAction
-from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard
+from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.commands import Fail, shortened
 from swarm_consensus.systems.tasks.deck import Deck
 from swarm_consensus.systems.tasks.execution import Execution
+from swarm_consensus.systems.tasks.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.task import LOAD, handling_of
 from swarm_consensus.systems.tasks.validation import TaskValidator
 

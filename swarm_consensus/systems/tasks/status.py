@@ -10,6 +10,7 @@ import msgspec
 
 from swarm_consensus.robot.messages import StatusReport
 from swarm_consensus.systems.tasks.board import TaskOutcome
+from swarm_consensus.systems.tasks.shutter import Picture
 from swarm_consensus.systems.tasks.task import StoredTask
 
 # travelling: to a stop or a lane; staying: for ``stay_s``; acting: it waits for the executor; waiting: for the log
@@ -37,6 +38,7 @@ class TaskStatus(StatusReport):
     load: str = ""  # the task whose load is on board; it may have ended
     out_of_service: str = ""  # why it takes no tasks until it is reinstated
     alarm: str = ""  # what an operator must do
+    pictures: tuple[Picture, ...] = ()  # those of the last seconds, oldest first
 
     def entries(self) -> dict[str, str]:
         name = "" if self.task is None else self.task.name
@@ -47,7 +49,8 @@ class TaskStatus(StatusReport):
 
     def warnings(self) -> tuple[str, ...]:
         failed = [f"task {each.name} has failed: {each.why}" for each in self.outcomes if each.ending == "failed"]
-        return (*filter(None, [self.alarm]), *self.stranded, *failed)
+        gaps = [f"task {each.name} is done, but {each.why}" for each in self.outcomes if each.has_gaps]
+        return (*filter(None, [self.alarm]), *self.stranded, *failed, *gaps)
 
 
 _decoder = msgspec.json.Decoder(TaskStatus)

@@ -2,15 +2,15 @@
 
 Progress is what the body has covered, on the lane and at the altitude. A robot that is pushed off its lane returns to
 where it left. If it gets no further for some seconds, it aims at points further along the lane, and so passes a small
-obstruction. Only the stretch that it has gone around is left out.
+obstruction. The stretch that it has gone around is a gap, and so is each picture that the camera has missed.
 """
 
 from __future__ import annotations
 
 import math
 
-import msgspec
 import numpy as np
+import shapely
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
@@ -23,12 +23,16 @@ from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import heading_of
+from swarm_consensus.safety.territory import segment_of
+from swarm_consensus.systems.tasks.gaps import Gaps
+from swarm_consensus.systems.tasks.heights import FlightHeight
 from swarm_consensus.systems.tasks.lanes import Lanes
+from swarm_consensus.systems.tasks.shutter import Shutter, picture_counts
+from swarm_consensus.systems.tasks.steering import FACING, LaneSteering, Stretch
 from swarm_consensus.systems.tasks.task import SurveyArea
 
 PASS_S = 3.0  # without progress, beyond the time to turn round, after which it aims further along the lane
 _MET_S = 15.0  # for which it waits instead, if a robot that has not failed is near
-LEVEL = 0.6  # m from the altitude, within which a drone surveys
 _MEETING_S = 8.0  # of travel, within which another robot may get in the way
 _GAIN = 2.0  # 1/s, of the approach to the start and the end of a lane
 _STEP = 0.3  # m that count as progress
@@ -36,46 +40,41 @@ _FAR = 10.0  # m by which a way must grow for the approach to be measured anew
 _SMALL = 3.0  # m from where it left the lane, within which a robot without progress has met an obstruction
 _WIDEST = 12.0  # m, the longest stretch that is left out for an obstacle
 _WALLS = ("obstacle", "fence")
-_FACING = 0.2  # rad from the lane's direction, within which a drone begins it
-
-
-class Trigger(msgspec.Struct, frozen=True):
-    """A request to take a picture, with the body's pose then."""
-
-    number: int  # counts along all lanes, so a picture that is taken twice has the same number
-    x: float  # m
-    y: float
-    z: float
-    heading: float  # rad, counter-clockwise from east
 
 
 class LaneFollower:
-    """Follows `lanes` from the progress `start`.
+    """Follows `lanes` from the progress `start`. It fires the `shutter`, and adds to the `gaps`.
 
     Attributes
     ----------
     progress
-        Up to which the lanes are covered.
+        Up to which the lanes are covered, or in a gap.
     on_lane
         Whether the body is covering a lane in this tick.
     blocked
         Why the robot has made no progress in `BLOCKED_S` of trying; else ''.
-    triggers
-        The camera triggers of this tick.
     """
 
-    def __init__(self, area: SurveyArea, lanes: Lanes, robot: RobotContext, start: int) -> None:
+    def __init__(
+        self, area: SurveyArea, lanes: Lanes, robot: RobotContext, start: int, shutter: Shutter, gaps: Gaps
+    ) -> None:
         self._lanes, self._robot, self._vehicle, self._rate = lanes, robot, robot.config.vehicle, robot.config.rate
-        self._wanted, self._interval = area.altitude_cm / 100.0, area.trigger_cm / 100.0
-        self._tolerance = max(min(area.swath_cm / 800.0, 1.0), 0.5 * self._vehicle.tracking + self._vehicle.offset)
+        self._shutter, self._gaps = shutter, gaps
+        self._height = FlightHeight(area, robot)
+        self._swath, self._interval = area.swath_cm / 100.0, area.trigger_cm / 100.0
+        least = 0.5 * self._vehicle.tracking + self._vehicle.offset
+        self._tolerance = max(min(self._swath / 8.0, 1.0), self._swath / 20.0, least)
         # The shield keeps a robot further from a wall than the lanes are, if its position is uncertain.
-        self._at_wall = max(min(area.swath_cm / 400.0, _SMALL), self._tolerance)
+        self._at_wall = max(min(self._swath / 4.0, _SMALL), self._tolerance)
         self._speed = robot.config.roster[robot.config.index].speed
+        self._lane_speed = min(area.speed_cm_s / 100.0 or math.inf, self._speed)
         self._turn_ticks = round(math.pi / self._vehicle.yaw_rate * self._rate)
-        self._lengths = np.linalg.norm(lanes.ends[:, 1] - lanes.ends[:, 0], axis=1)
+        self._steering: LaneSteering | None = None
+        if self._vehicle.dims == 3 and self._vehicle.braking < math.inf:
+            self._steering = LaneSteering(robot, lanes, self._height, self._tolerance, self._lane_speed)
         self.progress, self.on_lane, self.blocked = start, False, ""
-        self.triggers: list[Trigger] = []
-        self._here = np.zeros(2)  # m, the setpoint
+        self._here, self._yaw = np.zeros(2), 0.0  # m, the setpoint; rad, the body's heading
+        self._following: Stretch | None = None  # of the next lane, if this robot goes on to it
         self._is_steering = self._waits = self._is_alone = self._is_met = False
         self._enter(lanes.lane_at(start))
 
@@ -89,30 +88,34 @@ class LaneFollower:
         self._skip = 0.0  # m, aimed beyond `_done`
         if lane < self._lanes.count:
             self._origin, end = self._lanes.ends[lane]
-            self._along = (end - self._origin) / self._lengths[lane]
+            self._length = float(self._lanes.lengths[lane])
+            self._along = (end - self._origin) / self._length
             self._heading = math.atan2(self._along[1], self._along[0])
             self._first, self._last = self._lanes.marks[lane].tolist()
             self._done = self._distance_at(self.progress)
             if self._interval:
-                self._numbered = int((self._lengths[:lane] // self._interval + 1).sum())
-                self._next_trigger = math.ceil(self._done / self._interval)
+                counts = picture_counts(self._lanes.lengths[: lane + 1], self._interval)
+                self._numbered, self._count = int(counts[:-1].sum()), int(counts[-1])
+                self._next_trigger = min(math.ceil(self._done / self._interval), self._count - 1)
+            if self._steering is not None:
+                self._steering.begin(Stretch(self._origin + self._done * self._along, end, self._along))
 
     def _distance_at(self, progress: int) -> float:
         share: float = (progress - self._first) / max(self._last - self._first, 1)
-        return float(self._lengths[self._lane]) * min(max(share, 0.0), 1.0)
+        return self._length * min(max(share, 0.0), 1.0)
 
-    @property
-    def _altitude(self) -> float:
-        return self._robot.geofence.level(self._wanted or self._robot.active_orders.task.altitude)
+    def _progress_at(self, distance: float) -> int:
+        share = min(max(distance / self._length, 0.0), 1.0)
+        return int(self._first + int((self._last - self._first) * share))
 
     def _place(self, distance: float) -> Array:
         """Return the point of the current lane at a distance from its start, (d,) m."""
-        x, y = (self._origin + min(distance, self._stop) * self._along).tolist()
-        return np.array((x, y, self._altitude)[: self._vehicle.dims])
+        place = self._origin + min(distance, self._stop) * self._along
+        return np.array((*place, self._height.at(place))) if self._vehicle.dims == 3 else place
 
     def update(self, context: TickContext, end: int, may_go_on: bool) -> None:
         """Measure the progress towards `end`. Unless it `may_go_on`, the robot begins no further lane."""
-        was_steering, self._is_steering, self.triggers = self._is_steering, False, []
+        was_steering, self._is_steering = self._is_steering, False
         self._here = context.reference[:2]
         if self._lane >= self._lanes.count or self._first >= end:
             self.progress = max(self.progress, end)
@@ -120,10 +123,11 @@ class LaneFollower:
         if not self._waits:
             self._stop = self._distance_at(end)
         if self._waits or not was_steering or context.odometry is None:
-            self.on_lane = False
+            self._leave_lane()
             return
         tolerance = self._at_wall if any(limit.kind in _WALLS for limit in context.active) else self._tolerance
-        self._measure(context.odometry.position, heading_of(context.odometry.orientation), tolerance)
+        self._yaw = heading_of(context.odometry.orientation)
+        self._measure(context.odometry.position, tolerance)
         self._pass_obstructions(context)
         if self._has_begun and self._done >= self._stop:
             self.progress = min(self._last, end)
@@ -132,35 +136,79 @@ class LaneFollower:
             self._waits = self._lane >= self._lanes.count or self.progress >= end or not may_go_on
             self._stop = 0.0 if self._waits else self._distance_at(end)
         elif self.on_lane:
-            covered = self._first + int((self._last - self._first) * self._done / self._lengths[self._lane])
-            self.progress = max(self.progress, min(covered, end - 1))
+            self.progress = max(self.progress, min(self._progress_at(self._done), end - 1))
+        self._following = self._next_stretch(end) if may_go_on and self._steering is not None else None
 
-    def _measure(self, body: Array, heading: float, within: float) -> None:
-        """Advance by what the body has covered, and emit the trigger that is due."""
+    def _next_stretch(self, end: int) -> Stretch | None:
+        lane, lanes = self._lane + 1, self._lanes
+        if lane >= lanes.count or lanes.marks[lane, 0] >= end:
+            return None
+        start, last = lanes.ends[lane]
+        return Stretch(
+            start, last if end >= lanes.marks[lane, 1] else lanes.point(end), (last - start) / lanes.lengths[lane]
+        )
+
+    def _leave_lane(self) -> None:
+        """Note that the body is not on the lane. If it was, or was about to be, it must come back and start anew."""
+        self.on_lane = False
+        if self._steering is not None and self._steering.is_lined_up:
+            self._steering.start_from_rest()
+
+    def _measure(self, body: Array, within: float) -> None:
+        """Advance by what the body has covered, and take the picture that is due."""
         (x, y), (u, v) = (body[:2] - self._origin).tolist(), self._along.tolist()
         along, aside, is_drone = x * u + y * v, abs(y * u - x * v), self._vehicle.dims == 3
-        tolerance = max(2.0 * self._tolerance, within) if self.on_lane else within
+        is_continued = self.on_lane or (self._steering is not None and self._steering.is_continued)
+        tolerance = max(2.0 * self._tolerance, within) if is_continued else within
         ahead, slack = along - self._done, tolerance + self._speed * (0.5 if self.on_lane else 1.0 / self._rate)
         is_there = (
             min(tolerance, 0.5 * self._skip) < ahead <= self._skip + slack if self._skip else -slack <= ahead <= slack
         )
-        is_there = is_there and aside <= tolerance and not (is_drone and abs(body[2] - self._altitude) > LEVEL)
+        is_level = not is_drone or abs(body[2] - self._height.at(body)) <= self._height.tolerance
+        is_there = is_there and aside <= tolerance and is_level
         if (
             is_there
             and is_drone
-            and not self.on_lane
-            and abs(math.remainder(heading - self._heading, math.tau)) > _FACING
+            and not is_continued
+            and abs(math.remainder(self._yaw - self._heading, math.tau)) > FACING
         ):
             self._turning += 1  # bounded, since a drone with a scanner may have to face elsewhere
             is_there = self._turning > self._turn_ticks
-        self.on_lane = is_there
         if not is_there:
+            if self.on_lane or ahead > slack + self._skip:
+                self._leave_lane()
             return
-        self._has_begun, self._skip = True, 0.0
+        if self._steering is not None and not self._steering.is_lined_up:
+            if ahead < -within or self._steering.has_entry:  # it only passes here on the way to the entry
+                return
+            self._steering.is_lined_up = True
+        if self._skip:
+            self._leave_out(along)
+        self.on_lane, self._has_begun, self._skip = True, True, 0.0
         self._done = self._stop if along >= self._stop - within else max(self._done, along)
-        if self._interval and (due := int(self._done // self._interval)) >= self._next_trigger:
-            east, north, up = body.tolist()
-            self.triggers, self._next_trigger = [Trigger(self._numbered + due, east, north, up, heading)], due + 1
+        if self._interval and (due := self._due(self._done)) >= self._next_trigger:
+            self._shutter.fire(self._numbered + due, self._span(due, due), body, self._yaw)
+            self._next_trigger = due + 1
+
+    def _due(self, distance: float) -> int:
+        """Return the index in this lane of the last picture up to a distance along it, m."""
+        return self._count - 1 if distance >= self._length else int(distance // self._interval)
+
+    def _span(self, first: int, last: int) -> tuple[int, int]:
+        """Return the progress that these pictures of the lane stand for."""
+        end = self._length if last == self._count - 1 else (last + 0.5) * self._interval
+        return self._progress_at(min((first - 0.5) * self._interval, end - 0.5 * self._interval)), self._progress_at(
+            end
+        )
+
+    def _leave_out(self, distance: float) -> None:
+        """Note that the robot has gone around the lane up to a distance, m. Less than a picture's worth is no gap."""
+        if not self._interval:
+            if distance - self._done > 0.5 * self._swath:
+                self._gaps.add(self._progress_at(self._done), self._progress_at(distance), True)
+        elif (last := self._due(min(distance, self._stop))) >= self._next_trigger:
+            self._gaps.add(*self._span(self._next_trigger, last), True)
+            self._next_trigger = last + 1
 
     def _pass_obstructions(self, context: TickContext) -> None:
         """Count the ticks in which the robot neither advances on the lane nor approaches it, and pass obstructions."""
@@ -179,28 +227,42 @@ class LaneFollower:
             self.blocked = (
                 f"no progress on lane {self._lane + 1} for {BLOCKED_S:g} s{', blocked by ' * bool(cause)}{cause}"
             )
+        elif self._stalled >= patience and self._steering is not None and self._steering.has_entry:
+            self._steering.start_from_rest()
+            self._stalled = 0
         elif self._stalled >= patience and all(limit.kind != "link" for limit in context.active):
             is_near = math.dist(here, self._place(self._done)) < _SMALL + self._skip
             if is_near and self._skip < _WIDEST:
                 self._aim(self._skip + _SMALL / 3.0, here)
         for robot in context.neighbours.lost:
             if robot in context.neighbours.placed:
-                kept = float(context.neighbours.separation[robot] + context.view.rho[robot])
-                self._pass_failed(context.neighbours.positions([robot])[0], kept, here)
+                self._pass_failed(context, robot, here)
 
-    def _pass_failed(self, place: Array, kept: float, here: Array) -> None:
-        """Aim past a failed robot at `place`, (3,) m, if the robot would join the lane within `kept` m of it."""
-        middle = float((place[:2] - self._origin) @ self._along)
-        aside = math.dist((*(self._origin + middle * self._along), self._altitude)[: len(here)], place[: len(here)])
-        if aside < kept + _STEP < _WIDEST + _MEETING_S * self._speed:
-            half, joins = math.sqrt((kept + 2.0 * _STEP) ** 2 - aside**2), self._done + self._skip
-            if middle - half - _STEP < joins < middle + half:
-                self._aim(middle + half + self._tolerance - self._done, here)
+    def _pass_failed(self, context: TickContext, robot: int, here: Array) -> None:
+        """Aim past a failed robot, if this one would join the lane within the distance that it must keep from it."""
+        known = context.neighbours
+        kept, other = (
+            float(known.separation[robot] + context.view.rho[robot]) + 2.0 * _STEP,
+            known.places.span(robot).other,
+        )
+        rise = 0.0 if len(here) == 2 or known.keeps_column(robot) else max(float(here[2]) - max(other.z, other.w), 0.0)
+        if not (kept < _WIDEST + _MEETING_S * self._speed and rise < kept):
+            return
+        closed = segment_of(other).buffer(math.sqrt(kept * kept - rise * rise))
+        line = shapely.LineString(
+            [self._origin - kept * self._along, self._origin + (self._length + kept) * self._along]
+        )
+        distances = (shapely.get_coordinates(closed.intersection(line)) - self._origin) @ self._along
+        if len(distances) and distances.min() - self._tolerance < self._done + self._skip < distances.max():
+            self._aim(float(distances.max()) + self._tolerance - self._done, here)
 
     def _aim(self, skip: float, here: Array) -> None:
         """Leave out a stretch of the lane, m. If that reaches the end, the lane is finished."""
         self._skip, self._stalled, self.on_lane = skip, 0, False
+        if self._steering is not None:
+            self._steering.start_from_rest()
         if self._done + skip > self._stop + self._tolerance:
+            self._leave_out(self._stop)
             self._done, self._has_begun = self._stop, True
         else:
             self._watch.retarget(self._way(here) - self._done)
@@ -221,13 +283,18 @@ class LaneFollower:
             return Override(
                 PreferredVelocity(saturate(making_way(situation), situation.speed), arrived=True), 0, waits=True
             )
-        if self.on_lane:
-            goal, lead = self._place(self._stop), max(0.7 * situation.speed, self._tolerance)
-            ahead = self._place(float((here[:2] - self._origin) @ self._along) + lead)
+        goal = self._place(self._stop if self.on_lane else self._done + self._skip)
+        if self._steering is not None:
+            stretch = Stretch(self._place(self._done + self._skip)[:2], self._place(self._stop)[:2], self._along)
+            velocity = self._steering.velocity(situation, self._yaw, stretch, self._following)
+        elif self.on_lane:
+            speed = min(situation.speed, self._lane_speed)
+            ahead = self._place(float((here[:2] - self._origin) @ self._along) + max(0.7 * speed, self._tolerance))
+            velocity = attraction(here, ahead, goal, _GAIN, speed)
         else:
-            goal = self._place(self._done + self._skip)
             ahead = situation.beside(self._robot.planner.ahead(here, goal), goal)
-        velocity, left = attraction(here, ahead, goal, _GAIN, situation.speed), math.dist(here, goal)
+            velocity = attraction(here, ahead, goal, _GAIN, situation.speed)
+        left = math.dist(here, goal)
         preferred = PreferredVelocity(velocity, arrived=False, pushing=True, left=left)
         return Override(preferred, 1 + round(10.0 * left), heading=self._heading)
 

@@ -35,8 +35,10 @@ class TasksSystem(System):
 
     def devices(self, site: Any) -> Iterator[Any]:
         from swarm_consensus.systems.tasks.device import TaskExecutor
+        from swarm_consensus.systems.tasks.simulated_cameras import SimulatedCameras
 
         yield TaskExecutor(site)
+        yield SimulatedCameras(site)
 
     def judges(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Any) -> Iterator[Any]:
         from swarm_consensus.systems.tasks.judge import TasksJudge
@@ -62,7 +64,7 @@ class TasksSystem(System):
             yield f"{count} task{'s' * (count > 1)}"
 
     def pictures(self, scenario: Scenario, series: Mapping[str, Any]) -> tuple[str, Sequence[Any]]:
-        from swarm_consensus.systems.tasks.pictures import pictures
+        from swarm_consensus.systems.tasks.plots import pictures
 
         return pictures(scenario, series)
 

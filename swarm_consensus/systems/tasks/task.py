@@ -15,6 +15,7 @@ from msgspec.structs import astuple, replace
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
+from swarm_consensus.systems.tasks.camera import footprint, height_of, spacing
 from swarm_consensus.systems.tasks.schema import SearchSpec, StopSpec, SurveySpec, TaskSpec
 
 NAME = 64  # most characters of a task's, an action's or a robot's name
@@ -22,13 +23,17 @@ STOPS = 32  # most stops of a task
 EXTENT = 60_000  # the progress of a survey runs from 0 to this, in proportion to the length of its lanes
 DATA = 200  # most bytes of a task's data, as JSON
 CONTENT = 4  # bytes of the digest of a task
+LEVEL = 0.6  # m from the altitude, within which a drone surveys
+_HEIGHT_SHARE = 0.08  # of its height, if that is more and the survey has a camera or follows the ground
+MITRE = 2.0  # longest corner of a corridor, in half widths
+_RELEASED_AREA = 6  # fields of a `SurveyArea` in version 0.4.0
 LOAD, UNLOAD = "load", "unload"
 _HANDLING = {LOAD: LOAD, "pick": LOAD, UNLOAD: UNLOAD, "drop": UNLOAD}  # VDA 5050 says pick and drop
 Name: TypeAlias = Annotated[str, Meta(max_length=NAME)]
 Centimetres: TypeAlias = Annotated[int, Meta(ge=-(10**9), le=10**9)]
 Size: TypeAlias = Annotated[int, Meta(ge=0, le=10**9)]
 # x and y of the first corner, then the step to each further one
-Ring: TypeAlias = Annotated[tuple[Centimetres, ...], Meta(min_length=6, max_length=1000)]
+Ring: TypeAlias = Annotated[tuple[Centimetres, ...], Meta(min_length=4, max_length=1000)]
 
 
 def centimetres(metres: float) -> int:
@@ -63,6 +68,17 @@ class SurveyArea(msgspec.Struct, array_like=True, frozen=True, omit_defaults=Tru
     altitude_cm: Size = 0  # 0: each drone's start altitude
     trigger_cm: Size = 0  # 0: no camera triggers
     is_search: bool = False
+    follows_terrain: bool = False  # `altitude_cm` is above the ground
+    footprint_cm: tuple[Size, Size] = (0, 0)  # of a picture, along and across the lanes; 0: the camera is not known
+    is_confirmed: bool = False  # a trigger counts only once the camera has confirmed it
+    speed_cm_s: Size = 0  # on the lanes; 0: each robot's limit
+    width_cm: Annotated[int, Meta(ge=0, le=100_000)] = 0  # of a corridor, whose only ring is its axis
+    first_end: Annotated[int, Meta(ge=0, le=3)] = 0  # of the two outer lanes, at which the tour begins
+
+    @property
+    def height_tolerance(self) -> float:
+        """The distance from the lanes' height within which a drone surveys, m."""
+        return max(LEVEL, _HEIGHT_SHARE * self.altitude_cm / 100.0 * (self.follows_terrain or any(self.footprint_cm)))
 
     @property
     def corners(self) -> list[Array]:
@@ -72,6 +88,9 @@ class SurveyArea(msgspec.Struct, array_like=True, frozen=True, omit_defaults=Tru
     @property
     def shape(self) -> shapely.Geometry:
         """The outline without the holes, m. Every ring must be a simple polygon."""
+        if self.width_cm:
+            axis = shapely.LineString(self.corners[0])
+            return axis.buffer(self.width_cm / 200.0, cap_style="flat", join_style="mitre", mitre_limit=MITRE)
         outline, *holes = map(shapely.Polygon, self.corners)
         return outline.difference(shapely.union_all(holes)) if holes else outline
 
@@ -109,9 +128,11 @@ _data_decoder: Any = msgspec.json.Decoder(dict[str, Any])
 
 
 def pack_task(task: StoredTask) -> bytes:
-    """Leave out unused place names and data, so that every task that fitted a log entry of version 0.4.0 still does."""
+    """Leave out the newer fields if they are unused, so that every task that fitted an entry of 0.4.0 still does."""
+    area = task.area and astuple(task.area)
+    area = area[:_RELEASED_AREA] if area and task.area == SurveyArea(*area[:_RELEASED_AREA]) else area
     stops = [stop if stop.name else astuple(stop)[:-1] for stop in task.stops]
-    return msgspec.msgpack.encode([task.name, stops, task.priority, task.robots, task.area, *filter(None, [task.data])])
+    return msgspec.msgpack.encode([task.name, stops, task.priority, task.robots, area, *filter(None, [task.data])])
 
 
 def read_task(data: bytes) -> StoredTask | None:
@@ -160,12 +181,20 @@ def read_data(text: str) -> dict[str, Any]:
 
 
 def _area_of(survey: SurveySpec, angle: float) -> SurveyArea:
-    rings = [np.rint(100.0 * np.array(ring)[:, :2]).astype(int) for ring in (survey.polygon_m, *survey.holes_m)]
+    outlines = [survey.axis_m] if survey.axis_m else [survey.polygon_m, *survey.holes_m]
+    rings = [np.rint(100.0 * np.array([corner[:2] for corner in ring])).astype(int) for ring in outlines]
+    (trigger, swath), camera = spacing(survey), survey.camera
+    along, across = (0.0, 0.0) if camera is None else footprint(camera, height_of(survey))
     return SurveyArea(
         rings=tuple([tuple(np.diff(ring, axis=0, prepend=0).ravel().tolist()) for ring in rings]),
-        swath_cm=centimetres(survey.swath_m),
+        swath_cm=centimetres(swath),
         angle_urad=round(1e6 * ((angle if survey.angle_rad is None else survey.angle_rad) % np.pi)),
-        altitude_cm=centimetres(survey.altitude_m or 0.0),
-        trigger_cm=centimetres(survey.trigger_m or 0.0),
+        altitude_cm=centimetres(height_of(survey)),
+        trigger_cm=centimetres(trigger),
         is_search=isinstance(survey, SearchSpec),
+        follows_terrain=survey.above_ground_m is not None,
+        footprint_cm=(centimetres(along), centimetres(across)),
+        is_confirmed=camera is not None and camera.feedback,
+        speed_cm_s=centimetres(survey.speed_m_s or 0.0),
+        width_cm=centimetres(survey.width_m or 0.0),
     )

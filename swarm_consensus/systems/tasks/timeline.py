@@ -13,8 +13,8 @@ from swarm_consensus.evaluation.judge import Judge
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.systems.tasks.board import OpenTask, Part
 from swarm_consensus.systems.tasks.listing import row_of
+from swarm_consensus.systems.tasks.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.status import Activity, TaskStatus
 from swarm_consensus.systems.tasks.task import TaskStop
 

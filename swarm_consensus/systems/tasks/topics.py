@@ -18,12 +18,13 @@ from swarm_consensus.scenario.syntax.form import problems
 from swarm_consensus.systems.operators.roles import ROBOT_ORDERS
 from swarm_consensus.systems.tasks.actions import ExecutorAnswer, TaskAction
 from swarm_consensus.systems.tasks.task import NAME, StoredTask, content_of
+from swarm_consensus.vehicles.pictures import PICTURE, TRIGGER, PictureTaken
 
 if TYPE_CHECKING:
     from swarm_consensus.systems.tasks.component import TasksComponent
 
 PREFIX = "task/"
-REPLY, ACTION, TRIGGER = "task/reply", "task/action", "task/trigger"
+REPLY, ACTION = "task/reply", "task/action"
 AGAIN_S = 0.5  # between two messages for one action
 REMEMBERED = 256  # requests with an id, whose repetition gets the same reply
 _Form = TypeVar("_Form")
@@ -67,21 +68,27 @@ class TaskTopics:
 
     def subscriptions(self) -> Mapping[str, Subscriber]:
         requests = ("submit", "cancel", "redirect", *ROBOT_ORDERS, "action_result", "find")
-        return {PREFIX + request: partial(self._receive, request) for request in requests}
+        return {PREFIX + request: partial(self._receive, request) for request in requests} | {PICTURE: self._on_picture}
+
+    def _on_picture(self, text: str) -> None:
+        try:
+            self._tasks.confirm_picture(msgspec.json.decode(text, type=PictureTaken))
+        except UNREADABLE as error:
+            self._reply("picture", "", "", f"the message must be a JSON object with the trigger's number: {error}")
 
     def begin(self, tick: int) -> None:
         self._replies, self._coming = self._coming, []
         self._published = self._tasks.action if tick % self._every else None
 
-    def publications(self, task: str) -> Mapping[str, Sequence[str]]:
-        """Return this tick's messages; `task` is the name of the one that the robot holds."""
+    def publications(self) -> Mapping[str, Sequence[str]]:
+        """Return this tick's messages."""
         actions, request = [], self._tasks.action
         if request is not None and request != self._published:
             fields = {
                 name: getattr(request, name) for name in ("key", "action", "task", "stop", "robot", "token", "abort")
             }
             actions.append(_text(fields | {"at_m": request.place, "place": request.place_name, "data": request.data}))
-        triggers = [_text({"task": task, **structs.asdict(each)}) for each in self._tasks.triggers]
+        triggers = [_text(structs.asdict(each)) for each in self._tasks.triggers]
         return {REPLY: self._replies, ACTION: actions, TRIGGER: triggers}
 
     def _receive(self, request: str, text: str) -> None:

@@ -15,6 +15,7 @@ import shapely
 from msgspec.structs import replace
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.motion.excursion import round_trip
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.motion.planning.passage import planning_walls
@@ -23,11 +24,11 @@ from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.fields import angle_problems, label_problems, point_problems, position_problems
-from swarm_consensus.scenario.checks.paths import SiteConfig, beyond_links, blocked, half_width, start_regions
+from swarm_consensus.scenario.checks.fields import label_problems, point_problems, position_problems
+from swarm_consensus.scenario.checks.paths import SiteConfig, beyond_links, blocked, half_width, start_of, start_regions
 from swarm_consensus.scenario.checks.places import objection as place_objection
 from swarm_consensus.scenario.limits import PROBLEMS
-from swarm_consensus.scenario.models import model_of
+from swarm_consensus.scenario.models import model_of, pace_of
 from swarm_consensus.scenario.placement import cruise_altitude
 from swarm_consensus.scenario.places import SLACK, corridor_of, locate, unknown_place
 from swarm_consensus.scenario.roster import is_external, is_listed, is_worker, names_of, robot_names
@@ -36,9 +37,11 @@ from swarm_consensus.scenario.syntax.form import problems as form_problems
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.systems.charging.configuration import claims_of, permits_of
 from swarm_consensus.systems.shared_log.schema import Agreement
+from swarm_consensus.systems.tasks.camera import spacing
 from swarm_consensus.systems.tasks.lanes import MOST_LANES, Lanes, best_angle, lane_count
-from swarm_consensus.systems.tasks.schema import StopSpec, SurveySpec, TaskSpec
+from swarm_consensus.systems.tasks.schema import StopSpec, TaskSpec
 from swarm_consensus.systems.tasks.signed import OVERHEAD
+from swarm_consensus.systems.tasks.survey_checks import outline_problems, speed_problems, survey_problems
 from swarm_consensus.systems.tasks.task import (
     DATA,
     NAME,
@@ -53,7 +56,6 @@ from swarm_consensus.systems.tasks.task import (
     task_of,
 )
 
-CORNERS = 200  # most corners of a survey, with its holes
 REACHED = 0.9  # least share of a survey's area that its lanes must cover
 _ENTRY = 48  # bytes that a log entry adds to a task that is not signed
 _SPEC = msgspec.inspect.type_info(TaskSpec)
@@ -75,6 +77,8 @@ class TaskValidator:
         self._scenario, self.names = scenario, robot_names(scenario)
         around = OVERHEAD if scenario.operators else _ENTRY
         self.largest = (scenario.agreement or Agreement()).message_bytes - around  # bytes of an encoded task
+        origin = scenario.origin
+        self.origin = None if origin is None else GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m)
         self._spaces: dict[tuple[VehicleModel, int], shapely.Geometry] = {}
         self._places = {each.name: each for each in scenario.places}
         self._stops = {each.name: stop_of(StopSpec(each.at_m)) for each in scenario.places}
@@ -132,12 +136,34 @@ class TaskValidator:
         content = content if isinstance(content, TaskSpec) else self.spec(content, path)
         _refuse(self.form_problems(content, path))
         task, survey = task_of(content), content.survey or content.search
-        if task.area is not None and survey is not None and survey.angle_rad is None:
-            _refuse(_outline_problems(task.area, f"{path}.{task.kind}"))
-            task = task_of(content, best_angle(task.area.shape, survey.swath_m))
+        models = [each.model for each in self._eligible(task)]
+        if task.area is not None and survey is not None and survey.angle_rad is None and not survey.axis_m:
+            _refuse(outline_problems(task.area, f"{path}.{task.kind}"))
+            braking = max([each.stopping(each.speed) for each in models], default=0.0)
+            task = task_of(content, best_angle(task.area.shape, spacing(survey)[1], 2.0 * braking))
         _refuse(iter(self.problems(task, path)))
+        if survey is not None:
+            _refuse(speed_problems(survey, self.fastest(task), f"{path}.{task.kind}"))
+            task = self._from_nearest_end(task) if survey.camera is not None and not survey.axis_m else task
         _refuse(self._altitudes_of_rovers(content, task, path))
         return task
+
+    def fastest(self, task: StoredTask) -> float:
+        """Return the highest speed limit of the robots that a task is meant for, m/s."""
+        entries = [each for each in self._scenario.robots if any(self.may_do(name, task) for name in names_of(each))]
+        return max([pace_of(self._scenario, each) for each in entries])
+
+    def _from_nearest_end(self, task: StoredTask) -> StoredTask:
+        """Let the lanes begin at the end with the shortest ways from the robots' starts and back."""
+        assert task.area is not None
+        start = shapely.get_coordinates(shapely.union_all(list(map(start_of, self._scenario.robots))).centroid)
+        tasks = [replace(task, area=replace(task.area, first_end=end)) for end in range(4)]
+
+        def way(each: StoredTask) -> float:
+            lanes = self.lanes(each)
+            return round(lanes.length + sum(math.dist(at, lanes.ends[end, end]) for at in start for end in (0, -1)), 2)
+
+        return min(tasks, key=way) if len(pack_task(tasks[-1])) <= self.largest else task
 
     def _altitudes_of_rovers(self, spec: TaskSpec, task: StoredTask, path: str) -> Iterator[str]:
         """A third number is probably a heading, or a decimal comma. Stored tasks that have one stay valid."""
@@ -161,7 +187,7 @@ class TaskValidator:
             yield from _text_problems(f"{path}.stops[{index}].action", stop.action, 0)
         yield from _data_problems(spec.data, f"{path}.data")
         for key in {"survey", "search"} & {*given}:
-            yield from _survey_problems(getattr(spec, key), f"{path}.{key}")
+            yield from survey_problems(getattr(spec, key), f"{path}.{key}")
         if spec.search is not None and spec.search.target_m is not None:
             yield from point_problems(f"{path}.search.target_m", spec.search.target_m)
 
@@ -313,17 +339,18 @@ class TaskValidator:
         return f"to which no path leads that is {width:.2f} m wide, as the robot needs; move it{finer} or open a way"
 
     def _area_problems(self, task: StoredTask, area: SurveyArea, path: str) -> Iterator[str]:
-        yield from _outline_problems(area, path)
+        yield from outline_problems(area, path)
         altitude = area.altitude_cm / 100.0
         for mobility in self._eligible(task) if altitude else ():
             if why := self._altitude_objection(mobility, altitude):
-                yield f"{path}.altitude_m is {altitude:g}, {why}"
+                yield f"{path}.{'above_ground_m' if area.follows_terrain else 'altitude_m'} is {altitude:g}, {why}"
         if (count := lane_count(area)) > MOST_LANES or (count := (lanes := self.lanes(task)).count) > MOST_LANES:
             what = f"which makes {count} lanes, must make at most {MOST_LANES}"
             yield f"{path}.swath_m is {area.swath_cm / 100:g}, {what}; widen it, or divide the area"
         elif not lanes.count or lanes.covered_share < REACHED:
             share = f"of which the robots can reach only {lanes.covered_share:.0%}, must be {REACHED:.0%}"
-            yield f"{path}.polygon_m is an area {share}; move it inside bounds_m, or leave parts out with holes_m"
+            key = "axis_m" if area.width_cm else "polygon_m"
+            yield f"{path}.{key} is an area {share}; move it inside bounds_m, or leave parts out with holes_m"
 
 
 def _refuse(problems: Iterator[str]) -> None:
@@ -344,30 +371,3 @@ def _data_problems(data: Mapping[str, Any], path: str) -> Iterator[str]:
         return
     if size > DATA:
         yield f"{path} takes {size} bytes as JSON, must take at most {DATA}; pass a key to a record of your own"
-
-
-def _ring_path(path: str, index: int) -> str:
-    return f"{path}.holes_m[{index - 1}]" if index else f"{path}.polygon_m"
-
-
-def _survey_problems(survey: SurveySpec, path: str) -> Iterator[str]:
-    rings = [survey.polygon_m, *survey.holes_m]
-    if (corners := sum(map(len, rings))) > CORNERS or len(rings) > CORNERS // 4:
-        yield f"{path} has {corners} corners in {len(rings)} polygons, at most {CORNERS} in {CORNERS // 4}; simplify it"
-        return
-    for index, ring in enumerate(rings):
-        if len(ring) < 3:
-            yield f"{_ring_path(path, index)} has {len(ring)} corners, must have at least 3"
-        for number, corner in enumerate(ring):
-            yield from point_problems(f"{_ring_path(path, index)}[{number}]", corner)
-    if survey.angle_rad is not None:
-        yield from angle_problems(f"{path}.angle_rad", survey.angle_rad)
-
-
-def _outline_problems(area: SurveyArea, path: str) -> Iterator[str]:
-    for index, corners in enumerate(area.corners):
-        if not (polygon := shapely.Polygon(corners)).is_valid or not polygon.area:
-            yield f"{_ring_path(path, index)} crosses itself or has no area; list its corners in order around it"
-            return
-    if not area.shape.area:
-        yield f"{path}.holes_m cover the whole polygon; remove one"

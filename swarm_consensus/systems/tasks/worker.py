@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterator
 
 from msgspec.structs import replace
 
@@ -14,14 +15,16 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.tasks.allocation import Bidder
-from swarm_consensus.systems.tasks.board import OpenTask, Part, TaskBoard
+from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient
 from swarm_consensus.systems.tasks.commands import Bid, Phase, Update, shortened
 from swarm_consensus.systems.tasks.deck import Deck
 from swarm_consensus.systems.tasks.execution import Execution, SurveyExecution
 from swarm_consensus.systems.tasks.parking import Parking
+from swarm_consensus.systems.tasks.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.rounds import Rounds
 from swarm_consensus.systems.tasks.serving import StopsExecution
+from swarm_consensus.systems.tasks.shutter import MISSES
 from swarm_consensus.systems.tasks.status import Activity
 from swarm_consensus.systems.tasks.task import LOAD, centimetres, handling_of
 
@@ -33,6 +36,7 @@ IDLE_S = 3.0  # without work, after which a robot parks, charges or lands
 FIRST_TASK_S = 60.0  # for which a drone waits for the first task of a flight
 TOPPED_UP = 0.6  # state of charge up to which a robot that has gone to a dock stays there
 FULL = 0.8  # state of charge from which a robot takes any task, since waiting would gain little
+NO_PICTURES = f"its camera has missed {MISSES} pictures in a row"
 _AT_STOP = ("staying", "acting")
 _GIVING_UP = ("releasing", "blocked", "failed")
 
@@ -57,6 +61,7 @@ class TaskWorker:
         self.parking = Parking(robot, deck)
         self._idle, self._next_bid = 0, 0  # ticks without work, and the tick of its next bids
         self._has_seen_work = False  # in this flight
+        self._alone = 0  # the token of the part for which it has requested a territory
 
     def observe(self, context: TickContext) -> None:
         orders, charging = self._robot.active_orders, self.charging
@@ -80,9 +85,11 @@ class TaskWorker:
         self.is_working = is_available and execution is not None and not has_given_up
         if self._robot.config.apart:
             rounds.update(context, execution if self.is_working else None, part, self.parking.home)
+        else:
+            self._work_alone(execution if self.is_working else None)
         if execution is not None and part is not None and self.is_working and not rounds.waits:
             execution.is_reserved = 0 < rounds.due == part.due
-            has_lease = execution.is_reserved or self._client.has_lease(part)
+            has_lease = execution.is_reserved or self._client.has_lease(part) or execution.token == self._alone
             execution.update(context, part, has_lease, context.tick - self.asked_at <= 1)
         is_halted = orders.stop is not None and orders.descent is Descent.NONE
         if execution is None or not (execution.wants_action or is_halted):
@@ -97,6 +104,19 @@ class TaskWorker:
             self._report(context, is_available and not has_given_up, may_bid)
         self._idle = self._idle + 1 if execution is None and orders.cruises else 0
         self._rest(context)
+
+    def _work_alone(self, execution: Execution | None) -> None:
+        """Finish a part of a survey in a territory, if drones on the ground may take the quorum with them.
+
+        It needs no lease then: at worst, another drone photographs the same lanes again.
+        """
+        excursion = self._robot.planner.excursion
+        if self._alone and (execution is None or execution.token != self._alone or excursion.plan is None):
+            self._alone = 0
+            excursion.finish()
+        elif isinstance(execution, SurveyExecution) and excursion.needs_grounded and not self._alone:
+            excursion.request(execution.area(), partly=True, is_urgent=True)
+            self._alone = 0 if excursion.plan is None else execution.token
 
     @property
     def out_of_service(self) -> str:
@@ -138,7 +158,9 @@ class TaskWorker:
                     entry, part, self._robot, self._board, self._deck, self._bidder.validator
                 )
             else:
-                self.execution = SurveyExecution(entry, part, self._robot, self._bidder.lanes(entry))
+                self.execution = SurveyExecution(
+                    entry, part, self._robot, self._bidder.lanes(entry), self._bidder.validator.origin
+                )
         execution = self.execution
         execution.end, execution.wants_action = part.end, False
         execution.milestones.tick = tick
@@ -146,6 +168,10 @@ class TaskWorker:
             execution.follow(entry, part)
             if is_blank:
                 execution.recover(part, here)
+        if isinstance(execution, SurveyExecution):
+            execution.begin(tick / self._rate, part)
+            if execution.shutter.misses >= MISSES and not self._deck.state.withdrawn:
+                self._deck.withdraw(NO_PICTURES)
         if execution.failure is not None and execution.failure not in self._client.queued:
             self._client.queued.append(execution.failure)
         if execution.failure is not None or execution.has_failed:
@@ -187,17 +213,18 @@ class TaskWorker:
         """Send an update if the state has changed, the lease needs a renewal, or the robot has a bid."""
         execution, client, (x, y, _) = self.execution, self._client, context.here.numbers
         sender = self._name, max(context.tick, 1), (centimetres(x), centimetres(y))
-        load = self._possible_load()
+        load, lost = self._possible_load(), self._lost_with_pictures(context)
         if execution is None:
             is_due = context.tick >= self._next_bid or self._bidder.seen != self._board.submitted
             bids = self._bids(context) if is_available and may_bid and client.is_current and is_due else ()
-            if bids or not client.is_current or load != self._board.loads.get(self._name, ""):
-                client.update(Update(*sender, bids=bids, load=load, milestones=()))
+            is_back = any(part.taken_by == self._name and not part.robot for part in self._survey_parts())
+            if bids or lost or is_back or not client.is_current or load != self._board.loads.get(self._name, ""):
+                client.update(Update(*sender, bids=bids[: 1 if lost else None], load=load, milestones=(), lost=lost))
             return
         phase = self._phase(execution, is_available)
         served = execution.progress if execution.task.area is None else 0
         state = execution.token, phase, served, execution.retries, self.rounds.due, load or ""
-        if state == self._reported and not client.is_renewal_due and not execution.is_done:
+        if state == self._reported and not (client.is_renewal_due or execution.is_done or execution.gap or lost):
             return
         if phase == "blocked":
             self._bidder.avoid(execution.number, execution.end, context.tick)
@@ -207,9 +234,25 @@ class TaskWorker:
         why = shortened("; ".join(filter(None, causes)), load or "")
         update = Update(*sender, execution.token, execution.progress, phase, cost, bids, why, self.rounds.due)
         update = replace(update, load=load, retries=execution.retries, milestones=execution.milestones.unsent)
+        if execution.gap or lost:  # there is no room for bids too
+            update = replace(update, bids=(), gap=execution.gap, lost=lost)
         if client.update(update := client.fitted(update)):
             self._reported = state
             execution.milestones.sent(len(update.milestones or ()))
+
+    def _survey_parts(self) -> Iterator[Part]:
+        return (part for entry in self._board.surveys.values() for part in entry.parts)
+
+    def _lost_with_pictures(self, context: TickContext) -> tuple[str, ...]:
+        """Return a drone that has fallen silent in the air, unless the log knows that or it has no pictures."""
+        known, config = context.neighbours, self._robot.config
+        for robot in known.lost if self._board.surveys and known.liveness.has_quorum else ():
+            peer = config.roster[robot]
+            is_in_the_air = peer.flies and known.newest(robot) >= 0 and not known.is_grounded(robot)
+            is_gone = is_in_the_air and known.is_stationary(robot) and robot not in known.silent.departed
+            if is_gone and any(peer.name in entry.taken for entry in self._board.surveys.values()):
+                return (peer.name,)
+        return ()
 
     def _bids(self, context: TickContext) -> tuple[Bid, ...]:
         charging, charge = self.charging, 1.0 if context.charge is None else context.charge
@@ -232,7 +275,8 @@ class TaskWorker:
         if orders.motors == "disarmed" or orders.task.behaviour != BEHAVIOUR:
             orders.is_finished = self._has_seen_work = False
         elif config.vehicle.dims == 3 and context.tick % self._rate == 0 and self._client.is_current:
-            has_work = self.execution is not None or self._client.expects_tasks or self._bidder.has_work()
+            has_work = self._client.expects_tasks or self._bidder.has_work()
+            has_work = self.execution is not None or (has_work and self._deck.state.withdrawn != NO_PICTURES)
             self._has_seen_work = self._has_seen_work or has_work
             has_waited = self._idle > (IDLE_S if self._has_seen_work else FIRST_TASK_S) * self._rate
             orders.is_finished = not has_work and (has_waited or orders.is_finished)

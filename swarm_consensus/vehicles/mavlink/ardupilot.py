@@ -13,6 +13,7 @@ from swarm_consensus.vehicles.mavlink.frames import ardupilot_projection
 from swarm_consensus.vehicles.mavlink.parameters import (
     CROSSES,
     FASTER,
+    NO_CAMERA,
     PAD,
     WANDERS,
     Rule,
@@ -97,6 +98,10 @@ ARDUPILOT = Autopilot(
     projection=ardupilot_projection,
     estimator=193,
     rules=RULES,
+    camera_rules=(
+        Rule({"CAM1_TYPE": 1.0}, NO_CAMERA, least=lambda *_: 1.0, manual=True),
+        Rule({"CAM1_TRIGG_DIST": 1.0}, "the autopilot would take pictures of its own", among=(0,), optional=True),
+    ),
     is_fenced=lambda values: any(map(values.get, _FENCE_ON)) and bool(int(values.get("FENCE_TYPE", 4)) & 4),  # polygons
     link_rate="its SERIALn_BAUD",
 )

@@ -27,6 +27,7 @@ class Autopilot:
     projection: Projection
     estimator: int  # ID of the estimator status message
     rules: tuple[Rule, ...]
+    camera_rules: tuple[Rule, ...]  # further ones, for a vehicle that must take pictures
     is_fenced: Callable[[Mapping[str, float]], bool]  # given its parameters, whether it enforces a stored fence
     link_rate: str  # the parameters that limit the rate of a link
 

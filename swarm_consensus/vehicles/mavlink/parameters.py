@@ -102,6 +102,7 @@ CROSSES = "a return to launch would cross the paths of other robots"
 FASTER = "the autopilot would fly faster than other robots expect"
 PAD = ("pad",)
 WANDERS = "the altitude must rest on the barometer, since GNSS height wanders by metres; with RTK, use level:=false"
+NO_CAMERA = "the survey needs a camera that the driver triggers; set one up, or use camera:=false and task/trigger"
 MEASURE = "state the measured lag_s and braking_m_s2 in the world file"
 _SLOWER = "give the vehicle a higher speed in the world file"
 _FENCED = "the autopilot's fence lies inside the world; widen it, or shrink bounds_m and altitude_m"

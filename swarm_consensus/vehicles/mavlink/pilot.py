@@ -33,6 +33,7 @@ from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.messages import Fix, LifeState, VehicleState, VelocityCommand
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
+from swarm_consensus.vehicles.mavlink.camera import CameraTrigger
 from swarm_consensus.vehicles.mavlink.fence import AutopilotFence
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
 from swarm_consensus.vehicles.mavlink.interlocks import Interlocks
@@ -81,6 +82,7 @@ class FlightTask:
     extent: tuple[float, float] = (0.0, 0.0)  # m, distance and altitude that the autopilot's own fence must allow
     area: shapely.Geometry | None = None  # m, where the vehicle's centre may be; None: stored fences are not checked
     restore: Mapping[str, float] | None = None  # parameters to write back, instead of flying
+    needs_camera: bool = False  # the autopilot must have one
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,6 +113,7 @@ class Pilot:
         self._orders = MotorOrders()
         self._throttle, self._interlocks, self._traffic = Throttle(), Interlocks(), Traffic()
         self._pacer = StreamPacer()
+        self.camera = CameraTrigger()
         self._fence: AutopilotFence | None = None  # None while the autopilot enforces none
         self._accuracy = Accuracy(task.origin is not None, task.level)
         self._transform = WorldTransform(task.origin, task.model.height, task.level)
@@ -143,6 +146,7 @@ class Pilot:
         self._flown = self._flown or telemetry.airborne
         self._interlocks.take(message, telemetry, now)
         self._traffic.take(message, telemetry, now)
+        self.camera.take(message, now)
         if self._fence is not None and message.get_type() in TRANSFERS:
             self._fence.take(message, now)
         if self._tuning is not None and message.get_type() == "PARAM_VALUE":
@@ -199,7 +203,8 @@ class Pilot:
             self._watch(now)
             return requests
         if self._tuning is None:
-            rules = autopilot.rules if task.restore is None else _restoring(task.restore)
+            rules = autopilot.rules + autopilot.camera_rules * task.needs_camera
+            rules = rules if task.restore is None else _restoring(task.restore)
             stated = Stated(
                 task.speed, task.model, task.extent, "" if task.origin is None else "pad" if task.level else "sea"
             )
@@ -215,6 +220,7 @@ class Pilot:
         if self._fence is not None and not (telemetry.airborne and self._fence.conflict is not None):
             requests += self._fence.tick(now, self._orders.changed)
         writable = not (telemetry.armed or self.others or autopilot.unsupported(telemetry.version))
+        requests += self.camera.requests(autopilot, now)
         return requests + self._tuning.tick(now, writable) + self._act(self._watch(now), now, autopilot)
 
     def _watch(self, now: float) -> LifeState:

@@ -16,6 +16,7 @@ from swarm_consensus.vehicles.mavlink.parameters import (
     LATENCY,
     LONGER,
     MEASURE,
+    NO_CAMERA,
     PAD,
     SHORTEST,
     WANDERS,
@@ -264,6 +265,7 @@ PX4 = Autopilot(
     projection=px4_projection,
     estimator=230,
     rules=RULES,
+    camera_rules=(Rule({"TRIG_MODE": 1.0}, NO_CAMERA, among=(4, 1), manual=True),),  # the two modes "on command"
     is_fenced=lambda values: values.get("GF_ACTION") != 0,
     link_rate="its MAV_n_RATE and SER_TELn_BAUD",
 )

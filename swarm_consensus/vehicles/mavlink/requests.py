@@ -9,6 +9,7 @@ from typing import TypeAlias
 from swarm_consensus.arrays import Vector
 
 TAKE_OFF, SET_MODE, ARM, RUN_CHECKS, SET_INTERVAL, REQUEST_MESSAGE = 22, 176, 400, 401, 511, 512  # MAV_CMD
+TAKE_PICTURE = 203  # MAV_CMD_DO_DIGICAM_CONTROL
 FENCE = 1  # MAV_MISSION_TYPE
 TRANSFERS = ("MISSION_COUNT", "MISSION_ITEM_INT")  # the messages of a fence download
 _REAL = 9  # MAV_PARAM_TYPE_REAL32

@@ -34,7 +34,7 @@ LATE_S, GONE_S = 0.21, 5.0  # a position that is missing for a time between thes
 CROWDED, QUEUED_S = 15, 0.15  # other streams give way with fewer attitudes per second, or a longer delay
 MOST_DELAY_S = 0.5  # the robot's node discards older odometry
 _LONGEST_S = {"ATTITUDE_QUATERNION": 0.3, "EXTENDED_SYS_STATE": 0.9}  # intervals; the second has the rate of GNSS
-_NO_STREAMS = ("AUTOPILOT_V", "COMMAND", "EVENT", "FILE", "LOG", "MISSION", "PARAM", "STATUSTEXT", "TIMESYNC")
+_NO_STREAMS = ("AUTOPILOT_V", "CAMERA", "COMMAND", "EVENT", "FILE", "LOG", "MISSION", "PARAM", "STATUSTEXT", "TIMESYNC")
 
 
 class Tuning:

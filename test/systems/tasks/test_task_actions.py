@@ -10,10 +10,11 @@ from swarm_consensus import Simulation
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.guidance.trip import Trip
-from swarm_consensus.systems.tasks.board import Part, TaskBoard
+from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient
 from swarm_consensus.systems.tasks.component import TasksComponent
 from swarm_consensus.systems.tasks.history import TaskHistory
+from swarm_consensus.systems.tasks.parts import Part
 
 
 def test_the_lease_of_a_task_ends_by_the_holders_own_clock():

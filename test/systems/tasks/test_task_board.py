@@ -5,8 +5,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarm_consensus.systems.tasks.board import ATTEMPTS, KEPT, MARGIN, OPEN, TaskBoard
+from swarm_consensus.systems.tasks.board import KEPT, MARGIN, OPEN, TaskBoard
 from swarm_consensus.systems.tasks.commands import Bid, Cancel, Expire, Fail, Find, Submit, Update, pack
+from swarm_consensus.systems.tasks.parts import ATTEMPTS
 from swarm_consensus.systems.tasks.task import EXTENT, StoredTask, SurveyArea, TaskStop
 
 DELIVERY = StoredTask("order", (TaskStop(0, 0, "load"), TaskStop(500, 0, "unload")))
