@@ -9,9 +9,11 @@ from swarm_consensus.evaluation.assumptions import AssumptionJudge
 from swarm_consensus.evaluation.fleet import HandlingJudge, SidesJudge
 from swarm_consensus.evaluation.judge import Judge, Tell
 from swarm_consensus.evaluation.sorties import MotorJudge, SortieJudge
+from swarm_consensus.evaluation.terrain import TerrainJudge
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.systems import systems_of
+from swarm_consensus.scenario.terrain import terrain_of
 from swarm_consensus.simulation.record import TickRecord
 
 MOST = 3  # maximum number of failures reported
@@ -63,6 +65,8 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
     judges.append(AssumptionJudge(scenario, robots, tell))
     if any(robot.model.dims == 3 for robot in robots):
         judges.append(SortieJudge(scenario, robots, tell))
+    if (terrain := terrain_of(scenario)) is not None:
+        judges.append(TerrainJudge(terrain, robots))
     if scenario.sortie is not None:
         judges.append(MotorJudge(scenario, robots, tell))
     for system in systems_of(scenario):

@@ -23,6 +23,7 @@ from swarm_consensus.scenario.checks.scanners import hidden_obstacles
 from swarm_consensus.scenario.checks.site import top_speed
 from swarm_consensus.scenario.checks.sortie import has_autopilot
 from swarm_consensus.scenario.placement import PlacedRobot, separation, start_gap
+from swarm_consensus.scenario.terrain import levelled, terrain_of
 from swarm_consensus.scenario.world import stop_of
 from swarm_consensus.simulation.record import TickRecord
 
@@ -57,6 +58,7 @@ class AssumptionJudge(Judge):
         self._speed = np.array([robot.speed for robot in robots])
         self._coasting = [_coasting(robot, self._period) for robot in robots]
         self._index = {robot.name: index for index, robot in enumerate(robots)}
+        self._terrain = terrain_of(scenario)
         self._flies = np.array([model.dims == 3 for model in models])
         tracking = np.array([[model.tracking] for model in models])  # what it can spare covers position errors too
         self._error = np.maximum(np.array([model.localisation for model in models]) + SPARE * tracking, tracking)
@@ -143,7 +145,7 @@ class AssumptionJudge(Judge):
     def _check_tracking(self, records: Sequence[TickRecord], body: Array, tail: Array, head: Array) -> None:
         """A1. A multirotor below the altitude band has landed or fallen, and only its horizontal position counts."""
         along, off = head - tail, body - tail
-        grounded = ~self._flies | (body[..., 2] < self._scenario.altitude_m[0])
+        grounded = ~self._flies | (levelled(self._terrain, body)[..., 2] < self._scenario.altitude_m[0])
         along[grounded, 2] = off[grounded, 2] = 0.0
         share = np.clip((off * along).sum(axis=-1) / np.maximum((along * along).sum(axis=-1), 1e-18), 0.0, 1.0)
         error = length(off - share[..., None] * along)

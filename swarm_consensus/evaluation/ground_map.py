@@ -15,6 +15,7 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Origin, Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_present, is_temporary
 
 if TYPE_CHECKING:
@@ -47,7 +48,7 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
             | ({} if each.known else {"unmapped": [each.from_s, each.until_s]})
             for each in scenario.obstacles
         ],
-        "altitude": list(scenario.altitude_m),
+        "altitude": list(band_of(scenario)),
         "parking": scenario.parking_m,
         "places": [{"name": each.name, "at": each.at_m[:2], "heading": each.heading_rad} for each in scenario.places],
         "docks": [

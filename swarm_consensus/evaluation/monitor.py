@@ -37,6 +37,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
 from swarm_consensus.scenario.roster import base_of, is_worker
+from swarm_consensus.scenario.terrain import band_of, levelled, terrain_of
 from swarm_consensus.scenario.world import top_of
 from swarm_consensus.simulation.physics.ground import TakeOff
 from swarm_consensus.simulation.record import TickRecord
@@ -136,7 +137,7 @@ class Monitor:
         self._closed = shapely.union_all([shapely.Polygon(corners) for corners in closed])  # at every altitude
         shapely.prepare([self._fence, self._closed])
         self._low, self._high = _bounds(self._fence, scenario, robots)
-        self._take_off = TakeOff(count, scenario.altitude_m[0])
+        self._terrain, self._take_off = terrain_of(scenario), TakeOff(count, scenario.altitude_m[0])
         self._may_land: frozenset[int] = frozenset()
         self._groups = LinkedGroups(scenario, self.names) if control.starts == "anywhere" else None
         self._leaving: frozenset[int] = frozenset()
@@ -375,8 +376,9 @@ class Monitor:
     def _check_fence(self, path: Array) -> None:
         if self.outside is not None:
             return
-        within = (path >= self._low) & (path <= self._high)
-        within[..., 2] |= self._take_off.rising(path[..., 2])
+        above = levelled(self._terrain, path)
+        within = (above >= self._low) & (path <= self._high)
+        within[..., 2] |= self._take_off.rising(above[..., 2])
         for robot in self._may_land:
             within[:, robot, 2] = path[:, robot, 2] <= self._high[robot, 2]
         if self._is_box and within.all() and self._closed.is_empty:
@@ -434,7 +436,7 @@ def _goals(scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[Array, ND
 def _bounds(fence: shapely.Polygon, scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[Array, Array]:
     """Return each robot's lower and upper bounds, (n, 3) m: the geofence's box and, if it flies, the altitude band."""
     west, south, east, north = shapely.bounds(fence)
-    floor, ceiling = scenario.altitude_m
+    floor, ceiling = scenario.altitude_m[0], band_of(scenario)[1]  # the floor is measured from the ground
     flies = np.array([robot.model.dims == 3 for robot in robots], dtype=bool)
     low, high = np.full((len(robots), 3), -np.inf), np.full((len(robots), 3), np.inf)
     low[:, :2], high[:, :2] = (west, south), (east, north)

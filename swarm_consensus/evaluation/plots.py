@@ -17,6 +17,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import blocking, distances
+from swarm_consensus.scenario.terrain import terrain_of
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -29,7 +30,7 @@ MARKERS = {"multirotor": "o", "rover": "s"}  # so that colour is not the only cu
 MOST_NAMED = 12  # robots in a legend
 MOST_ON_MAP = 30  # robots that are labelled at the ends of their paths
 Series = Mapping[str, Any]
-_WALL, _DOCK = "#d9d9d9", "#d7efe6"
+_WALL, _DOCK, _CONTOUR = "#d9d9d9", "#d7efe6", "#b08d57"
 _UNMAPPED: dict[str, Any] = {"fc": f"{RED}30", "ec": RED, "linewidth": 0.6}
 
 
@@ -63,7 +64,12 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
 
 
 def geofence(axes: Axes, scenario: Scenario) -> None:
+    """Draw the geofence, and the contour lines of the terrain."""
     axes.fill(*fence_corners(scenario.bounds_m).T, facecolor="none", edgecolor=GREY, linestyle="--")
+    if (terrain := terrain_of(scenario)) is not None and np.ptp(heights := np.array(terrain.rows)) > 0.0:
+        y, x = terrain.cell * np.indices(heights.shape)
+        lines = axes.contour(terrain.west + x, terrain.south + y, heights, colors=_CONTOUR, linewidths=0.4)
+        axes.clabel(lines, fmt="%g m", fontsize=6)
 
 
 def goals(axes: Axes, scenario: Scenario, ordered: Sequence[Sequence[float]] = ()) -> None:

@@ -30,6 +30,7 @@ from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.systems import systems_of
+from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import stop_of
 from swarm_consensus.whole_file import replacing
 
@@ -325,7 +326,7 @@ def _plots(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.Ser
             ("Velocity mismatch", plot(plots.over_time, "mismatch", "m²/s²")),
         ]
     if "drones" in verdict.metrics:
-        motion.insert(0, ("Altitude", plot(plots.altitudes, scenario.altitude_m[0])))
+        motion.insert(0, ("Altitude", plot(plots.altitudes, band_of(scenario)[0])))
     if len(series["energy"]):
         motion.append(("Deviation energy from the lattice", plot(plots.over_time, "energy", "energy / d²")))
     paths = _figure("Paths", svg(partial(plots.ground_plan, scenario=scenario, series=series), 8.4, 5.4), wide=True)

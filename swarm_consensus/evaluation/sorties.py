@@ -12,6 +12,7 @@ from swarm_consensus.robot.messages import LifeState, Obeyed, Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.terrain import levelled, terrain_of
 from swarm_consensus.simulation.physics.ground import TOUCHING, resting_height
 from swarm_consensus.simulation.record import TickRecord
 
@@ -23,7 +24,7 @@ IN_TRANSIT_S = 1.0  # a more recent `disarm` may not have reached the autopilot 
 @dataclass(slots=True)
 class _FlightLog:
     name: str
-    ground: float  # m, altitude below which it is on the ground
+    ground: float  # m, height below which it is on the ground
     aloft: bool
     flights: int = 0  # that ended with an intended touchdown
     state: LifeState = LifeState.BOOTING
@@ -39,6 +40,7 @@ class SortieJudge(Judge):
             for row, robot in enumerate(robots)
             if robot.model.dims == 3
         }
+        self._terrain = terrain_of(scenario)
         self._relevant = scenario.sortie is not None  # or a drone has begun to land
         self._homes: dict[int, list[float]] = {}  # [x, y], m, of each drone's start
         self._last: TickRecord | None = None
@@ -60,7 +62,7 @@ class SortieJudge(Judge):
                 log.state = status.state
         self._relevant = self._relevant or bool(record.may_land)
         if self._relevant:
-            altitudes = record.truth.position[:, 2].tolist()
+            altitudes = levelled(self._terrain, record.truth.position)[:, 2].tolist()
             for row, log in self._logs.items():
                 if log.aloft and altitudes[row] <= log.ground:
                     log.aloft = False
@@ -107,7 +109,7 @@ class SortieJudge(Judge):
         if last is None:
             return [log.name for log in self._logs.values() if log.aloft]
         running = {row for row, autopilot in enumerate(last.autopilots) if autopilot is not None and autopilot.armed}
-        altitudes = last.truth.position[:, 2]
+        altitudes = levelled(self._terrain, last.truth.position)[:, 2]
         return [log.name for row, log in self._logs.items() if row in running or altitudes[row] > log.ground]
 
     def _from_home(self) -> dict[str, float]:

@@ -16,6 +16,7 @@ from swarm_consensus.robot.identity import Trust
 from swarm_consensus.safety.config import Peer, PeopleModel, SafetyConfig
 from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 
 
@@ -42,7 +43,7 @@ class AgentConfig(SafetyConfig):
     start_links: frozenset[int]  # links maintained from the first tick; empty after a restart
     obstacles: tuple[Prism, ...]
     fence: Array  # (m, 2) m, polygon that no robot leaves; (0, 2) for none
-    altitude: tuple[float, float]  # m, altitude band for the centre of a multirotor
+    altitude: tuple[float, float]  # m, altitude band for the centre of a multirotor, in the world frame
     task: Task
     trust: Trust | None = None  # None: no authentication and no operators
     blocking: tuple[Prism, ...] = ()  # walls that block the radio; maintained links keep line of sight past them
@@ -69,6 +70,7 @@ class AgentConfig(SafetyConfig):
     stacked: bool = False  # a drone with an autopilot may be above or below another robot
     places: Mapping[str, Destination] = field(default_factory=dict)  # those of the world file, by name
     corridors: tuple[ApproachCorridor, ...] = ()  # of those places; none for a multirotor
+    terrain: Terrain | None = None  # None: the ground is level, at z = 0
 
     @property
     def dims(self) -> int:

@@ -49,6 +49,7 @@ class Parts:
         territories = Territories(config, self.neighbours, stored, save)
         self.silence = SilenceStore(config, self.neighbours.lease, disk)
         self.shield = shield(config, self.neighbours, territories)
+        geofence.mind(self.shield.filter.ground)
         self.near_zones = NearZoneStore(config, self.shield.filter.perception, disk)
         self.tracking = VehicleTracking(config, self.shield)
         self.sortie = SortieControl(config, self.shield, orders, geofence, planner, disk)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import logging
 import os
 import re
@@ -55,6 +56,9 @@ def execute(
     overwrite: bool | None = False,
 ) -> Run:
     """Place the robots, let `drive` run the simulation, evaluate it and write the run folder (see `create_folder`)."""
+    if scenario.terrain is not None and options.physics != "kinematic" and not (options.gui or options.video):
+        console.out(f"note: {options.physics} does not simulate terrain, using kinematic physics instead")
+        options = dataclasses.replace(options, physics="kinematic")
     simulation = make_engine(options, scenario)
     try:
         folder = create_folder(options.out, scenario.name, options.seed, overwrite=overwrite)
@@ -130,6 +134,9 @@ def make_world(options: Options, scenario: Scenario, robots: tuple[PlacedRobot, 
             needs = "--gui needs --physics pybullet, and --video needs --physics pybullet or mujoco"
             raise InputError([f"the kinematic world cannot be rendered: {needs}"])
         return KinematicWorld(scenario, robots)
+    if scenario.terrain is not None:
+        repair = "use --physics kinematic, without --gui and --video"
+        raise InputError([f"{scenario.name}: terrain is given, which {options.physics} does not simulate; {repair}"])
     if options.physics == "mujoco":
         if options.gui:
             raise InputError(["--gui needs --physics pybullet; with MuJoCo, use --video instead of --gui"])

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from swarm_consensus.arrays import Array
 from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 
 
@@ -89,6 +90,7 @@ class SafetyConfig:
     corridors: tuple[ApproachCorridor, ...]
     stacked: bool
     land_after: int
+    terrain: Terrain | None
 
     @property
     def restarted(self) -> bool:

@@ -1,4 +1,4 @@
-"""Collects one tick's constraints for the safety filter: separation, links, walls, scans, fence and altitude."""
+"""Collects one tick's constraints for the safety filter: separation, links, walls, scans, fence and altitudes."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ from swarm_consensus.safety.sensing.perception import Perception
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.separation import keep_apart
 from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.safety.terrain import GroundRule
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.wall_margin import WallMargin
 from swarm_consensus.safety.walls import WallPiece
@@ -111,6 +112,8 @@ class SafetyFilter:
         self._parking = FreeSpace(config.parking, np.zeros((0, 2)), "parking area") if config.parking else None
         self._altitude: tuple[float, float] = config.altitude
         self._headroom: float = vehicle.headroom
+        terrain = config.terrain
+        self.ground = None if terrain is None else GroundRule(terrain, vehicle, me.speed, config.period)
         silence = vehicle.silence  # s, for which the vehicle keeps its last command if the node dies
         self._ahead: float = config.period + silence  # s, for which each velocity must be safe
         self._gain: float = min(config.gain, 1.0 / self._ahead) if silence else config.gain
@@ -124,12 +127,19 @@ class SafetyFilter:
         self._error = 0.0  # m, of position error beyond the world file's bound
 
     def keep(self, wall: FreeSpace | None, altitude: tuple[float, float]) -> None:
-        """Set an additional fence, or none, and the altitude band, m. The world's fence always applies."""
+        """Set an additional fence, or none, and the altitude band, m. The world's fence always applies.
+
+        A band without a lower end lets a drone descend to the ground.
+        """
         self._ordered = wall
         self._altitude = altitude
+        if self.ground is not None:
+            self.ground.lands = altitude[0] == -math.inf
 
-    def widen(self, extra_error: float, error: float = 0.0) -> None:
-        """Allow for more tracking error from now on, and beside walls for more position error, m."""
+    def widen(self, extra_error: float, error: float = 0.0, vertical: float = 0.0) -> None:
+        """Allow for more tracking error from now on, and near walls and uneven ground for more position error, m."""
+        if self.ground is not None:
+            self.ground.widen(extra_error + error, extra_error + vertical)
         if extra_error != self._extra_error or error != self._error:
             self.clearance += extra_error - self._extra_error + (error - self._error)
             self._extra_error = extra_error
@@ -207,6 +217,8 @@ class SafetyFilter:
             if peers.sensed.glance is not None:
                 into.add_stop(UNSEEN)
         self.keep_in_band(into, own.z)
+        if self.ground is not None:
+            self.ground.keep(into, own, self._gain)
         for disc in closed:
             self._keep_out(into, own, disc)
         self._avoid_unlocated(into, peers)

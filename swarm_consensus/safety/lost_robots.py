@@ -8,10 +8,12 @@ from typing import Final
 from librt.vecs import vec
 from mypy_extensions import i64
 
+from swarm_consensus.arrays import Vector
 from swarm_consensus.safety.advertisements import Advertisements
 from swarm_consensus.safety.config import Peer, SafetyConfig, start_tolerance
 from swarm_consensus.safety.known_places import FOR_EVER, ROWS, KnownPlaces
 from swarm_consensus.safety.liveness import Liveness
+from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import LIFT
 
 FIRST_STEPS: Final = 0.5  # s of travel, by which a robot of version 0.3 may leave its start before it is admitted
@@ -39,6 +41,7 @@ class LostRobots:
         self, config: SafetyConfig, places: KnownPlaces, liveness: Liveness, advertisements: Advertisements
     ) -> None:
         self._config = config
+        self._terrain: Terrain | None = config.terrain
         self._places = places
         self._liveness = liveness
         self._lease = liveness.lease
@@ -68,6 +71,12 @@ class LostRobots:
         """Return whether a territory or an operator's word stands in for a robot's state."""
         return self._places.ticks[robot] < 0 and robot in self.accounted
 
+    def is_grounded(self, robot: int) -> bool:
+        """Return whether the known place of a robot is the column of a drone that is on the ground or lands."""
+        places = self._places
+        setpoint = (places.x[robot], places.y[robot], places.z[robot])
+        return is_grounded(self._config.roster[robot], setpoint, places.w[robot], self._terrain)
+
     def travel_ticks(self, robot: int, tick: i64) -> int:
         """Return for how many ticks a lost robot may have moved after its last state; FOR_EVER if it may move now.
 
@@ -83,7 +92,7 @@ class LostRobots:
                 return FOR_EVER
             off = peer.reach + start_tolerance(peer.reach, peer.localisation[0])
             return math.ceil(FIRST_STEPS * config.rate + off / (peer.speed * config.period))
-        if state < 0 or (last == state and is_grounded(peer, places.z[robot], places.w[robot])):
+        if state < 0 or (last == state and self.is_grounded(robot)):
             return 0  # there is no state that it could have moved from, or it stays in its column
         if departed is not None:
             return max(departed - int(state), 0)
@@ -104,6 +113,7 @@ class LostRobots:
         return False
 
 
-def is_grounded(peer: Peer, setpoint: float, tail: float) -> bool:
-    """Return whether a segment with these altitudes, m, is the column of a drone that is on the ground or lands."""
-    return bool(peer.flies and setpoint <= peer.height + _NOISE and tail >= peer.height + LIFT - _NOISE)
+def is_grounded(peer: Peer, setpoint: Vector, tail: float, terrain: Terrain | None) -> bool:
+    """Return whether a setpoint and the altitude of its tail, m, are the column of a drone that is down or lands."""
+    rest: float = peer.height if terrain is None else peer.height + terrain.height(setpoint[0], setpoint[1])
+    return bool(peer.flies and setpoint[2] <= rest + _NOISE and tail >= rest + LIFT - _NOISE)

@@ -67,7 +67,7 @@ class Margins:
         horizontal, vertical = config.roster[robot].localisation
         if report is not None:
             horizontal += min(report.horizontal - (self.claim if robot == self._own else 0.0), config.radio_range)
-            vertical += min(report.vertical, config.altitude[1])
+            vertical += min(report.vertical, config.altitude[1] - min(config.altitude[0], 0.0))
         return horizontal, vertical
 
     def least(self, robot: int) -> float:

@@ -27,7 +27,7 @@ from swarm_consensus.safety.known_places import FOR_EVER, ROWS, KnownPlaces
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.link_maintenance import LinkMaintenance
 from swarm_consensus.safety.liveness import Liveness
-from swarm_consensus.safety.lost_robots import LostRobots, is_grounded
+from swarm_consensus.safety.lost_robots import LostRobots
 from swarm_consensus.safety.margins import Margins
 from swarm_consensus.safety.tracking_monitor import max_extra_error
 from swarm_consensus.safety.travel import farthest_travel
@@ -406,8 +406,7 @@ class PeerTable:
 
     def is_grounded(self, robot: int) -> bool:
         """Return whether a robot's last state is the column of a drone that is on the ground or lands."""
-        places = self.places
-        return places.ticks[robot] >= 0 and is_grounded(self._config.roster[robot], places.z[robot], places.w[robot])
+        return self.places.ticks[robot] >= 0 and self.silent.is_grounded(robot)
 
     def is_stationary(self, robot: int) -> bool:
         """Return whether a robot is lost, and known to have stopped."""

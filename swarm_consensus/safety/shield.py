@@ -28,6 +28,7 @@ from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.lost_robots import is_grounded
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
+from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.trail import pursue
 from swarm_consensus.safety.travel import Odometer
@@ -90,6 +91,7 @@ class Shield:
         self.blind_landing = BlindLanding(config)
         self._odometer = Odometer(config)
         self._peer = config.roster[config.index]
+        self._terrain: Terrain | None = config.terrain
         self._speed: float = self._peer.speed
         self._keeps_commands: bool = any(peer.silence for peer in config.roster)
         self._setpoint: Vector = (math.nan, math.nan, math.nan)
@@ -191,10 +193,8 @@ class Shield:
         """Of two robots, let the second break the tie while only the first is on the ground, or may be taken to be."""
         config, peers, other = self.config, self.peers, 1 - self.config.index
         if len(config.roster) == 2 and not config.anywhere:
-            places, is_newest = peers.places, 0 <= peers.newest(other) == peers.lease.last[other]
-            landed = self._other_landed = is_newest and is_grounded(
-                config.roster[other], places.z[other], places.w[other]
-            )
+            is_newest = 0 <= peers.newest(other) == peers.lease.last[other]
+            landed = self._other_landed = is_newest and peers.silent.is_grounded(other)
             first, second = (is_down, landed) if other else (landed, is_down)
             peers.liveness.casting = 2 if first and not second else 1
 
@@ -304,7 +304,7 @@ class Shield:
         if drift is None:
             behind = 0.0 if tail is None or self._tail is None else _distance(tail, self._tail)
             self._odometer.add(self._tick, max(_distance(start, self._setpoint), behind))
-        if self._tail is not None and is_grounded(self._peer, self._setpoint[2], self._tail[2]):
+        if self._tail is not None and is_grounded(self._peer, self._setpoint, self._tail[2], self._terrain):
             self._grounded = self._tick + 1
         return ShieldStep(start, result, share)
 

@@ -25,6 +25,7 @@ from swarm_consensus.scenario.places import corridor_of, destination_of
 from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by, names_of
 from swarm_consensus.scenario.stacking import is_stacked
 from swarm_consensus.scenario.systems import systems_of
+from swarm_consensus.scenario.terrain import band_of, terrain_of
 
 
 def agent_configs(
@@ -48,6 +49,7 @@ def agent_configs(
         wall.polygon.flags.writeable = False  # systems can read it
     fence, stacked = fence_corners(scenario.bounds_m), is_stacked(scenario)
     trust, fingerprint = trust_of(scenario), fingerprint_of(scenario, robots)
+    terrain, band = terrain_of(scenario), band_of(scenario)
     systems = systems_of(scenario) if equipped else ()
     configs = tuple(
         AgentConfig(
@@ -73,7 +75,8 @@ def agent_configs(
             start_links=frozenset(np.flatnonzero(links[index]).tolist()) if placed else frozenset(),
             obstacles=obstacles,
             fence=fence,
-            altitude=scenario.altitude_m,
+            altitude=band,
+            terrain=terrain,
             task=_own_task(scenario, robot, robots),
             trust=trust,
             blocking=tuple(blocking(scenario, known_only=True)),

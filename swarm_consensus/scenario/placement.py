@@ -21,6 +21,7 @@ from swarm_consensus.scenario import Point, Robot, Scenario, Sensors
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.roster import is_located, names_of
 from swarm_consensus.scenario.systems import link_problems
+from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_temporary, top_of
 
 NOISE = 0.05  # m of extra clearance between a link and a wall, since first setpoints have the odometry's noise
@@ -133,7 +134,8 @@ def cruise_altitude(scenario: Scenario, entry: Robot) -> float:
     if entry.position_m is not None:
         return [*entry.position_m, 0.0, 0.0, 0.0][2]
     low, high = scenario.altitude_m
-    return min(low + model_of(scenario, entry.vehicle).headroom + CRUISE, 0.5 * (low + high))
+    summit = band_of(scenario)[1] - high
+    return summit + min(low + model_of(scenario, entry.vehicle).headroom + CRUISE, 0.5 * (low + high))
 
 
 def unlocated(robot: PlacedRobot) -> PlacedRobot:

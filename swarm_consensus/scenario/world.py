@@ -57,6 +57,15 @@ class NamedPlace(Strict, frozen=True):
     parking: bool = False  # true: an idle robot may wait here
 
 
+class TerrainGrid(Strict, frozen=True):
+    """The heights of the ground, bilinear between the points of a grid that covers the geofence."""
+
+    south_west_m: tuple[Number, Number]  # the first point of the first row
+    cell_m: Annotated[float, Meta(ge=0.1, le=LARGEST)]  # distance between neighbouring points
+    heights_m: list[list[Number]]  # above `origin.altitude_m`: 2 to 128 rows from the south, each from the west
+    error_m: NotNegative = 0.0  # by how much the true ground may be higher
+
+
 class MapFile(Strict, frozen=True):
     """A map that gives the world its geofence, obstacles, origin and floor plan."""
 
@@ -446,8 +455,10 @@ class Scenario(Strict, frozen=True):
     robots: list[Robot]  # robots and groups; 1 to 256 robots in all
     duration_s: Positive  # length of a simulated run
     description: str = ""  # a short summary, which `swarm worlds` shows
-    altitude_m: tuple[Number, Number] = (0.3, 3.0)  # lowest and highest altitude of a multirotor's centre
+    # lowest and highest altitude of a multirotor's centre; with `terrain`, above the ground and the highest ground
+    altitude_m: tuple[Number, Number] = (0.3, 3.0)
     origin: Origin | None = None  # geodetic position of the point [0, 0], for outdoor flight
+    terrain: TerrainGrid | str | None = None  # ground heights: a grid, or a GeoTIFF, which needs `origin`
     map: MapFile | str | None = None  # a map file, in place of bounds_m and in addition to `obstacles`
     included_map: IncludedMap | None = None  # replaces `map` in fleet folders, run folders and flight records
     floor_plan: str = ""  # YAML file of a Nav2 map, relative to the world file: the console's background

@@ -10,10 +10,10 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.robot.messages import LifeState, Odometry, TickInput, TickOutput, VehicleState
-from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.scenario import Scenario, SortieFault
 from swarm_consensus.scenario.checks.sortie import has_autopilot
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.terrain import levelled, takeoff_height, terrain_of
 from swarm_consensus.simulation.autopilots.ardupilot import SimulatedArduPilot
 from swarm_consensus.simulation.autopilots.endpoint import MavlinkEndpoint
 from swarm_consensus.simulation.autopilots.estimator import ZERO
@@ -66,8 +66,8 @@ class SimulatedDrone:
         """Run the autopilot's sensors and the driver's receiver, and add the driver's report to the robot's input.
 
         `state` has 13 numbers: measured position (NaN during a dropout), orientation, world-frame velocity and
-        body-frame angular velocity. `altitude` is the true altitude, m. Returns the odometry that the driver publishes
-        in this tick, if any.
+        body-frame angular velocity. `altitude` is the true height above the ground, m. Returns the odometry that the
+        driver publishes in this tick, if any.
         """
         firmware = self.firmware
         while self._changes and self._changes[-1][0] <= now:
@@ -173,6 +173,7 @@ class SortieDrones:
         kind = SimulatedPx4 if sortie.autopilot == "px4" else SimulatedArduPilot
         self.drones: dict[int, SimulatedDrone] = {}  # by robot index
         self._world, self._count, self._rate = world, len(robots), scenario.control.rate_hz
+        self._terrain = terrain_of(scenario)
         self._turning: set[int] = set()  # robots whose motors are running in the physics
         for row, (robot, own) in enumerate(zip(robots, rng.spawn(len(robots)), strict=True)):
             if robot.model.dims == 2:
@@ -181,8 +182,8 @@ class SortieDrones:
             radius, angle = sortie.placement_error_m * math.sqrt(own.random()), math.tau * own.random()
             world.park(row, east + radius * math.cos(angle), north + radius * math.sin(angle))
             if has_autopilot(robot.model):
-                altitude = takeoff_altitude(robot.model, scenario.altitude_m[0], up)
-                task = FlightTask(robot.model, robot.speed, altitude, zero, configure=True)
+                altitude = takeoff_height(scenario, robot.model, up)
+                task = FlightTask(robot.model, robot.speed, altitude, zero, configure=True, terrain=self._terrain)
                 faults = [fault for fault in sortie.faults if fault.robot == robot.name]
                 firmware = kind(sortie, robot.model, zero, 1.0 / self._rate, own)
                 firmware.parameters[firmware.traits.camera] = 1
@@ -202,7 +203,8 @@ class SortieDrones:
     def sense(self, tick: int, truth: Truth, measured: Array, inputs: Sequence[TickInput]) -> None:
         """Replace the odometry in the robots' inputs, and in `measured`, (n, 13), with what their drivers report."""
         now = tick / self._rate
-        states, velocities, places = measured.tolist(), truth.velocity.tolist(), truth.position.tolist()
+        states, velocities = measured.tolist(), truth.velocity.tolist()
+        places = levelled(self._terrain, truth.position).tolist()
         for row, drone in self.drones.items():
             state, tick_input = states[row], inputs[row]
             if tick_input.odometry is None:

@@ -268,4 +268,4 @@ def test_parked_drone_counts_as_grounded_despite_altitude_drift(orders: Orders, 
     shield, pose = agent.parts.shield, VehiclePose(tick_input(0, (0.0, 0.0, COPTER.height + error)).odometry)
     Body(agent.config, shield).check(0, pose, control, True, 0)
     peer = replace(agent.config.roster[0], flies=True, height=COPTER.height)
-    assert is_grounded(peer, shield.setpoint[2], shield.tail[2]) == grounded
+    assert is_grounded(peer, shield.setpoint, shield.tail[2], None) == grounded

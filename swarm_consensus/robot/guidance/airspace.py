@@ -10,6 +10,7 @@ from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.cylinder import Gap
+from swarm_consensus.safety.terrain import ground_at
 
 _NOISE: Final = 0.05  # m, tolerance for noise in the positions of stationary robots
 _AIRBORNE: Final = 0.5  # m above its resting height, from which a drone can descend onto another robot
@@ -58,7 +59,8 @@ class Airspace:
     def _wanted(self, neighbours: Neighbours, robot: int, gap: Gap) -> float:
         """Return the distance from a robot's cylinder below which this robot gives way, m."""
         apart, rho = neighbours.margins.contact[robot], neighbours.places.rho[robot]
-        airborne = neighbours.places.z[robot] > self._config.roster[robot].height + _AIRBORNE
+        ground = ground_at(self._config.terrain, neighbours.places.x[robot], neighbours.places.y[robot])
+        airborne = neighbours.places.z[robot] - ground > self._config.roster[robot].height + _AIRBORNE
         if not neighbours.descends(robot):
             return 0.0 if robot in neighbours.lost else apart - _NOISE
         if robot in neighbours.lost:  # it kept its distance until it stopped, so it endangers only lower robots

@@ -97,7 +97,7 @@ class BehaviourArbiter:
             return task
         goal = task.goal.copy()
         goal[2] = goal[2] if orders.has_goal else task.altitude
-        goal[2] = self._planner.above_walls(goal, level)
+        goal[2] = self._geofence.above_ground(goal[0], goal[1], self._planner.above_walls(goal, level))
         return dataclasses.replace(task, goal=goal)
 
     def grow(self) -> None:

@@ -18,6 +18,7 @@ from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter
 from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
 from swarm_consensus.robot.guidance.docking import leaving
 from swarm_consensus.robot.guidance.excursions import RETURNING, ExcursionControl
+from swarm_consensus.robot.guidance.ground_avoidance import lifted
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
@@ -208,6 +209,8 @@ class MotionGuidance:
         velocity = shield.filter.off_walls(self.deadlock.before_filter(original, preferred.keeps_course))
         if body.strayed:
             velocity = body.towards(shield.setpoint)
+        if shield.filter.ground is not None:
+            velocity = lifted(shield.filter.ground, self._config.vehicle, self._neighbours.here, velocity, self._speed)
         if tracking.stall.blocked:
             velocity = shortened(velocity[0], velocity[1], velocity[2], tracking.speed)
         before = tracking.velocity

@@ -167,6 +167,7 @@ class Trip:
         nearest = robot.planner.guidance.nearest_free_point(target)
         if not self._is_closed and math.dist(nearest, target[:2]) <= self.destination.slack:
             target[:2] = nearest
+        target[2] = robot.geofence.above_ground(target[0], target[1], target[2])
         path, dims = robot.planner.guidance.distance(context.reference, target), self._dims
         self.remaining = max(path if math.isfinite(path) else 0.0, math.dist(context.reference[:dims], target[:dims]))
         self.target = target

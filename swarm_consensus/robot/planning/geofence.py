@@ -18,6 +18,7 @@ from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.robot.active_orders import Area
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.obstacles import Enclosure, FreeSpace
+from swarm_consensus.safety.terrain import GroundRule, Terrain
 
 DEEP: Final = 0.3  # m, how far beyond the boundary a returning robot aims
 ANEW: Final = 5.0  # s after which a robot that is still outside picks a new target
@@ -41,6 +42,12 @@ class Geofence:
         self._free: shapely.Geometry = shapely.Polygon()  # where the setpoint may be
         self._aim: Array | None = None  # (2,) m
         self._looked = 0  # tick at which the target was picked
+        self._terrain: Terrain | None = config.terrain
+        self._ground: GroundRule | None = None
+
+    def mind(self, ground: GroundRule | None) -> None:
+        """Take the shield's constraint for uneven ground, so that `level_at` agrees with it."""
+        self._ground = ground
 
     def order(self, area: Area | None) -> None:
         """Switch to an ordered geofence."""
@@ -105,6 +112,19 @@ class Geofence:
         """Return the nearest altitude at which a drone's setpoint may be, m."""
         low, high = self._levels
         return min(max(altitude, low), high)
+
+    def level_at(self, x: float, y: float, altitude: float) -> float:
+        """Return `level` at a point, where uneven ground may require more, m."""
+        return self.level(self.above_ground(x, y, altitude))
+
+    def above_ground(self, x: float, y: float, altitude: float) -> float:
+        """Raise an altitude at a point as far as uneven ground requires, m."""
+        return altitude if self._ground is None else max(altitude, self._ground.lowest(x, y))
+
+    def bottom(self, x: float, y: float) -> float:
+        """Return the lower end of the altitude band at a point, m."""
+        terrain = self._terrain
+        return self.band[0] if terrain is None else max(self.band[0], terrain.height(x, y) + terrain.clearance)
 
     def _is_level(self, z: float) -> bool:
         low, high = self._levels

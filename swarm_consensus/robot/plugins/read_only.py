@@ -28,7 +28,7 @@ from swarm_consensus.robot.sortie import local_orders
 
 _METHODS: Final = {  # that a view offers, by the name of the class
     "ActiveOrders": "change",  # a task or a geofence is only a proposal, within the world's fence
-    "Geofence": "level",
+    "Geofence": "level level_at",
     "KnownPlaces": "points tails",
     "Ledger": "is_forced is_gone is_quorum is_retired is_revoked may_admit missing stage",
     "Margins": "footprint least",

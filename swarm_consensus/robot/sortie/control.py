@@ -33,6 +33,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.body import VehicleControl
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.shield import Shield
+from swarm_consensus.safety.terrain import Terrain, ground_at
 
 _CLIMB_S: Final = 10.0  # maximum duration of the climb to the start altitude, which other robots may block
 _NOT_LANDING: Final = ON_GROUND | {LifeState.PILOT, LifeState.LANDED}
@@ -62,6 +63,7 @@ class SortieControl:
         self._config = config
         self._active_orders = active_orders
         self._geofence = geofence
+        self._terrain: Terrain | None = config.terrain
         self._flies: bool = config.vehicle.dims == 3
         self.orders = LocalOrders(config, active_orders, disk)
         flown = config.restarted and self.orders.flown
@@ -90,7 +92,8 @@ class SortieControl:
         """Return who controls the vehicle. The result is valid until the next call."""
         control, vehicle = self._control, self.vehicle
         control.away, control.uncontrolled = "" if vehicle.hold is None else vehicle.hold.text, self.uncontrolled
-        control.carried, control.column, control.floor = self.unpowered, self.column, self._geofence.band[0]
+        x, y, _ = self._shield.setpoint
+        control.carried, control.column, control.floor = self.unpowered, self.column, self._geofence.bottom(x, y)
         control.top = 0.0 if vehicle.is_lost else self._pad.top  # without a position it does not take off
         control.horizontal, control.vertical = vehicle.horizontal, vehicle.vertical
         control.fence = self._geofence.enclosure
@@ -204,8 +207,16 @@ class SortieControl:
             self._land(context, cut_off is not None)
         band, landing = self._geofence.band, self._landing
         passes_floor = landing is not None and landing.passes_floor(vehicle is not None)
-        self._shield.land(passes_floor and vehicle is LifeState.IN_SWARM, self._pad.ground, self.is_forced)
+        self._shield.land(
+            passes_floor and vehicle is LifeState.IN_SWARM, self._below + self._pad.ground, self.is_forced
+        )
         self._shield.filter.keep(self._geofence.wall, (-math.inf, band[1]) if passes_floor else band)
+
+    @property
+    def _below(self) -> float:
+        """The altitude of the terrain below the setpoint, m."""
+        x, y, _ = self._shield.setpoint
+        return 0.0 if self._terrain is None else self._terrain.height(x, y)
 
     def _step(self, tick: int) -> None:
         life, active_orders, vehicle = self.life, self._active_orders, self.vehicle.state
@@ -235,12 +246,14 @@ class SortieControl:
 
     def _watch_direct(self, context: TickContext, started: bool) -> None:
         """Update the life cycle's inputs for a vehicle without a driver."""
-        inputs, disarmed, low = self._inputs, self._active_orders.disarmed, self._geofence.band[0]
+        inputs, disarmed, here = self._inputs, self._active_orders.disarmed, context.neighbours.here
         if started and (disarmed is not None or self._arming.stage != "armed"):
+            lowest = self._geofence.above_ground(here.x, here.y, -math.inf)
+            low = max(self._geofence.band[0], lowest - self._config.vehicle.headroom)
             self._arming.look("" if disarmed is None else disarmed.text, context.reference, context.odometry, low)
-        inputs.resting, inputs.low = self._arming.stage, self._flies and context.neighbours.here.z < low
+        inputs.resting, inputs.low = self._arming.stage, self._flies and here.z < self._geofence.bottom(here.x, here.y)
         if self.life.descent is not Descent.HOME:
-            inputs.released = not self._flies or context.neighbours.here.z < self._pad.ground + NEAR
+            inputs.released = not self._flies or here.z < self._below + self._pad.ground + NEAR
 
     def _watch_ground(self, context: TickContext, unsafe: Hold | None) -> None:
         """Check whether the drone may take off from its position."""
@@ -254,7 +267,7 @@ class SortieControl:
         if self.life.motors == "armed":
             here = context.neighbours.here
             self._pad.place = (here.x, here.y)
-            self._pad.ground = min(here.z, here.w, self._config.vehicle.height)
+            self._pad.ground = min(min(here.z, here.w) - self._below, self._config.vehicle.height)
         if context.tick % self._config.rate == 0 or inputs.blocked is not self._no_clearance:
             self._no_clearance = self._clearance(context)
         inputs.blocked = unsafe or self._no_clearance
@@ -278,8 +291,11 @@ class SortieControl:
         """Check whether a low battery, lost contact, a fault or a wrong position forces a return or a landing."""
         inputs, config, charge, tick = self._inputs, self._config, context.charge, context.tick
         if tick % self._config.rate == 0 and charge is not None and config.battery_reserve is not None:
-            way = 0.0 if self._pad.place is None else self._site.way_to(context.reference, self._pad.place)
-            self._endurance.update(tick * config.period, charge, way, context.neighbours.here.z)
+            way, height, pad = 0.0, context.neighbours.here.z - self._below, self._pad.place
+            if pad is not None:
+                way = self._site.way_to(context.reference, pad)
+                height = self._site.peak(context.reference, pad) - ground_at(self._terrain, pad[0], pad[1])
+            self._endurance.update(tick * config.period, charge, way, height)
         returns = self._endurance.must_return or self._active_orders.is_finished or self.is_left_behind
         inputs.forced = Descent.HOME if returns else Descent.NONE
         drained = charge is not None and config.battery_reserve is not None and charge <= config.battery_reserve
@@ -338,7 +354,7 @@ class SortieControl:
     def goal(self, context: TickContext) -> Array:
         """Return the target of the climb or the landing, (3,) m."""
         if self._landing is not None:
-            return self._landing.goal(self.vehicle.state is not None)
+            return self._landing.goal(self.vehicle.state is not None, self._below)
         x, y, _ = context.here.numbers
         return np.array([x, y, self._climb_to])
 
@@ -346,7 +362,8 @@ class SortieControl:
     def _climb_to(self) -> float:
         """The altitude at which a take-off ends, m: the start altitude, or a lower ordered one."""
         ordered = self._active_orders.altitude
-        return self._geofence.level(self._pad.cruise if ordered is None else min(self._pad.cruise, ordered))
+        x, y, _ = self._shield.setpoint
+        return self._geofence.level_at(x, y, self._pad.cruise if ordered is None else min(self._pad.cruise, ordered))
 
     @property
     def is_vertical(self) -> bool:

@@ -34,7 +34,7 @@ class Endurance:
         self.must_return = False
 
     def update(self, time: float, charge: float, distance: float, altitude: float) -> None:
-        """Update from the state of charge at a time, s, the path length to the take-off point and the altitude, m."""
+        """Update from the state of charge at a time, s, and the path length and the descent to the pad, m."""
         if self._first is None:
             self._first = time, charge
         rate = (self._first[1] - charge + _RESOLUTION) / max(time - self._first[0], _SETTLED_S)

@@ -24,6 +24,7 @@ from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.sortie.landing_site import NOISE, LandingSite
 from swarm_consensus.robot.sortie.life_cycle import LifeCycleInputs
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.terrain import ground_at
 
 # Seconds without progress after which a drone does the following:
 RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as long with a low battery
@@ -48,7 +49,7 @@ class Landing:
     """The state machine of one landing, preceded by a return if `descent` is HOME.
 
     `place` is the preferred spot with the altitude of the approach, m; `site` chooses the actual spot. `ground` is the
-    altitude of the body's centre on the ground, and `top` that of the column's upper end, m.
+    height of the body's centre at rest above the terrain, and `top` that of the column's upper end, m.
     """
 
     def __init__(
@@ -108,7 +109,8 @@ class Landing:
             wait = float(LANDING_PATIENCE_S if is_clear else LAST_RESORT_S)
             if is_open and cut_off:  # it would not learn that the robot below has left; a lower drone lands first
                 is_second = any(self._config.roster[robot].lands for robot in below)
-                wait = min(wait, LANDING_PATIENCE_S + (here.z / _SLOWEST if is_second else 0.0))
+                height = here.z - self._below(here.x, here.y)
+                wait = min(wait, LANDING_PATIENCE_S + (height / _SLOWEST if is_second else 0.0))
             self.gives_up = site.stalled >= wait
 
     def _next(self, context: TickContext, has_driver: bool) -> LandingPhase:
@@ -118,25 +120,33 @@ class Landing:
             return LandingPhase.DOWN
         if self.phase is LandingPhase.APPROACH:
             return LandingPhase.SINK
+        ground = self._below(here.x, here.y) + self._ground
         if not has_driver:
-            low = odometry is not None and odometry.position[2] < self._ground + model.localisation[1] + 2.0 * NOISE
-            self._resting = self._resting + 1 if low and here.z <= self._ground + NOISE else 0
+            low = odometry is not None and odometry.position[2] < ground + model.localisation[1] + 2.0 * NOISE
+            self._resting = self._resting + 1 if low and here.z <= ground + NOISE else 0
             return LandingPhase.DOWN if self._resting >= self._config.rate else self.phase
         if self.phase is not LandingPhase.SINK:
-            return LandingPhase.DOWN if here.z <= self._ground else self.phase
-        is_low = max(here.z, here.w) <= self._geofence.level(self._top) + NEAR
+            return LandingPhase.DOWN if here.z <= ground else self.phase
+        is_low = max(here.z, here.w) <= self._column_top(here.x, here.y) + NEAR
         if is_low and math.hypot(here.x - here.u, here.y - here.v) < _UPRIGHT:
             return LandingPhase.RESERVE if model.trails else LandingPhase.DOWN
         return self.phase
+
+    def _below(self, x: float, y: float) -> float:
+        return float(ground_at(self._config.terrain, x, y))
+
+    def _column_top(self, x: float, y: float) -> float:
+        return self._geofence.level_at(x, y, self._below(x, y) + self._top)
 
     def passes_floor(self, has_driver: bool) -> bool:
         """Return whether the setpoint may descend below the altitude band."""
         return self.phase >= (LandingPhase.RESERVE if has_driver else LandingPhase.SINK)
 
-    def goal(self, has_driver: bool) -> Array:
-        """Return the setpoint's target, (3,) m."""
+    def goal(self, has_driver: bool, ground: float) -> Array:
+        """Return the setpoint's target, (3,) m. `ground` is the altitude of the terrain below the setpoint, m."""
         x, y = self._site.spot
         if self.passes_floor(has_driver):  # aim below the ground, since the approach is asymptotic
-            return np.array([x, y, self._ground - 2.0 * NOISE - self._config.vehicle.localisation[1]])
-        altitude = self._altitude if self.phase is LandingPhase.APPROACH else self._top
-        return np.array([x, y, self._geofence.level(altitude)])
+            return np.array([x, y, ground + self._ground - 2.0 * NOISE - self._config.vehicle.localisation[1]])
+        if self.phase is LandingPhase.APPROACH:
+            return np.array([x, y, self._geofence.level_at(x, y, self._altitude)])
+        return np.array([x, y, self._geofence.level(ground + self._top)])

@@ -14,6 +14,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.safety.terrain import ground_at
 
 NOISE: Final = 0.05  # m, tolerance for noise in the positions of stationary robots
 _PROGRESS: Final = 0.2  # m, minimum approach that counts as progress
@@ -73,7 +74,15 @@ class LandingSite:
             self._changes = self._changes + 1
         self.spot = spot
         self._watch.elapse(1.0)
-        self._watch.approach(self.way_to(here, spot) + float(here[2]))
+        peak = self.peak(here, spot)  # the drone has to climb there, and then to descend from there
+        self._watch.approach(self.way_to(here, spot) + (peak - float(here[2])) + peak)
+
+    def peak(self, here: Array, place: tuple[float, float]) -> float:
+        """Return the altitude that suffices to get from `here`, (3,) m, over the terrain to a point, m."""
+        (x, y, z), (u, v), terrain = here.tolist(), place, self._config.terrain
+        if terrain is None:
+            return float(z)
+        return max(float(z), terrain.top(min(x, u), min(y, v), max(x, u), max(y, v)) + terrain.clearance)
 
     def way_to(self, here: Array, place: tuple[float, float]) -> float:
         """Return the length of the path around the obstacles to a point, m."""
@@ -123,7 +132,7 @@ class LandingSite:
             not peer.flies
             or robot in neighbours.silent.absent
             or neighbours.descends(robot)
-            or lowest < peer.height + _PROGRESS
+            or lowest - ground_at(self._config.terrain, places.x[robot], places.y[robot]) < peer.height + _PROGRESS
         ):
             return True
         own = max(neighbours.here.z, neighbours.here.w)

@@ -9,13 +9,19 @@ from swarm_consensus.robot.vehicle import takeoff_altitude
 
 
 class Pad:
-    """`stored` is the body's centre at the take-off of a flight that was under way before this start, m."""
+    """`stored` is `place` and `ground` of a flight that was under way before this start, m.
+
+    `top` and `ground` are measured from the terrain, so they also apply to a landing elsewhere.
+    """
 
     def __init__(self, config: AgentConfig, stored: tuple[float, float, float] | None) -> None:
-        home, model = config.roster[config.index].home, config.vehicle
+        home, model, terrain = config.roster[config.index].home, config.vehicle, config.terrain
         self.cruise: float = config.task.altitude if home is None else home[2]  # m, start altitude
-        self.top: float = takeoff_altitude(model, config.altitude[0], self.cruise or math.inf)  # m, of the column
-        self.ground: float = model.height  # m, altitude of the body's centre at rest on the pad
+        least, start = (
+            (config.altitude[0], self.cruise or math.inf) if terrain is None else (terrain.clearance, math.inf)
+        )
+        self.top: float = takeoff_altitude(model, least, start)  # m, of the column
+        self.ground: float = model.height  # m, height of the body's centre at rest on the pad
         self.place = None if home is None or config.start is not None else (home[0], home[1])  # m
         if stored is not None:
             self.place = (stored[0], stored[1])

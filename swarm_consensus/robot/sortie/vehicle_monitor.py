@@ -10,6 +10,7 @@ from swarm_consensus.robot.messages import Fix, LifeState, TickInput
 from swarm_consensus.robot.sortie.life_cycle import ON_GROUND, LifeCycle
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.terrain import ground_at
 
 _GROUND: Final = 0.3  # m above its resting height, below which a vehicle that does not follow commands is on the ground
 _BLIND_S: Final = 2.0  # time without odometry after which the driver's last report is distrusted
@@ -69,7 +70,8 @@ class VehicleMonitor:
             return LifeState.IN_SWARM
         if pose is None:
             return LifeState.BOOTING
-        if pose.position[2] < self._config.vehicle.height + _GROUND:
+        x, y, z = pose.position
+        if z - ground_at(self._config.terrain, x, y) < self._config.vehicle.height + _GROUND:
             return LifeState.READY
         if life.released:
             return LifeState.LANDING

@@ -26,6 +26,7 @@ from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import Enclosure
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.shield import STILL, Shield
+from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.safety.tracking_monitor import GRAIN, TrackingMonitor, farthest, max_extra_error
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.vehicle import LIFT
@@ -160,7 +161,7 @@ class VehicleControl:
         self.uncontrolled = False  # it has moved without the safety filter
         self.carried = False  # it is disarmed, so a person may carry it
         self.column: LifeState | None = None  # READY, TAKING_OFF or LANDING while it is in its column
-        self.top = 0.0  # m, lowest altitude of that column's upper end
+        self.top = 0.0  # m, least height of that column's upper end above the ground
         self.floor = 0.0  # m, altitude below which a multirotor counts as landed
         self.horizontal = 0.0  # m, position error beyond the world file's bounds
         self.vertical = 0.0
@@ -243,20 +244,23 @@ class Body:
         if self.adrift != adrift:
             peers.links.suspend(self.adrift)
         peers.widen(margin if self.recovery.active else self.extra_error)  # the setpoint may enter a jump's margin
-        self._shield.filter.widen(margin, control.horizontal)
+        self._shield.filter.widen(margin, control.horizontal, control.vertical)
 
     def _occupy(self, pose: VehiclePose | None, top: float, state: LifeState) -> None:
-        """Request the column of a take-off or landing, whose upper end is at least at `top`, m."""
+        """Request the column of a take-off or landing, whose upper end is at least `top` above the ground, m."""
         model, setpoint, self.off = self._config.vehicle, self._shield.setpoint, None
         column = self._column or (setpoint[0], setpoint[1])
-        z: float = model.height
+        z = -math.inf
         if pose is not None:
             x, y, z = pose.position
             if math.hypot(x - column[0], y - column[1]) > _KEPT * model.tracking:
                 column = (x, y)
-        self._column, ground = column, z if state is LifeState.READY else min(z, model.height)
-        ground = model.height if abs(ground - model.height) < LIFT else ground
-        self._shield.occupy(column[0], column[1], ground, max(top, z), state is LifeState.TAKING_OFF)
+        below: float = ground_at(self._config.terrain, column[0], column[1])
+        rest: float = below + model.height
+        z = rest if pose is None else z
+        self._column, ground = column, z if state is LifeState.READY else min(z, rest)
+        ground = rest if abs(ground - rest) < LIFT else ground
+        self._shield.occupy(column[0], column[1], ground, max(below + top, z), state is LifeState.TAKING_OFF)
 
     def _follow(self, tick: int, pose: VehiclePose, control: VehicleControl, resumed: int) -> None:
         """Measure the tracking error, or move the segment with a vehicle that is not under control."""
@@ -270,7 +274,8 @@ class Body:
             self._shield.leave_column(z)
         head, low = self._shield.setpoint, z < control.floor  # a multirotor on the ground takes off as at its start
         off = self._off_segment(pose.position, head, low)
-        away_by = self._off_segment(pose.position, head, False) if low and z < -ASTRAY else off
+        is_buried = low and z < ground_at(self._config.terrain, head[0], head[1]) - ASTRAY
+        away_by = self._off_segment(pose.position, head, False) if is_buried else off
         if self._shield.base_case.hold is not None and off > self.traits.tracking + self.traits.lookahead:
             self.begin(pose)  # it gets no command, so somebody has moved it
             head, off, away_by = self._shield.setpoint, 0.0, 0.0

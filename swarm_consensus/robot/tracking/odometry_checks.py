@@ -11,6 +11,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.tracking.following import Traits, VehiclePose, heading_of
 from swarm_consensus.safety.config import start_tolerance
+from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.safety.tracking_monitor import farthest
 
 TURNED: Final = 0.35  # rad (20 degrees), tolerance of the start heading
@@ -51,7 +52,7 @@ def astray(odometry: Odometry, config: AgentConfig) -> str:
     """Return the status text for a start pose that contradicts the world file, or ''.
 
     The initial links rest on that pose, and a mismatch may mean that odometry uses another frame. A multirotor may be
-    on the ground below its start. One with an autopilot may stand on a slope, as far below the origin as its start is
+    on the ground below its start. One with an autopilot may stand on a slope, as far below the ground as its start is
     above it. A robot that rejoins may be anywhere up to its ceiling.
     """
     (x, y, z), start = odometry.position.tolist(), config.start
@@ -63,7 +64,8 @@ def astray(odometry: Odometry, config: AgentConfig) -> str:
         if abs(math.remainder(faces - config.heading, 2.0 * math.pi)) > TURNED:
             return f"odometry reports a heading of {faces:.1f} rad, but the world file has {config.heading:.1f}"
     highest = config.altitude[1] if start is None else float(start[2])
-    lowest = -highest if config.vehicle.trails else 0.0
+    ground = ground_at(config.terrain, x, y)
+    lowest = 2.0 * ground - highest if config.vehicle.trails else ground
     if config.vehicle.dims == 3 and not lowest - ASTRAY <= z <= highest + ASTRAY:
         expected = f"{'at most ' if start is None else ''}{highest:.1f}"
         return f"odometry reports an altitude of {z:.1f} m, but the world file has {expected}"

@@ -113,6 +113,8 @@ def load_flight(given: Mapping[str, Any], namespace: str) -> tuple[str, Crazyfli
             f"{given['scenario']}: silence_s of {own.name}'s vehicle '{own.vehicle}' is {own.model.silence:g}, must be"
             f" {FIRMWARE_TIMEOUT_S:g} or more: that is a Crazyflie's command timeout. Use the vehicle 'crazyflie'"
         )
+    if scenario.terrain is not None:
+        raise SwarmError(f"{given['scenario']}: terrain is given, but a Crazyflie needs a level floor; remove it")
     altitude = takeoff_altitude(own.model, scenario.altitude_m[0], float(own.position[2]))
     return own.name, CrazyflieTask(own.model, own.speed, altitude)
 

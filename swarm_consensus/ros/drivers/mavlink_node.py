@@ -24,7 +24,6 @@ from std_msgs.msg import String
 
 from swarm_consensus.cdr import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.errors import UNREADABLE, SwarmError
-from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.drivers.driver_node import DriverNode, load_multirotor, vehicle_to_ros
 from swarm_consensus.ros.executor import EventLoop, run_main, session
@@ -33,7 +32,9 @@ from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.qos import TEXTS
 from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.scenario.roster import is_listed
+from swarm_consensus.scenario.terrain import band_of, takeoff_height, terrain_of
 from swarm_consensus.scenario.world import Scenario, top_of
 from swarm_consensus.vehicles.mavlink.backup import add_to_backup, read_backup
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
@@ -162,9 +163,12 @@ def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask
         raise SwarmError(f"parameter system is {system}, must be from 1 to 255, or 0 for the first autopilot detected")
     origin = scenario.origin
     corners = fence_corners(scenario.bounds_m)
-    starts = corners if scenario.control.starts == "anywhere" else [own.position[:2]]
+    is_anywhere = scenario.control.starts == "anywhere"
+    starts = corners if is_anywhere else [own.position[:2]]
     farthest = max(math.dist(corner, start) for corner in corners for start in starts)
-    closed = [each for each in scenario.obstacles if each.known and top_of(each) >= scenario.altitude_m[1]]
+    terrain, (bottom, ceiling) = terrain_of(scenario), band_of(scenario)
+    pad = bottom - scenario.altitude_m[0] if is_anywhere else ground_at(terrain, *own.position[:2])
+    closed = [each for each in scenario.obstacles if each.known and top_of(each) >= ceiling]
     area = shapely.Polygon(corners) - shapely.union_all([shapely.Polygon(each.polygon_m) for each in closed])
     restores = given.get("restore", False)
     if restores and given.get("configure"):
@@ -172,11 +176,12 @@ def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask
     task = FlightTask(
         model=own.model,
         speed=own.speed,
-        altitude=takeoff_altitude(own.model, scenario.altitude_m[0], float(own.position[2])),
+        altitude=takeoff_height(scenario, own.model, float(own.position[2])),
         origin=None if origin is None else GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m),
         level=given.get("level", True),
         configure=given.get("configure", False) or restores,
-        extent=(farthest, scenario.altitude_m[1]),
+        extent=(farthest, ceiling - pad),
+        terrain=terrain,
         area=area.buffer(-own.model.radius),
         restore=read_backup(_backup(given, own.name)) if restores else None,
         needs_camera=given.get("camera", True) and needs_camera(scenario, own.name),

@@ -603,7 +603,7 @@ def _serve(params: RobotParameters) -> None:
 
 def _recorded_agent(params: RobotParameters, scenario: Scenario) -> tuple[Agent, FlightRecorder]:
     recorder = FlightRecorder(RecordFolder(record_folder(params) / f"{params.robot}.flights", params.record_mb * 10**6))
-    is_whole = params.scenario.is_file() and scenario.included_map is None  # a pipe can be read once
+    is_whole = params.scenario.is_file() and not (scenario.included_map or scenario.terrain)  # a pipe can be read once
     world = read_text(params.scenario) if is_whole and not is_deployed_earlier(params.scenario) else dump(scenario)
     make = partial(RecordedAgent, sink=recorder, world=world, signed=params.seal == "identity")
     return load_agent(params, scenario, make), recorder

@@ -19,6 +19,7 @@ from swarm_consensus.scenario.checks import (
     site,
     sortie,
     starts,
+    terrain,
     vehicles,
 )
 from swarm_consensus.scenario.checks.paths import in_map_terms
@@ -39,7 +40,12 @@ def end_problems(scenario: Scenario) -> Iterator[str]:
 
 # The checks of each stage, and whether later stages must ignore the fields that a check refuses.
 _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
-    {vehicles.vehicle_problems: True, site.shape_problems: True, places.form_problems: True},
+    {
+        vehicles.vehicle_problems: True,
+        site.shape_problems: True,
+        places.form_problems: True,
+        terrain.grid_problems: True,
+    },
     {
         robots.robot_problems: True,
         robots.limit_problems: False,
@@ -52,6 +58,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
         missions.formation_problems: True,
         sortie.sortie_problems: False,
         site.unmapped_problems: False,
+        terrain.site_problems: True,
         plugin_problems: True,
         partial(system_problems, method=lambda system: system.check): True,
     },

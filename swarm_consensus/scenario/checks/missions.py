@@ -21,11 +21,13 @@ from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.apart import visit_reach, visit_repair
 from swarm_consensus.scenario.checks.fields import label_problems, point_problems, unknown_problems
 from swarm_consensus.scenario.checks.paths import ObstacleIndex, start_of
+from swarm_consensus.scenario.checks.terrain import low_goal_problems
 from swarm_consensus.scenario.checks.vehicles import rounded_up
 from swarm_consensus.scenario.models import model_of, models_of, pace_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import cruise_altitude, link_length, separation, start_gap
 from swarm_consensus.scenario.roster import is_worker, led_by, members, names_of, robot_names, route_named, shapes_of
+from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import top_of
 
 NEAR = 0.5  # m; no behaviour needs a robot nearer to its target than this
@@ -281,7 +283,10 @@ def _goal_problems(
         above = len(goal) == 3 and goal[2] > top_of(obstacle)
         if obstacle.known and not above and shapely.Polygon(obstacle.polygon_m).contains(point):
             yield f"{path} is {goal}, inside obstacles[{index}]; move it into free space"
-    low, high = scenario.altitude_m
+    if problem := next(low_goal_problems(scenario, path, goal), ""):
+        yield problem
+        return
+    low, high = band_of(scenario)
     grounded = len(goal) == 3 and not goal[2] and all(model.dims == 2 for model in models_of(scenario))
     if len(goal) == 3 and not (grounded or low <= goal[2] <= high):
         yield f"{path} is {goal}, outside altitude_m [{low:g}, {high:g}]; change its altitude"
@@ -421,7 +426,8 @@ def _pair_problems(
 def _altitude_problems(
     scenario: Scenario, path: str, slots: Sequence[Point], kind: _Kind, levels: _Levels
 ) -> Iterator[str]:
-    low, high = scenario.altitude_m[0] + kind.model.headroom, scenario.altitude_m[1] - kind.model.headroom
+    band = band_of(scenario)
+    low, high = band[0] + kind.model.headroom, band[1] - kind.model.headroom
     for index, slot in enumerate(slots):
         rise = [*slot, 0.0][2]
         for altitude in sorted({levels.lowest + rise, levels.highest + rise}):

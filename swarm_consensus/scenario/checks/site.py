@@ -23,7 +23,7 @@ _ROUNDED = 1e-6  # m/s
 
 def shape_problems(scenario: Scenario) -> Iterator[str]:
     """Report problems of the fence, the obstacles, the spawn and parking areas, and the altitude band."""
-    yield from sure(_fence_problems, scenario)
+    yield from sure(fence_problems, scenario)
     for index, obstacle in enumerate(sure(lambda: scenario.obstacles)):
         yield from sure(_outline_problems, f"obstacles[{index}]", obstacle)
     for index, robot in enumerate(sure(lambda: scenario.robots)):
@@ -33,7 +33,7 @@ def shape_problems(scenario: Scenario) -> Iterator[str]:
     yield from sure(_altitude_problems, scenario)
 
 
-def _fence_problems(scenario: Scenario) -> Iterator[str]:
+def fence_problems(scenario: Scenario) -> Iterator[str]:
     if len(scenario.bounds_m) == 2:
         yield from _corner_problems("bounds_m", scenario.bounds_m)
     else:

@@ -15,6 +15,7 @@ from swarm_consensus.graph import components, cut_nodes
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Robot, Scenario
 from swarm_consensus.scenario.checks.paths import ObstacleIndex, blocked
+from swarm_consensus.scenario.checks.terrain import low_start_problems
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import (
@@ -31,6 +32,7 @@ from swarm_consensus.scenario.placement import (
     start_links,
 )
 from swarm_consensus.scenario.systems import link_problems
+from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_present, top_of
 
 _TOLERANCE = 1e-9  # m, rounding tolerance: a start exactly at a bound is valid
@@ -99,8 +101,11 @@ def _altitude_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[
     model = model_of(scenario, entry.vehicle)
     if model.dims == 2:
         return
-    reach = model.headroom
-    low, high = scenario.altitude_m[0] + reach, scenario.altitude_m[1] - reach
+    if problem := next(low_start_problems(scenario, path, entry), ""):
+        yield problem
+        return
+    reach, band = model.headroom, band_of(scenario)
+    low, high = band[0] + reach, band[1] - reach
     if entry.spawn is not None:
         field, altitude = "spawn.altitude_m", entry.spawn.altitude_m
     else:

@@ -38,7 +38,7 @@ def with_map(content: dict[str, Any], given: Any, folder: Path) -> dict[str, Any
     spec = msgspec.convert(given, MapFile)
     files = {"map.file": spec.file} | {f"map.keep_out[{index}]": name for index, name in enumerate(spec.keep_out)}
     paths = {key: folder / os.path.expanduser(name) for key, name in files.items()}
-    if found := [_missing(key, files[key], path) for key, path in paths.items() if not os.path.isfile(path)]:
+    if found := [missing_file(key, files[key], path) for key, path in paths.items() if not os.path.isfile(path)]:
         raise InputError(found)
     sound = next(problems(content.get("origin"), inspect.type_info(Origin), ""), None) is None
     try:
@@ -73,9 +73,10 @@ def with_floor_plan(scenario: Scenario) -> tuple[Scenario, dict[str, bytes]]:
     return scenario, {}
 
 
-def _missing(key: str, name: str, path: Path) -> str:
+def missing_file(key: str, name: str, path: Path) -> str:
+    """Return the problem of a `key` whose value `name` leads to a `path` without a file."""
     beside = sorted(os.listdir(path.parent)) if os.path.isdir(path.parent) and os.access(path.parent, os.R_OK) else []
-    repair = "put the map there, or give its path relative to the world file"
+    repair = f"put the {'file' if key == 'terrain' else 'map'} there, or give its path relative to the world file"
     return f"{key} is {spell(name)}, but there is no file {os.path.abspath(path)}; {repair}{nearest(path.name, beside)}"
 
 

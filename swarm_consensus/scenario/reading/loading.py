@@ -19,6 +19,7 @@ from swarm_consensus.scenario.limits import PROBLEMS, shortened
 from swarm_consensus.scenario.partly import path_of, without
 from swarm_consensus.scenario.places import locate, unlocate
 from swarm_consensus.scenario.reading.inclusion import with_map
+from swarm_consensus.scenario.reading.terrain_file import include_terrain
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
 from swarm_consensus.scenario.syntax.text import line_of, read, write
@@ -71,7 +72,7 @@ def parse(text: str, source: str, judged: bool = True, folder: Path = Path(), ea
     judged
         False ignores the section ``expect``, as on board a robot.
     folder
-        Where the paths in ``map`` start.
+        Where the paths in ``map`` and ``terrain`` start.
     earlier
         A release before 0.4.0 stored the text. A vehicle without ``like`` then has the cautious preset of its kind.
 
@@ -107,6 +108,9 @@ def examine(
             unread = [key for key in ("bounds_m", "origin") if key not in content]
             content = {"bounds_m": []} | content
     metres = InMetres(content, "origin" in unread)
+    if isinstance(content, dict) and isinstance(content.get("terrain"), str):
+        problems += include_terrain(metres.content, folder, unread + metres.unread)
+        unread += [] if "terrain" in metres.content else ["terrain"]
     unplaced = locate(metres.content)
     problems += [*metres.problems, *unplaced.values(), *form_problems(metres.content)]
     if len(problems) > PROBLEMS:

@@ -151,7 +151,7 @@ def with_vehicle(scenario: Scenario, vehicle: str, source: str = "") -> Refit:
 
     Lengths grow by the smallest round factor that covers the growth of separations and wall clearances, and at which
     all checks pass. Times grow with distance over speed. `source` is a file name for the messages. A world with a
-    map keeps its size.
+    map or a terrain keeps its size.
 
     Raises `InputError` if the vehicle is unknown, no robot is of its kind, or no scale suits it.
     """
@@ -169,7 +169,7 @@ def with_vehicle(scenario: Scenario, vehicle: str, source: str = "") -> Refit:
         for entry, old in zip(scenario.robots, before, strict=True)
     ]
     change = _Change(scenario, _with_scanners(scenario, _cruising(scenario, robots)), vehicle)
-    if scenario.included_map is not None:  # a real site keeps its size
+    if scenario.included_map is not None or scenario.terrain is not None:  # a real site keeps its size
         fitted = change.at(1.0)
         if problems := check(fitted.scenario):
             raise InputError(f"{asked}, but then {problem}" for problem in problems)

@@ -19,7 +19,7 @@ from swarm_consensus.scenario.syntax.form import form_of, problems
 from swarm_consensus.scenario.vehicles import Origin
 
 FARTHEST = 50.0  # km from the origin, where the tangent plane is off by half a metre
-RELATIVE = {"slots_m"}  # offsets from a formation's centre, not positions
+RELATIVE = {"slots_m", "heights_m"}  # offsets from a formation's centre and rows of heights, not positions
 _DIGITS = 4  # decimals of a converted coordinate in m
 _LISTED = 3  # points that are listed with the same problem
 _HOW = "{{latitude_deg: {:.7g}, longitude_deg: {:.7g}}}"

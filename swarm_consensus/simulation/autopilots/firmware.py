@@ -194,7 +194,7 @@ class Firmware(ABC):
         self.mode = self.intended_mode = self.traits.boot_mode
 
     def sense(self, now: float, position: Vector | None, velocity: Vector, heading: float, altitude: float) -> None:
-        """Update at a time, s, from the measured position, m, velocity, m/s, heading, rad, and true altitude, m."""
+        """Update at a time, s, from the measured position, m, velocity, m/s, heading, rad, and true height, m."""
         self.now, self.heading = now, heading
         self._touches = altitude <= self._ground
         self._set_down = self._touches and self.near_ground

@@ -14,8 +14,10 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
+from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.terrain import levelled, terrain_of
 from swarm_consensus.simulation.physics.clearance import Clearance
 from swarm_consensus.simulation.physics.command_timeout import Silence
 from swarm_consensus.simulation.physics.ground import TakeOff, Touchdowns
@@ -35,7 +37,8 @@ class KinematicWorld:
         self._step = 1.0 / (scenario.control.rate_hz * substeps)
         self._steps = 0
         self._robots, self._wind = robots, Wind(scenario.gusts)
-        self._bodies = [point_body(robot, self._step, self._wind) for robot in robots]
+        self._terrain = terrain_of(scenario)
+        self._bodies = [point_body(robot, self._step, self._wind, self._terrain) for robot in robots]
         self._touchdowns = Touchdowns(robots, self._step)
         self._flies = np.array([model.dims == 3 for model in models])
         self._aloft = self._flies  # multirotors that may not touch the ground
@@ -47,6 +50,9 @@ class KinematicWorld:
         self._clearance = Clearance(robots, scenario.obstacles)
         self._touching: set[tuple[str, str]] = set()
         self._silence = Silence(models, 1.0 / scenario.control.rate_hz)
+        for row, robot in enumerate(robots):
+            if self._terrain is not None and robot.joins:
+                self.park(row, *robot.position[:2].tolist())
 
     def truth(self) -> Truth:
         """Return the current ground truth."""
@@ -58,10 +64,11 @@ class KinematicWorld:
         executed = self._silence.heed(commands).tolist()
         motion = move_all(self._bodies, executed, self._steps * self._step, self.substeps)
         path = np.ascontiguousarray(motion.swapaxes(0, 1))
-        self._count_contacts(path)
+        above = levelled(self._terrain, path)
+        self._count_contacts(path, above[..., 2])
         self._steps += self.substeps
         if self._touchdowns.permitted:
-            for robot in self._touchdowns.hard(self._position[:, 2].tolist(), path):
+            for robot in self._touchdowns.hard(levelled(self._terrain, self._position)[:, 2].tolist(), above):
                 self.contacts.append(Contact(self._steps * self._step, self._names[robot], "ground"))
         self._position = path[-1]
         return path
@@ -82,7 +89,7 @@ class KinematicWorld:
 
     def park(self, robot: int, east: float, north: float) -> None:
         """Put a multirotor on the ground; see `Airfield.park`."""
-        self._renew(robot, (east, north, self._robots[robot].model.height))
+        self._renew(robot, (east, north, ground_at(self._terrain, east, north) + self._robots[robot].model.height))
         self._position = np.array([body.place for body in self._bodies])
         self._clearance.apart = self._clearance.from_walls = 0.0
 
@@ -108,7 +115,7 @@ class KinematicWorld:
     def _renew(self, robot: int, place: Sequence[float]) -> None:
         """Replace a body with one that is at rest and has no pending commands."""
         fresh = replace(self._robots[robot], position=np.array(place), heading=self._bodies[robot].heading, joins=0.0)
-        self._bodies[robot] = point_body(fresh, self._step, self._wind)
+        self._bodies[robot] = point_body(fresh, self._step, self._wind, self._terrain)
         self.permit_touchdown(self._touchdowns.permitted)
 
     def set_obstacles(self, obstacles: Sequence[Obstacle]) -> None:
@@ -118,16 +125,19 @@ class KinematicWorld:
     def close(self) -> None:
         """Nothing to release."""
 
-    def _count_contacts(self, path: Array) -> None:
-        """Record the new contacts along a path. Single steps are checked only if a contact is possible."""
+    def _count_contacts(self, path: Array, heights: Array) -> None:
+        """Record the new contacts along a path with its `heights` above the ground, (s, n) m.
+
+        Single steps are checked only if a contact is possible.
+        """
         travelled = max([body.travelled for body in self._bodies])
-        rising = self._take_off.rising(path[..., 2])
+        rising = self._take_off.rising(heights)
         if not any(body.low and body.power for body in self._fliers) and self._is_clear(travelled):
             self._clearance.go(travelled)
             self._touching = set()
             return
         motion = length(path - np.concatenate((self._position[None], path[:-1]))).max(axis=1)  # (s,) m
-        grounded = self._power & self._aloft & (path[..., 2] <= self._rest) & ~rising
+        grounded = self._power & self._aloft & (heights <= self._rest) & ~rising
         for step, (position, moved, down) in enumerate(zip(path, motion.tolist(), grounded, strict=True)):
             self._clearance.go(moved)
             time = (self._steps + step + 1) * self._step

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.inertia import Response, RoverResponse
 from swarm_consensus.simulation.physics.wind import GustDisplacement, Wind
@@ -32,7 +33,9 @@ class PointBody:
         self.power = True
         self.travelled = 0.0  # m, distance travelled in the last control period
         self.low = False  # whether it touched the ground in that period
-        self._rest: float = robot.model.height  # m, height of its centre on the ground
+        self.terrain: Terrain | None = None
+        self._height: float = robot.model.height  # m, of its centre when it rests on the ground
+        self._rest = self._height  # m, altitude of that below the body
         self._step = step
 
     def move(self, command: list[float], time: float, steps: int, path: list[float]) -> None:
@@ -53,6 +56,8 @@ class PointBody:
             self.travelled += math.sqrt(wx * wx + wy * wy + wz * wz)
             x, y, z = self.place
             x, y, z = x + wx, y + wy, z + wz
+            if self.terrain is not None:
+                self._rest = self.terrain.height(x, y) + self._height
             if z <= self._rest:
                 z = self._rest
                 self.low = True
@@ -159,10 +164,12 @@ class TrailingRover(PointRover):
         return chord
 
 
-def point_body(robot: PlacedRobot, step: float, wind: Wind) -> PointBody:
+def point_body(robot: PlacedRobot, step: float, wind: Wind, terrain: Terrain | None = None) -> PointBody:
     """Return the body that matches a robot's vehicle model."""
     if robot.model.dims == 3:
-        return TrailingMultirotor(robot, step, wind) if robot.model.trails else PointMultirotor(robot, step)
+        body = TrailingMultirotor(robot, step, wind) if robot.model.trails else PointMultirotor(robot, step)
+        body.terrain = terrain
+        return body
     return TrailingRover(robot, step) if robot.model.trails else PointRover(robot, step)
 
 

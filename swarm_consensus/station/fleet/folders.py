@@ -149,7 +149,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     scenario, floor_plan = with_floor_plan(load(path))
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])
     whole = all(entry.group is None for entry in scenario.robots)
-    is_complete = whole and scenario.included_map is None and not is_deployed_earlier(path)
+    is_complete = whole and not (scenario.included_map or scenario.terrain) and not is_deployed_earlier(path)
     text = read_text(path) if is_complete else dump(scenario if whole else as_placed(scenario, robots))
     _writable(out)
     before, notes = read_record(out), [*deployment_warnings(scenario), *takeoff_warnings(scenario, deployed=True)]

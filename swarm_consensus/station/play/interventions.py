@@ -12,6 +12,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario.placement import separation, start_gap
+from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_present
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.script import SentNotice
@@ -38,7 +39,7 @@ class Crates:
         models = [robot.model for robot in engine.robots]
         thinnest = [2.0 * scanner.thinnest for model in models for scanner in model.scanners]
         self._side = max(SIDE, *thinnest, *(2.0 * model.radius for model in models))
-        ceiling = engine.scenario.altitude_m[1] + HEIGHT
+        ceiling = band_of(engine.scenario)[1] + HEIGHT
         planes = [ceiling if model.dims == 3 else 2.0 * model.height for model in models if model.scanners]
         self._height = max([HEIGHT, *planes])
 

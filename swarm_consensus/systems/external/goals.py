@@ -44,7 +44,7 @@ def unreachable(goal: Goal, position: Array, robot: RobotContext) -> str:
         return f"{where} is outside the geofence"
     dims, place = robot.config.vehicle.dims, _place(goal, position, robot)
     if dims == 3 and goal.altitude is not None and abs(place[2] - goal.altitude) > TOLERANCE:
-        low, high = robot.geofence.level(-math.inf), robot.geofence.level(math.inf)
+        low, high = robot.geofence.level_at(goal.x, goal.y, -math.inf), robot.geofence.level(math.inf)
         return f"the goal's altitude is {goal.altitude:g} m, must be between {low:.2f} and {high:.2f} m"
     if math.dist(place[:2], (goal.x, goal.y)) > TOLERANCE:
         least, area = robot.clearance - TOLERANCE, robot.planner.closed_at(float(goal.x), float(goal.y))
@@ -59,7 +59,7 @@ def _place(goal: Goal, position: Array, robot: RobotContext) -> Array:
     """Return the point nearest to a goal at which the setpoint may be, (3,) m."""
     z = float(position[2])
     if robot.config.vehicle.dims == 3:
-        z = robot.geofence.level(z if goal.altitude is None else goal.altitude)
+        z = robot.geofence.level_at(goal.x, goal.y, z if goal.altitude is None else goal.altitude)
     place = np.array((goal.x, goal.y, z))
     place[:2] = robot.planner.guidance.nearest_free_point(place)
     return place

@@ -9,10 +9,12 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.terrain import terrain_of
 from swarm_consensus.systems.tasks.task import SurveyArea
 
-WITHIN = 1.0  # m from the altitude, beyond which a flight covers nothing
+WITHIN = 1.0  # m from the altitude, beyond which a flight covers nothing, unless the area tolerates more
 CELLS = 1_000_000  # most cells of the grid
 OUTSIDE = 255  # in a picture, a cell that needs no coverage
 _ACROSS = 16  # cells across the swath, if that limit allows
@@ -28,6 +30,8 @@ class SurveyCoverage:
 
     def __init__(self, area: SurveyArea, scenario: Scenario) -> None:
         self._radius, self._altitude = area.swath_cm / 200.0, area.altitude_cm / 100.0
+        self._terrain = terrain_of(scenario) if area.follows_terrain else None
+        self._within = max(WITHIN, area.height_tolerance)
         self._west, self._south, east, north = area.shape.bounds
         width, height = east - self._west, north - self._south
         self._cell = max(2.0 * self._radius / _ACROSS, math.sqrt(width * height / CELLS), (width + height) / CELLS)
@@ -46,12 +50,13 @@ class SurveyCoverage:
     def add(self, robot: int, position: Array, is_surveying: bool) -> None:
         """Record a robot's true position in one tick, (3,) m."""
         x, y, z = position.tolist()
+        z -= ground_at(self._terrain, x, y)
         error = abs(z - (self._altitude or self._levels.setdefault(robot, z))) if is_surveying else 0.0
         self.altitude_error = max(self.altitude_error, error)
         track = self._tracks.pop(robot, None)
         if track is not None and math.hypot(x - track[2], y - track[3]) > max(2.0 * self._radius, 5.0):
             track = None  # it has been away since the last call
-        if not is_surveying or error > WITHIN:
+        if not is_surveying or error > self._within:
             if track is not None:
                 self._mark(*track, is_first=False)
         elif track is None or math.hypot(x - track[0], y - track[1]) >= 2.0 * self._cell:

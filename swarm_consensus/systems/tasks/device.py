@@ -9,7 +9,9 @@ from typing import Any
 
 from swarm_consensus.network.frame import notes_of
 from swarm_consensus.robot.devices import EXECUTOR
+from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.scenario.identities import verifier_of, voice_of
+from swarm_consensus.scenario.terrain import terrain_of
 from swarm_consensus.simulation.device import Device, Now, Site
 from swarm_consensus.systems.tasks.actions import (
     TOPIC,
@@ -26,6 +28,7 @@ from swarm_consensus.systems.tasks.task import LOAD, UNLOAD, centimetres, handli
 
 KEYS = 4096  # results that are retained
 _LEVEL = 1.0  # m from the altitude of a search, within which a drone's detector works
+_UNEVEN = 0.1  # the same over terrain, as a share of the height
 _HAS_MOVED: dict[bool | None, str] = {True: LOAD, False: UNLOAD}  # by whether a load is on board
 _WANTED = TOPIC.encode()
 
@@ -65,6 +68,7 @@ class TaskExecutor(Device):
         self.callback: Callable[[TaskAction], ExecutorAnswer | bool | None] = _at_once
         self._results: dict[str, ExecutorAnswer] = {}  # by key
         self._searches: dict[str, SearchSpec] = {}  # those with a target, by name
+        self._terrain = terrain_of(scenario)
         self._replies: list[tuple[int, Reply]] = []  # for the next tick, each with its robot
         self._effects: list[ActionEffect] = []  # of this tick
         for spec in scenario.tasks:
@@ -90,8 +94,11 @@ class TaskExecutor(Device):
                     self._execute(robot, request)
         for name, search in self._searches.items():
             x, y = search.target_m or (0.0, 0.0)
+            terrain, wanted = self._terrain if search.above_ground_m else None, height_of(search)
+            within = _LEVEL if terrain is None else max(_LEVEL, _UNEVEN * wanted)
             for robot, (u, v, z) in enumerate(now.position.tolist()):
-                if math.hypot(u - x, v - y) <= spacing(search)[1] / 2 and abs(z - (height_of(search) or z)) <= _LEVEL:
+                height = z - ground_at(terrain, u, v)
+                if math.hypot(u - x, v - y) <= spacing(search)[1] / 2 and abs(height - (wanted or height)) <= within:
                     self._replies.append((robot, Detection(name, self._names[robot], (centimetres(x), centimetres(y)))))
 
     def _execute(self, robot: int, request: TaskAction) -> None:

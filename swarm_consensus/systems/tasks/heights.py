@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.systems.tasks.task import SurveyArea
 
 
@@ -11,8 +12,10 @@ class FlightHeight:
     def __init__(self, area: SurveyArea, robot: RobotContext) -> None:
         self._robot = robot
         self._wanted = area.altitude_cm / 100.0  # m; 0: the drone's own
+        self._terrain = robot.config.terrain if area.follows_terrain else None
         self.tolerance = area.height_tolerance  # m, within which a drone surveys
 
     def at(self, place: Array) -> float:
         """Return the altitude above a point, m."""
-        return self._robot.geofence.level(self._wanted or self._robot.active_orders.task.altitude)
+        ground = ground_at(self._terrain, float(place[0]), float(place[1]))
+        return self._robot.geofence.level(ground + (self._wanted or self._robot.active_orders.task.altitude))

@@ -23,7 +23,7 @@ from swarm_consensus.robot.guidance.trip import THERE
 from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.checks.fields import label_problems, point_problems, position_problems
 from swarm_consensus.scenario.checks.paths import SiteConfig, beyond_links, blocked, half_width, start_of, start_regions
 from swarm_consensus.scenario.checks.places import objection as place_objection
@@ -35,6 +35,7 @@ from swarm_consensus.scenario.roster import is_external, is_listed, is_worker, n
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import problems as form_problems
 from swarm_consensus.scenario.syntax.form import spell
+from swarm_consensus.scenario.terrain import band_of, terrain_of
 from swarm_consensus.systems.charging.configuration import claims_of, permits_of
 from swarm_consensus.systems.shared_log.schema import Agreement
 from swarm_consensus.systems.tasks.camera import spacing
@@ -55,6 +56,7 @@ from swarm_consensus.systems.tasks.task import (
     stop_of,
     task_of,
 )
+from swarm_consensus.systems.tasks.terrain_checks import height_problems, stop_objection
 
 REACHED = 0.9  # least share of a survey's area that its lanes must cover
 _ENTRY = 48  # bytes that a log entry adds to a task that is not signed
@@ -79,6 +81,7 @@ class TaskValidator:
         self.largest = (scenario.agreement or Agreement()).message_bytes - around  # bytes of an encoded task
         origin = scenario.origin
         self.origin = None if origin is None else GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m)
+        self._terrain, self._band = terrain_of(scenario), band_of(scenario)
         self._spaces: dict[tuple[VehicleModel, int], shapely.Geometry] = {}
         self._places = {each.name: each for each in scenario.places}
         self._stops = {each.name: stop_of(StopSpec(each.at_m)) for each in scenario.places}
@@ -259,6 +262,10 @@ class TaskValidator:
     def _eligible(self, task: StoredTask) -> list[_Mobility]:
         return list(dict.fromkeys([each for name, each in self.workers.items() if self.may_do(name, task)]))
 
+    def _entries(self, task: StoredTask) -> list[Robot]:
+        able = {name for name in self.workers if self.may_do(name, task)}
+        return [entry for entry in self._scenario.robots if not able.isdisjoint(names_of(entry))]
+
     def _space(self, mobility: _Mobility, altitude: float) -> shapely.Geometry:
         """Return where a robot's centre may be at an altitude, m."""
         config, fence = SiteConfig(self._scenario, mobility.model), fence_corners(self._scenario.bounds_m)
@@ -284,7 +291,11 @@ class TaskValidator:
             if dock := self._dock_at(mobility, given):
                 return f"{where}, on the dock {dock}, which only a robot that charges may enter; move one of them"
             regions = tuple([region for region in regions if shapely.dwithin(region, point, SLACK)])
-            if flies and stop.z is not None and (why := self._altitude_objection(mobility, z)):
+            if (
+                flies
+                and stop.z is not None
+                and (why := self._too_low(stop, task) or self._altitude_objection(mobility, z))
+            ):
                 return f"{where} at an altitude of {z:g} m, {why}"
             if not regions or (flies and not shapely.dwithin(self._space(mobility, z), point, SLACK)):
                 return f"{where}, {self._explanation(mobility, stop)}"
@@ -317,8 +328,12 @@ class TaskValidator:
             self._refusals[name, mobility] = why and f"and places[{list(self._places).index(name)}]{why}"
         return self._refusals[name, mobility]
 
+    def _too_low(self, stop: TaskStop, task: StoredTask) -> str:
+        terrain = self._terrain
+        return "" if terrain is None else stop_objection(self._scenario, terrain, stop.place(), self._entries(task))
+
     def _altitude_objection(self, mobility: _Mobility, altitude: float) -> str:
-        (low, high), headroom = self._scenario.altitude_m, mobility.model.headroom
+        (low, high), headroom = self._band, mobility.model.headroom
         if low + headroom <= altitude <= high - headroom:
             return ""
         return f"must be between {low + headroom:.2f} and {high - headroom:.2f} m; change it or the world's altitude_m"
@@ -341,7 +356,9 @@ class TaskValidator:
     def _area_problems(self, task: StoredTask, area: SurveyArea, path: str) -> Iterator[str]:
         yield from outline_problems(area, path)
         altitude = area.altitude_cm / 100.0
-        for mobility in self._eligible(task) if altitude else ():
+        if self._terrain is not None:
+            yield from height_problems(self._scenario, self._terrain, area, self._entries(task), path)
+        for mobility in self._eligible(task) if altitude and self._terrain is None else ():
             if why := self._altitude_objection(mobility, altitude):
                 yield f"{path}.{'above_ground_m' if area.follows_terrain else 'altitude_m'} is {altitude:g}, {why}"
         if (count := lane_count(area)) > MOST_LANES or (count := (lanes := self.lanes(task)).count) > MOST_LANES:

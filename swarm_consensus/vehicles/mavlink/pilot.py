@@ -31,6 +31,7 @@ import shapely
 
 from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.messages import Fix, LifeState, VehicleState, VelocityCommand
+from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.camera import CameraTrigger
@@ -75,7 +76,7 @@ class FlightTask:
 
     model: VehicleModel
     speed: float  # m/s, the robot's limit
-    altitude: float  # m, in the world frame, up to which the autopilot takes off
+    altitude: float  # m above the ground, up to which the autopilot takes off
     origin: GeoPlace | None = None  # of the world frame
     level: bool = True  # see `WorldTransform`
     configure: bool = False  # correct wrong parameters
@@ -83,6 +84,7 @@ class FlightTask:
     area: shapely.Geometry | None = None  # m, where the vehicle's centre may be; None: stored fences are not checked
     restore: Mapping[str, float] | None = None  # parameters to write back, instead of flying
     needs_camera: bool = False  # the autopilot must have one
+    terrain: Terrain | None = None  # None: the ground is level, at the altitude of the origin
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,7 +118,7 @@ class Pilot:
         self.camera = CameraTrigger()
         self._fence: AutopilotFence | None = None  # None while the autopilot enforces none
         self._accuracy = Accuracy(task.origin is not None, task.level)
-        self._transform = WorldTransform(task.origin, task.model.height, task.level)
+        self._transform = WorldTransform(task.origin, task.model.height, task.level, task.terrain)
         self._tuning: Tuning | None = None
         self._asked = -math.inf  # time of the last arming request
         self._booted = math.inf  # since when parameters and position are known, and yet a check fails
@@ -137,7 +139,8 @@ class Pilot:
         if telemetry.restarts != restarts:
             self._tuning, self._fence, self._had_mode = None, None, False
             self._interlocks, self._traffic = Interlocks("the autopilot has rebooted", now), Traffic()
-            self._transform = WorldTransform(self._task.origin, self._task.model.height, self._task.level)
+            task = self._task
+            self._transform = WorldTransform(task.origin, task.model.height, task.level, task.terrain)
         if telemetry.armed != armed:
             self._rising = telemetry.armed and now - self._asked < ANSWER_S
             self._flown = self._landing = self._had_mode = self._drifts = False

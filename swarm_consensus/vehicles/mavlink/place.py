@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.messages import Fix
+from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin, into_body, to_world
 from swarm_consensus.vehicles.mavlink.jumps import HORIZONTAL_95, LATENCY_S, RECOVERY_S
@@ -44,15 +45,19 @@ class WorldTransform:
     height
         Resting height of the body's centre above the ground, m.
     level
-        Whether all vehicles start at the altitude of the origin. Altitude is then measured from the ground on which the
-        vehicle last stood, because GNSS altitude is wrong by metres. Otherwise that ground has the receiver's
-        altitude. The estimator's origin is no reference: it keeps the error of the first fix.
+        Whether the ground on which the vehicle last stood has the altitude of the origin, or that of the `terrain`,
+        because GNSS altitude is wrong by metres. Otherwise that ground has the receiver's altitude. The estimator's
+        origin is no reference: it keeps the error of the first fix.
+    terrain
+        The heights of the ground; None if it is level.
     """
 
-    def __init__(self, origin: GeoPlace | None, height: float, level: bool) -> None:
+    def __init__(self, origin: GeoPlace | None, height: float, level: bool, terrain: Terrain | None = None) -> None:
         self.missing = "waiting for the estimator"  # why the transform is not known, or ''
         self._origin, self._height, self._level = origin, height, level
         self._ground: float | None = None  # m, down coordinate of the body's centre when it was last on the ground
+        self._terrain = terrain
+        self._elevation = 0.0 if terrain is None else math.nan  # m, of the terrain at that place
         self.ground_deviation = 0.0  # m, the estimator's standard deviation of that
         self._datum: float | None = None  # m above sea level, of the estimator's zero by the receiver at that time
         self.datum_accuracy = 0.0  # m, its standard deviation
@@ -70,6 +75,10 @@ class WorldTransform:
         elif self._ground is None and telemetry.home is not None:  # the driver has started in the air
             self._ground = telemetry.home
         gnss, motion, position = telemetry.gnss, telemetry.motion, telemetry.position
+        if self._terrain is not None and (grounded or math.isnan(self._elevation)):
+            pad = _corrected(position, telemetry) if grounded and position is not None else telemetry.home_place
+            place = None if pad is None else self._in_plane(pad[0], pad[1], telemetry, telemetry.autopilot)
+            self._elevation = math.nan if place is None else self._terrain.height(*place)
         if gnss is not None and motion is not None and position is not None and telemetry.has_fix:
             datum, slack = gnss.altitude + position[2], LATENCY_S * abs(motion.velocity[2])
             if grounded or self._datum is None:
@@ -84,7 +93,8 @@ class WorldTransform:
                 self._pad += SMOOTHING * (barometer - self._pad)
             self.stray = height - (barometer - self._pad) if telemetry.airborne else 0.0
         self.missing = self._missing(telemetry, now)
-        if not (self.missing or self._local) and self._level and self._ground is None:  # indoors PX4 has no home
+        has_pad = self._ground is not None and not math.isnan(self._elevation)
+        if not (self.missing or self._local) and self._level and not has_pad:  # indoors PX4 has no home
             self.missing = "waiting for the autopilot's home position"
 
     def _missing(self, telemetry: Telemetry, now: float) -> str:
@@ -107,9 +117,9 @@ class WorldTransform:
         return "" if self._local else "waiting for the estimator: it may have a global origin"
 
     def rise(self, telemetry: Telemetry, altitude: float) -> float:
-        """Return how far an altitude of the world frame lies above the vehicle, m; nan if that is not known."""
+        """Return how far a height above the terrain at the pad lies above the vehicle, m; nan if that is not known."""
         position = telemetry.position
-        return math.nan if position is None else altitude - self._up(position[2], telemetry)
+        return math.nan if position is None else self._elevation + altitude - self._up(position[2], telemetry)
 
     def see(self, telemetry: Telemetry, autopilot: Autopilot) -> Seen | None:
         """Return the vehicle's odometry; None if it is not known."""
@@ -117,12 +127,9 @@ class WorldTransform:
         if motion is None or position is None or self.missing:
             return None
         north, east, down = _corrected(position, telemetry)
-        if self._origin is not None:
-            if telemetry.origin is None:  # the autopilot has rebooted
-                return None
-            there = autopilot.projection(telemetry.origin.latitude, telemetry.origin.longitude, north, east)
-            east, north = from_origin(self._origin, *there)
-        up = self._up(down, telemetry)
+        if (place := self._in_plane(north, east, telemetry, autopilot)) is None:
+            return None
+        (east, north), up = place, self._up(down, telemetry)
         if not math.isfinite(east + north + up):
             return None
         roll, pitch, yaw = motion.rates
@@ -134,9 +141,20 @@ class WorldTransform:
             time=motion.time,
         )
 
+    def _in_plane(
+        self, north: float, east: float, telemetry: Telemetry, autopilot: Autopilot | None
+    ) -> tuple[float, float] | None:
+        """Convert a place in the estimator's frame to x and y, m; None while the autopilot has no origin."""
+        if self._origin is None:
+            return east, north
+        if telemetry.origin is None or autopilot is None:
+            return None
+        there = autopilot.projection(telemetry.origin.latitude, telemetry.origin.longitude, north, east)
+        return from_origin(self._origin, *there)
+
     def _up(self, down: float, telemetry: Telemetry) -> float:
         if self._level and self._ground is not None:
-            return self._height + self._ground - down
+            return self._elevation + self._height + self._ground - down
         if self._origin is None or telemetry.origin is None:
             return -down
         return (telemetry.origin.altitude if self._datum is None else self._datum) - down - self._origin.altitude

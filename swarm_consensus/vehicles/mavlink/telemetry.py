@@ -157,6 +157,7 @@ class Telemetry:
         self.motion: MotionReport | None = None
         self.origin: GeoPlace | None = None  # of the estimator
         self.home: float | None = None  # m, down coordinate of the arming position in the estimator's frame
+        self.home_place: tuple[float, float] | None = None  # m, its north and east coordinates
         self.gnss: GnssReport | None = None  # the last one
         self.deviation = (0.0, 0.0)  # m, horizontal and vertical standard deviation of the estimate; PX4 only
         self.altitudes: tuple[float, float] | None = None  # m, of the barometer and of `position` at one time; PX4 only
@@ -337,6 +338,7 @@ class Telemetry:
 
     def _on_home(self, message: Any, _: float) -> None:
         self.home = message.z if _finite(message.z) else None
+        self.home_place = (message.x, message.y) if _finite(message.x, message.y) else None
 
     def _on_altitude(self, message: Any, _: float) -> None:
         if _finite(message.altitude_monotonic, message.altitude_local):

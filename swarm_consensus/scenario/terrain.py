@@ -1,0 +1,46 @@
+"""The ground of a scenario, and the altitudes that follow from it."""
+
+from __future__ import annotations
+
+import math
+
+import numpy as np
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.robot.vehicle import takeoff_altitude
+from swarm_consensus.safety.terrain import Terrain
+from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.scenario import Scenario
+
+_ROUNDING = 1e-9  # m, so that a body that rests on the ground is not above its resting height
+
+
+def terrain_of(scenario: Scenario) -> Terrain | None:
+    """Return the ground of a validated scenario; None if it is level."""
+    grid = scenario.terrain
+    if grid is None:
+        return None
+    assert not isinstance(grid, str), "reading a world replaces the file by its grid"
+    rows = tuple(map(tuple, grid.heights_m))
+    return Terrain(*grid.south_west_m, grid.cell_m, rows, grid.error_m, scenario.altitude_m[0])
+
+
+def band_of(scenario: Scenario) -> tuple[float, float]:
+    """Return the altitude band in the world frame, m: ``altitude_m`` above the lowest and above the highest ground."""
+    terrain, (low, high) = terrain_of(scenario), scenario.altitude_m
+    if terrain is None:
+        return low, high
+    return min(map(min, terrain.rows)) + low, max(map(max, terrain.rows)) + terrain.error + high
+
+
+def takeoff_height(scenario: Scenario, model: VehicleModel, start: float) -> float:
+    """Return the height above its pad to which a drone's autopilot takes off; `start` is its start altitude; m."""
+    return takeoff_altitude(model, scenario.altitude_m[0], start if scenario.terrain is None else math.inf)
+
+
+def levelled(terrain: Terrain | None, positions: Array) -> Array:
+    """Return positions, (..., 3) m, with their heights above the ground in place of their altitudes."""
+    if terrain is None:
+        return positions
+    points = [(x, y, z - terrain.height(x, y) - _ROUNDING) for x, y, z in positions.reshape(-1, 3).tolist()]
+    return np.array(points).reshape(positions.shape)
