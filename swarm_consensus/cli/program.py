@@ -319,6 +319,7 @@ def _check(args: argparse.Namespace) -> int:
     from swarm_consensus.scenario.partly import sure  # noqa: PLC0415
     from swarm_consensus.scenario.reading.find import find_world, folder_of, is_deployed_earlier  # noqa: PLC0415
     from swarm_consensus.scenario.reading.loading import examine  # noqa: PLC0415
+    from swarm_consensus.scenario.systems import systems_of  # noqa: PLC0415
 
     if args.draw and (len(args.files) > 1 or args.draw.suffix.lower() != ".png"):
         raise InputError([f"--draw {args.draw}: needs one world, and a file name that ends in .png"])
@@ -341,6 +342,9 @@ def _check(args: argparse.Namespace) -> int:
             sys.stderr.writelines(f"swarm: warning: {warning}\n" for warning in progress_warnings(scenario, name))
             sys.stdout.write(f"{name}: ok, '{scenario.name}'\n{scaling}")
             sys.stdout.writelines(f"{name}: {line}\n" for line in (mission_summary(scenario), *consequences(scenario)))
+            sys.stdout.writelines(
+                f"{name}: {line}\n" for each in systems_of(scenario) for line in each.forecasts(scenario)
+            )
             if scenario.included_map or scenario.floor_plan or scenario.origin:  # a real site
                 sys.stdout.writelines(f"{name}: note: {note}\n" for note in placeholders(scenario))
             sys.stdout.writelines(f"{name}: note: {note}\n" for note in weaker(scenario))

@@ -21,6 +21,7 @@ _MOST_TILES = 3000  # versions of map tiles, besides the last of each
 _MOST_LINK_CHANGES = 20_000
 _LINK_WINDOWS = 250  # times at which the links change if they do so more often
 _EVENTS = (
+    "picture_rows",
     "sent",
     "in_force",
     "territories",

@@ -165,7 +165,7 @@ def order(axes: Axes, series: Series) -> None:
 
 
 def write_report(folder: str | Path, run: tuple[Scenario, Verdict, plots.Series] | None = None) -> Path:
-    """Write ``report.html`` into a run folder and return its path.
+    """Write ``report.html`` and the files of systems into a run folder, and return the path of the report.
 
     Parameters
     ----------
@@ -181,11 +181,12 @@ def write_report(folder: str | Path, run: tuple[Scenario, Verdict, plots.Series]
         If one of the three files is missing or damaged, or the run is still going on.
     """
     folder = Path(folder)
-    page = _page(folder, *(run or read_run(folder)))
-    path = folder / "report.html"
-    with reporting_full_disk(folder), replacing(path) as partial_path:
-        partial_path.write_text(page, encoding="utf-8")
-    return path
+    scenario, verdict, series = run or read_run(folder)
+    files = {name: text for system in systems_of(scenario) for name, text in system.files(scenario, series).items()}
+    for name, text in (files | {"report.html": _page(folder, scenario, verdict, series)}).items():
+        with reporting_full_disk(folder), replacing(folder / name) as partial_path:
+            partial_path.write_text(text, encoding="utf-8")
+    return folder / "report.html"
 
 
 def read_run(folder: Path) -> tuple[Scenario, Verdict, plots.Series]:

@@ -7,6 +7,7 @@ the base robot; a system's override; following a yield request; the mission's be
 from __future__ import annotations
 
 import dataclasses
+import math
 from contextlib import suppress
 from copy import deepcopy
 from typing import Final, cast
@@ -14,7 +15,7 @@ from typing import Final, cast
 import numpy as np
 from msgspec.structs import replace
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.arrays import Array, norm
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, Task, straight
 from swarm_consensus.motion.behaviours import SHIPPED, WITH_GOAL
 from swarm_consensus.motion.behaviours.go_to import GAIN, go_to
@@ -31,6 +32,7 @@ from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.tracking.following import APPROACH
 from swarm_consensus.safety.obstacles import Prism
 
 SINKING: Final = 0.3  # share of its speed at which a multirotor lands
@@ -55,6 +57,8 @@ class BehaviourArbiter:
         self._dims = config.vehicle.dims
         self._link = config.radio_range - config.margin - 2.0 * (config.vehicle.reach + config.vehicle.uncertainty)
         self._speed = config.roster[config.index].speed
+        # m/s^2, twice the deceleration of an approach
+        self._braking: float = 2.0 * APPROACH * config.vehicle.braking if self._dims == 3 else math.inf
         self.reconfigure()
         self.calls = requests
         self._trip_goal: TripGoal | None = None  # of the last tick
@@ -135,7 +139,7 @@ class BehaviourArbiter:
             if override.hurries:
                 return preferred
         else:
-            preferred = self._behaviour_velocity(situation)
+            preferred = self._braked(self._behaviour_velocity(situation))
             if self._climbs:
                 preferred = self._keep_altitude(situation, preferred)
             if self._yields:
@@ -143,6 +147,13 @@ class BehaviourArbiter:
         if self._task.agreed_speed is not None:
             preferred = replace(preferred, velocity=saturate(preferred.velocity, self._pace()))
         return preferred
+
+    def _braked(self, preferred: PreferredVelocity) -> PreferredVelocity:
+        """Slow a drone down early enough to stop at its goal, since its velocity may change only gradually."""
+        left = preferred.left
+        if left is None or not 0.0 <= left * self._braking < self._speed * self._speed:
+            return preferred
+        return replace(preferred, velocity=saturate(preferred.velocity, math.sqrt(left * self._braking)))
 
     def _behaviour_velocity(self, situation: Situation) -> PreferredVelocity:
         try:
@@ -169,9 +180,10 @@ class BehaviourArbiter:
         if vertical:
             x, y, z = (goal - context.reference).tolist()
             velocity = np.array([x, y, max(z, -SINKING * self._speed)])
-            return PreferredVelocity(saturate(velocity, self._speed), arrived=False, keeps_course=True)
+            speed = min(self._speed, math.sqrt(max(norm(x, y, z), 1.0) * self._braking))
+            return PreferredVelocity(saturate(velocity, speed), arrived=False, keeps_course=True)
         situation = replace(whole(self.situation(context)), waypoint=self._planner.ahead, beside=straight)
-        return go_to(situation, goal[: self._dims])
+        return self._braked(go_to(situation, goal[: self._dims]))
 
     def head_back(self, context: TickContext, place: Array) -> PreferredVelocity:
         """Return the preferred velocity to the return place of an excursion, (3,) m. The behaviour goes on talking."""

@@ -294,7 +294,8 @@ class ExcursionControl:
         known, entries, waited = now.neighbours, self._territories.table.entries, now.tick - own.tick
         present = [robot for robot in range(len(self._config.roster)) if known.liveness.present >> robot & 1]
         stayers = [robot for robot in present if robot not in entries or entries[robot].stage is not ClaimStage.HELD]
-        strands = not self._leave_a_quorum(now) and any(robot != self._orders.task.base for robot in stayers)
+        waiting = [robot for robot in stayers if robot != self._orders.task.base and not known.is_grounded(robot)]
+        strands = bool(waiting) and not self._leave_a_quorum(now)
         self._held_since = self._held_since if self._held_since > own.tick else now.tick + 1  # its first such frame
         is_unheard = any(known.lease.granted[robot] < self._held_since for robot in stayers)
         is_needed = is_unheard or strands or any(each.stage is ClaimStage.CLAIMED for each in entries.values())

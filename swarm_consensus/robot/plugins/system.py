@@ -145,6 +145,14 @@ class System:
         """Return tables to show with a verdict that has these metrics."""
         return ()
 
+    def forecasts(self, scenario: Any) -> Iterable[str]:
+        """Return lines for ``swarm check`` that say what a valid world will take or give."""
+        return ()
+
+    def files(self, scenario: Any, series: Mapping[str, Any]) -> Mapping[str, str]:
+        """Return the texts of further files for the run folder, by name. They are written with the report."""
+        return {}
+
     @classmethod
     def add_subcommands(cls, commands: CommandLine) -> None:
         """Add subcommands to ``swarm``. This is called only for a system that its package lists as an entry point."""

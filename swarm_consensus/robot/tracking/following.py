@@ -79,6 +79,7 @@ class DifferentialDrive:
 _RESERVE: Final[float] = RESERVE
 _LEASH: Final[float] = LEASH
 EASE: Final = 0.7  # share of the braking deceleration with which a preferred velocity may change
+APPROACH: Final = 0.7 * EASE  # and with which it slows down for a goal; the rest is left for steering
 
 
 class Traits:

@@ -9,9 +9,11 @@ from typing import Any
 
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.models import model_of
+from swarm_consensus.scenario.roster import names_of
 from swarm_consensus.station.client.event_feed import Cursor
 from swarm_consensus.station.client.swarm_client import SwarmClient
-from swarm_consensus.systems.tasks.public import ShiftJudge, TaskEvent, sheets
+from swarm_consensus.systems.tasks.public import PictureJudge, ShiftJudge, TaskEvent, picture_sheets, sheets
 
 SAMPLE_S = 0.25  # between two looks at the statuses
 SHOWN = 100  # events
@@ -24,6 +26,8 @@ class ShiftHistory:
     def __init__(self, scenario: Scenario, client: SwarmClient, now: float) -> None:
         self._client = client
         self._shift = ShiftJudge(scenario, client.names, SAMPLE_S)
+        flies = [model_of(scenario, entry.vehicle).dims == 3 for entry in scenario.robots for _ in names_of(entry)]
+        self._pictures = PictureJudge(scenario, flies)
         self._sampled = now
         self._opening: Future[Cursor] | None = None
         self._cursor: Cursor | None = None
@@ -32,6 +36,7 @@ class ShiftHistory:
     def observe(self, statuses: Mapping[str, Status], now: float) -> None:
         """Take the recent statuses, by name."""
         self._shift.names, self._sampled = self._client.names, max(self._sampled, now - _CATCH_UP_S)
+        self._pictures.sample([statuses.get(name) for name in self._client.names])
         while self._sampled + SAMPLE_S <= now:
             self._sampled += SAMPLE_S
             self._shift.sample([statuses.get(name) for name in self._client.names])
@@ -46,4 +51,5 @@ class ShiftHistory:
             end = self._client.feed.archive.end
             self._cursor.after = max(self._cursor.after if self._events else 0, end - SHOWN)
             self._events += self._client.events(self._cursor)
-        return {"sheets": list(sheets(self._shift.metrics())), "events": list(reversed(self._events))}
+        tables = [*picture_sheets(self._pictures.metrics()), *sheets(self._shift.metrics())]
+        return {"sheets": tables, "events": list(reversed(self._events))}

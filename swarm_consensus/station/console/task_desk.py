@@ -92,7 +92,7 @@ class TaskDesk:
         if newest := max(reports.values(), key=lambda each: each.done + each.failed + each.cancelled, default=None):
             board.outcomes = list(newest.outcomes)
         for ended in (*(self.board or board).outcomes, *board.outcomes):
-            if (ended.place or ended.ending == "failed") and ended not in self._announced:
+            if (ended.place or ended.ending == "failed" or ended.has_gaps) and ended not in self._announced:
                 self._announced.add(ended)
                 yield _event(ended)
 
@@ -107,7 +107,11 @@ class TaskDesk:
 
 
 def _event(ended: TaskOutcome) -> Concern:
-    """Return the alarm for a find, a load that is left on board, or a failure. A failure replaces the previous one."""
+    """Return the alarm for a find, a load that is left on board, gaps or a failure, which replaces the last."""
+    if ended.has_gaps:
+        return Concern(
+            "", f"gaps {ended.name}", "warning", f"task {ended.name} is done, but {ended.why}", is_event=True
+        )
     if ended.place is None:
         return Concern("", "task failed", "warning", f"task {ended.name} has failed: {ended.why}", is_event=True)
     what = f"{ended.robot} reports a find" if ended.ending == "done" else f"{ended.ending}; {ended.why}"

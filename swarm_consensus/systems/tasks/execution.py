@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import math
 
-import shapely
-
 from swarm_consensus.arrays import Array
 from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.motion.behaviour import Situation
@@ -91,10 +89,6 @@ class SurveyExecution(Execution):
     def ahead(self) -> list[tuple[Array, float]]:
         first, *others = self._lanes.between(min(self.follower.progress, self.end - 1), self.end)[:STOPS]
         return [(first, LEAST_S), *[(place, 0.0) for place in others]]
-
-    def area(self) -> shapely.Geometry:
-        """Return the convex hull of the lanes that are left, m."""
-        return shapely.MultiPoint(self._lanes.between(min(self.progress, self.end - 1), self.end)).convex_hull
 
     def begin(self, time: float, part: Part) -> None:
         """Begin a tick at a time, s, also one in which the robot does not work."""

@@ -10,12 +10,15 @@ from typing import Any
 import numpy as np
 
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell, at_most
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.tasks.board import TaskOutcome
 from swarm_consensus.systems.tasks.coverage import SurveyCoverage
 from swarm_consensus.systems.tasks.device import ActionEffect
+from swarm_consensus.systems.tasks.overlap import OverlapGrid
+from swarm_consensus.systems.tasks.simulated_cameras import TruePicture
 from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.task import LOAD, StoredTask, handling_of
 
@@ -34,6 +37,7 @@ class _Truth:
     served: int = 0  # stops
     stayed: float = 0.0  # s at the next one
     token: int = 0  # the highest that a robot has held
+    pictures: list[tuple[int, float, float, float]] = field(default_factory=list)  # robot, x, y and heading
     loaders: dict[int, int] = field(default_factory=dict)  # by stop: the robot that has loaded there
 
 
@@ -50,15 +54,20 @@ class TasksJudge(Judge):
         self._surveys: list[tuple[StoredTask, SurveyCoverage]] = []
         self._latest: dict[int, TaskStatus] = {}  # by robot
         self._running: set[int] = set()
+        self._lost: set[int] = set()  # drones that were switched off in the air
+        self._photographed: list[float] = []  # share of each done survey that has the requested overlap
 
     def look(self, record: TickRecord) -> None:
         self._time = record.time
         for robot, status in enumerate(record.status):
             report = None if status is None else status.report_of(TaskStatus)
             if report is None:
+                if robot in self._running and self._robots[robot].model.dims == 3 and robot not in record.may_land:
+                    self._lost.add(robot)
                 self._running.discard(robot)
                 continue
             self._running.add(robot)
+            self._lost.discard(robot)
             if report.task is not None and report.number not in self._outcomes:
                 self._watch(robot, report.task, report, record)
             if robot not in self._latest or report.outcomes != self._latest[robot].outcomes:
@@ -74,6 +83,8 @@ class TasksJudge(Judge):
             self._surveys += [] if truth.coverage is None else [(task, truth.coverage)]
         if truth.coverage is not None:
             truth.coverage.add(robot, position, report.activity == "surveying")
+            if any(each.robot == robot for each in record.observed(TruePicture)):
+                truth.pictures.append((robot, *position[:2].tolist(), heading_of(record.truth.orientation[robot])))
             return
         own = [each for each in record.observed(ActionEffect) if each.robot == robot]
         own = [each for each in own if each.request.number == report.number]
@@ -113,9 +124,7 @@ class TasksJudge(Judge):
         if outcome.place is not None:
             x, y = outcome.place
             self._tell(self._time, f"{outcome.robot} has made the find of {outcome.name} at [{x / 100:g}, {y / 100:g}]")
-        elif truth is None or not (
-            truth.served == len(truth.task.stops) if truth.coverage is None else truth.coverage.covered_share >= COVERED
-        ):
+        elif truth is None or not self._is_done(truth):
             self._untrue.append(outcome.name)
             return
         if self._filed.get(outcome.name):
@@ -123,6 +132,18 @@ class TasksJudge(Judge):
         elif outcome.name in self._filed:
             self._filed[outcome.name] = 1
         self._done, self._makespan = self._done + 1, self._time
+
+    def _is_done(self, truth: _Truth) -> bool:
+        """A survey with triggers needs its pictures, and those on a drone that is switched off in the air are lost."""
+        area = truth.task.area
+        if area is None or truth.coverage is None:
+            return truth.served == len(truth.task.stops)
+        if not area.trigger_cm:
+            return truth.coverage.covered_share >= COVERED
+        grid = OverlapGrid(area, self._scenario)
+        grid.replace([(x, y, heading) for robot, x, y, heading in truth.pictures if robot not in self._lost])
+        self._photographed.append(grid.share)
+        return grid.share >= COVERED
 
     def _coverages(self) -> list[tuple[StoredTask, SurveyCoverage]]:
         """Return those of the surveys and of the searches without a find, which alone must be complete."""
@@ -161,11 +182,14 @@ class TasksJudge(Judge):
             found["covered_share"] = min(each.covered_share for each in coverages)
             found["repeated_share"] = max(each.repeated_share for each in coverages)
             found["survey_altitude_error_m"] = max(each.altitude_error for each in coverages)
+        if self._photographed:
+            found["photographed_share"] = min(self._photographed)
         return found
 
     def notes(self) -> Iterator[str]:
         failed = [each for each in self._outcomes.values() if each.ending == "failed"]
         yield from [f"task {each.name} has failed: {each.why}" for each in failed[:_LISTED]]
+        yield from [f"task {each.name} is done, but {each.why}" for each in self._outcomes.values() if each.has_gaps]
         yield from self._newest().stranded
 
     def series(self) -> dict[str, Any]:

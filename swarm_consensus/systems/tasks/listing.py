@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any, Literal
 
 import msgspec
+import shapely
 from rich.table import Table
 from rich.text import Text
 
@@ -72,6 +73,8 @@ def row_of(entry: OpenTask) -> TaskRow:
     owners = tuple([each.robot for each in entry.parts if each.robot])
     stops = list(map(_spec_of, task.stops))
     outline, *holes = [[]] if task.area is None else [ring.tolist() for ring in task.area.corners]
+    if task.area is not None and task.area.width_cm:
+        outline = shapely.get_coordinates(task.area.shape.exterior)[:-1].round(2).tolist()
     row = TaskRow(task.name, entry.state, task.kind, task.priority, owners, entry.share_done, stops, outline, holes)
     row = msgspec.structs.replace(row, data=read_data(task.data))
     return _explained(row, part.robot, part.place, part.stranded) if part.stranded else row

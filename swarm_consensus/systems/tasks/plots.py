@@ -39,10 +39,12 @@ def pictures(scenario: Scenario, series: Series) -> tuple[str, Sequence[Any]]:
         found.append(("Timeline of each robot", partial(_timeline, series), 10.8, 2.8))
     if len(series.get("task_leads", ())):
         found.append(("Lead times", partial(_leads, series)))
-    if len(series.get("task_waits", ())) and "coverage_0" not in series:
+    if len(series.get("task_waits", ())) and "coverage_0" not in series and "overlap_0" not in series:
         found.append(("Where robots waited with a task", partial(_waits, scenario, series)))
     for index in takewhile(lambda index: f"coverage_{index}" in series, count()):
         found.append((f"Coverage of {series[f'coverage_{index}_name']}", partial(_coverage, scenario, series, index)))
+    for index in takewhile(lambda index: f"overlap_{index}" in series, count()):
+        found.append((f"Pictures of {series[f'overlap_{index}_name']}", partial(_overlap, scenario, series, index)))
     return "Tasks", found
 
 
@@ -117,4 +119,26 @@ def _coverage(scenario: Scenario, series: Series, index: int, axes: Axes) -> Non
     if len(finds := finds[((finds >= low) & (finds <= high)).all(axis=1)]):
         axes.plot(*finds.T, "*", color=ORANGE, markeredgecolor="black", markersize=13, label="find")
     axes.set(xlabel="x, m", ylabel="y, m", aspect="equal", xlim=(low[0], high[0]), ylim=(low[1], high[1]))
+    axes.figure.set_figheight(5.4)  # type: ignore[union-attr]
+
+
+def _overlap(scenario: Scenario, series: Series, index: int, axes: Axes) -> None:
+    """Draw how many pictures show each point of a survey's area, and where each was taken."""
+    from matplotlib import colormaps  # noqa: PLC0415
+
+    counts, (west, south, east, north) = series[f"overlap_{index}"], series[f"overlap_{index}_bounds"]
+    shown, shades = np.ma.masked_equal(counts, OUTSIDE), colormaps["Blues"].with_extremes(under=RED)
+    looks: dict[str, Any] = {"origin": "lower", "interpolation": "none", "vmin": 0.5, "vmax": max(int(shown.max()), 2)}
+    image = axes.imshow(shown, shades, extent=(west, east, south, north), **looks)
+    axes.figure.colorbar(image, ax=axes, label="pictures of a point", shrink=0.7)
+    axes.fill([], [], color=RED, label=f"too little overlap, {100.0 * (shown == 0).mean():.1f} %")
+    rows = np.asarray(series["picture_rows"]).reshape(-1, 8)
+    rows = rows[rows[:, 0] == series["picture_tasks"].tolist().index(str(series[f"overlap_{index}_name"]))]
+    axes.plot(
+        rows[:, 4], rows[:, 5], ".", color=ORANGE, markersize=3, label="picture", rasterized=len(rows) > _MOST_SHAPES
+    )
+    obstacles(axes, scenario)
+    margin = 0.04 * max(east - west, north - south)
+    axes.set(xlabel="x, m", ylabel="y, m", aspect="equal")
+    axes.set(xlim=(west - margin, east + margin), ylim=(south - margin, north + margin))
     axes.figure.set_figheight(5.4)  # type: ignore[union-attr]

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     )
     from swarm_consensus.systems.tasks.listing import TaskRow, board_from, read_board, require_tasks, rows, tasks_table
     from swarm_consensus.systems.tasks.parts import OpenTask, Part
+    from swarm_consensus.systems.tasks.picture_judge import PictureJudge, picture_sheets
     from swarm_consensus.systems.tasks.schema import TaskSpec
     from swarm_consensus.systems.tasks.shift import ShiftJudge, sheets
     from swarm_consensus.systems.tasks.signed import at, cancellation, name_in, redirection, submission, title_of

@@ -8,7 +8,6 @@ from typing import Any
 
 import msgspec
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.frame import notes_of
 from swarm_consensus.robot.devices import EXECUTOR
@@ -22,10 +21,9 @@ _decoder = msgspec.msgpack.Decoder(int)
 
 @dataclass(frozen=True, slots=True)
 class TruePicture:
-    """A picture that a camera has really taken, with the true position of its robot, (3,) m."""
+    """A picture that a camera has really taken in this tick."""
 
     robot: int
-    position: Array
 
 
 class SimulatedCameras(Device):
@@ -50,7 +48,7 @@ class SimulatedCameras(Device):
         for robot, drone in now.drones.items():
             if drone.firmware.pictures > self._counts.get(robot, 0):
                 self._counts[robot] = drone.firmware.pictures
-                self._taken.append(TruePicture(robot, now.position[robot].copy()))
+                self._taken.append(TruePicture(robot))
         for robot, packet in enumerate(frames):
             frame = self._verifier.frame(packet) if packet and _WANTED in packet else None
             for note in [] if frame is None else notes_of(frame, TRIGGER_NOTE):
@@ -60,7 +58,7 @@ class SimulatedCameras(Device):
     def _trigger(self, now: Now, robot: int, number: int) -> None:
         if robot not in now.drones:
             self._replies.append((robot, Exposure(number)))
-            self._taken.append(TruePicture(robot, now.position[robot].copy()))
+            self._taken.append(TruePicture(robot))
         elif (pilot := now.drones[robot].pilot) is not None:
             pilot.camera.trigger(number, now.time)
 

@@ -39,6 +39,7 @@ _STEP = 0.3  # m that count as progress
 _FAR = 10.0  # m by which a way must grow for the approach to be measured anew
 _SMALL = 3.0  # m from where it left the lane, within which a robot without progress has met an obstruction
 _WIDEST = 12.0  # m, the longest stretch that is left out for an obstacle
+_LOOKS = 4  # ticks between two looks for failed robots on the lane
 _WALLS = ("obstacle", "fence")
 
 
@@ -234,27 +235,31 @@ class LaneFollower:
             is_near = math.dist(here, self._place(self._done)) < _SMALL + self._skip
             if is_near and self._skip < _WIDEST:
                 self._aim(self._skip + _SMALL / 3.0, here)
-        for robot in context.neighbours.lost:
-            if robot in context.neighbours.placed:
-                self._pass_failed(context, robot, here)
+        if context.neighbours.lost and context.tick % _LOOKS == 0:
+            self._pass_failed(context, here)
 
-    def _pass_failed(self, context: TickContext, robot: int, here: Array) -> None:
-        """Aim past a failed robot, if this one would join the lane within the distance that it must keep from it."""
+    def _pass_failed(self, context: TickContext, here: Array) -> None:
+        """Aim past the failed robots, if this one would join the lane where it must keep out of their way."""
+        line = shapely.LineString(self._origin + np.outer((-_FAR, self._length + _FAR), self._along))
+        closed = shapely.union_all([self._kept_from(context, robot, here) for robot in context.neighbours.lost])
+        excursion = self._robot.planner.excursion
+        if not excursion.longest and not excursion.area.is_empty:  # its territory leaves them more room than it would
+            closed = closed.union(closed.buffer(_FAR).difference(excursion.area))
+        for part in shapely.get_parts(shapely.line_merge(closed.intersection(line))):
+            first, last = np.sort((shapely.get_coordinates(part) - self._origin) @ self._along)[[0, -1]].tolist()
+            if first - self._tolerance < self._done + self._skip < last:
+                self._aim(last + self._tolerance - self._done, here)
+
+    def _kept_from(self, context: TickContext, robot: int, here: Array) -> shapely.Geometry:
+        """Return where the setpoint cannot go at its altitude because of a lost robot that has stopped, m."""
         known = context.neighbours
-        kept, other = (
-            float(known.separation[robot] + context.view.rho[robot]) + 2.0 * _STEP,
-            known.places.span(robot).other,
-        )
+        if robot not in known.placed:
+            return shapely.Polygon()
+        kept = float(known.separation[robot] + context.view.rho[robot]) + 2.0 * _STEP
+        other = known.places.span(robot).other
         rise = 0.0 if len(here) == 2 or known.keeps_column(robot) else max(float(here[2]) - max(other.z, other.w), 0.0)
-        if not (kept < _WIDEST + _MEETING_S * self._speed and rise < kept):
-            return
-        closed = segment_of(other).buffer(math.sqrt(kept * kept - rise * rise))
-        line = shapely.LineString(
-            [self._origin - kept * self._along, self._origin + (self._length + kept) * self._along]
-        )
-        distances = (shapely.get_coordinates(closed.intersection(line)) - self._origin) @ self._along
-        if len(distances) and distances.min() - self._tolerance < self._done + self._skip < distances.max():
-            self._aim(float(distances.max()) + self._tolerance - self._done, here)
+        is_known = rise < kept < _WIDEST + _MEETING_S * self._speed and known.is_stationary(robot)
+        return segment_of(other).buffer(math.sqrt(kept * kept - rise * rise)) if is_known else shapely.Polygon()
 
     def _aim(self, skip: float, here: Array) -> None:
         """Leave out a stretch of the lane, m. If that reaches the end, the lane is finished."""

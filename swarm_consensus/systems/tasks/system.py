@@ -48,16 +48,29 @@ class TasksSystem(System):
 
     def status_judges(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterator[Any]:
         """Yield the evaluators that need no ground truth, and so also serve flight records."""
+        from swarm_consensus.systems.tasks.picture_judge import PictureJudge
         from swarm_consensus.systems.tasks.shift import ShiftJudge
         from swarm_consensus.systems.tasks.timeline import TimelineJudge
 
+        yield PictureJudge(scenario, [robot.model.dims == 3 for robot in robots])
         yield ShiftJudge(scenario, [robot.name for robot in robots])
         yield TimelineJudge(scenario, robots)
 
     def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:
+        from swarm_consensus.systems.tasks.picture_judge import picture_sheets
         from swarm_consensus.systems.tasks.shift import sheets
 
-        return sheets(metrics)
+        return [*picture_sheets(metrics), *sheets(metrics)]
+
+    def forecasts(self, scenario: Scenario) -> Iterator[str]:
+        from swarm_consensus.systems.tasks.forecast import forecasts
+
+        return forecasts(scenario)
+
+    def files(self, scenario: Scenario, series: Mapping[str, Any]) -> Mapping[str, str]:
+        from swarm_consensus.systems.tasks.picture_files import picture_files
+
+        return picture_files(scenario, series)
 
     def summary(self, scenario: Scenario) -> Iterator[str]:
         if count := len(scenario.tasks):

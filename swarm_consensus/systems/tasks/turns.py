@@ -14,10 +14,9 @@ from dataclasses import dataclass
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.robot.tracking.following import EASE
+from swarm_consensus.robot.tracking.following import APPROACH, EASE
 from swarm_consensus.safety.vehicle import VehicleModel
 
-_ACROSS = 0.7  # share of the acceleration with which it brakes towards a line or a point; the rest speeds it up
 _GAIN = 1.5  # 1/s, of the last part of an approach
 _SHORTEST = 0.5  # m, of a run-out or a run-in that is worth its time
 _CUT = 3.0  # stopping distance over the distance by which the body cuts a right angle
@@ -39,7 +38,7 @@ class Turns:
         self._period = period
         self._is_free = is_free
         self._acceleration = EASE * model.braking  # m/s^2
-        self._braking = _ACROSS * self._acceleration
+        self._braking = APPROACH * model.braking  # towards a line or a point
 
     def stopping_speed(self, distance: float) -> float:
         """Return the speed, m/s, from which the setpoint comes to rest within a distance, m."""
@@ -94,6 +93,6 @@ class Turns:
         change = min(max(wanted - sideways, -most), most)
         left, forward = float(offset @ along), float(velocity @ along)
         fastest = min(self.stopping_speed(abs(left)), math.sqrt(max(speed * speed - wanted * wanted, 0.0)))
-        spare = math.sqrt(max(most * most - change * change, (_ACROSS * most) ** 2))
+        spare = math.sqrt(max(most * most - change * change, (self._braking * self._period) ** 2))
         forward += min(max(math.copysign(fastest, left) - forward, -spare), spare)
         return np.asarray(forward * along + (sideways + change) * across)

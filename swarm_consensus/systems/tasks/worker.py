@@ -15,6 +15,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.tasks.allocation import Bidder
+from swarm_consensus.systems.tasks.alone import WorkAlone
 from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.client import TaskClient
 from swarm_consensus.systems.tasks.commands import Bid, Phase, Update, shortened
@@ -61,7 +62,7 @@ class TaskWorker:
         self.parking = Parking(robot, deck)
         self._idle, self._next_bid = 0, 0  # ticks without work, and the tick of its next bids
         self._has_seen_work = False  # in this flight
-        self._alone = 0  # the token of the part for which it has requested a territory
+        self._alone = WorkAlone(robot, board, bidder)
 
     def observe(self, context: TickContext) -> None:
         orders, charging = self._robot.active_orders, self.charging
@@ -71,7 +72,7 @@ class TaskWorker:
         is_acting = self._deck.state.action is not None
         is_handed_over = isinstance(execution, StopsExecution) and execution.trip.is_handed_over
         is_on_excursion = rounds.waits and not is_together and not 0 < rounds.due < context.tick
-        if is_acting or is_handed_over or is_on_excursion:  # its work stops or steers it
+        if is_acting or is_handed_over or is_on_excursion or self._alone.is_claiming:  # its work stops or steers it
             self.asked_at = context.tick
         is_free = orders.task.behaviour == BEHAVIOUR and orders.cruises and orders.stop is None and not self.is_leaving
         is_free = is_free and context.tick - self.asked_at <= HELD_S * self._rate
@@ -86,10 +87,10 @@ class TaskWorker:
         if self._robot.config.apart:
             rounds.update(context, execution if self.is_working else None, part, self.parking.home)
         else:
-            self._work_alone(execution if self.is_working else None)
+            self._alone.update(execution if self.is_working else None)
         if execution is not None and part is not None and self.is_working and not rounds.waits:
             execution.is_reserved = 0 < rounds.due == part.due
-            has_lease = execution.is_reserved or self._client.has_lease(part) or execution.token == self._alone
+            has_lease = execution.is_reserved or self._client.has_lease(part) or self._alone.is_granted
             execution.update(context, part, has_lease, context.tick - self.asked_at <= 1)
         is_halted = orders.stop is not None and orders.descent is Descent.NONE
         if execution is None or not (execution.wants_action or is_halted):
@@ -104,19 +105,6 @@ class TaskWorker:
             self._report(context, is_available and not has_given_up, may_bid)
         self._idle = self._idle + 1 if execution is None and orders.cruises else 0
         self._rest(context)
-
-    def _work_alone(self, execution: Execution | None) -> None:
-        """Finish a part of a survey in a territory, if drones on the ground may take the quorum with them.
-
-        It needs no lease then: at worst, another drone photographs the same lanes again.
-        """
-        excursion = self._robot.planner.excursion
-        if self._alone and (execution is None or execution.token != self._alone or excursion.plan is None):
-            self._alone = 0
-            excursion.finish()
-        elif isinstance(execution, SurveyExecution) and excursion.needs_grounded and not self._alone:
-            excursion.request(execution.area(), partly=True, is_urgent=True)
-            self._alone = 0 if excursion.plan is None else execution.token
 
     @property
     def out_of_service(self) -> str:

@@ -1,0 +1,60 @@
+"""Lets a drone go on with a survey while those on the ground are switched off, as for a battery change.
+
+Without them it would have no quorum, and would have to land where it is. So it requests a territory for its lanes and
+its way home as soon as its quorum depends on them. It then needs no lease on its part either: at worst, another drone
+photographs the same lanes again.
+"""
+
+from __future__ import annotations
+
+import numpy as np
+import shapely
+
+from swarm_consensus.motion.excursion import ExcursionPhase, ExcursionPlan
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.systems.tasks.allocation import Bidder
+from swarm_consensus.systems.tasks.board import TaskBoard
+from swarm_consensus.systems.tasks.execution import Execution
+
+
+class WorkAlone:
+    """Call `update` in each tick of a world without ``control.apart_s``; with it, `Rounds` does this."""
+
+    def __init__(self, robot: RobotContext, board: TaskBoard, bidder: Bidder) -> None:
+        self._excursion = robot.planner.excursion
+        self._board = board
+        self._bidder = bidder
+        self._margin = robot.config.vehicle.stopping(bidder.speed)  # m around the lanes, for the turns
+        self._plan: ExcursionPlan | None = None
+        self._token = 0  # of the last part that is known to be within the plan
+
+    @property
+    def is_claiming(self) -> bool:
+        return self._plan is not None and self._excursion.phase is ExcursionPhase.CLAIMING
+
+    @property
+    def is_granted(self) -> bool:
+        return self._plan is not None and self._excursion.phase is ExcursionPhase.APART
+
+    def update(self, execution: Execution | None) -> None:
+        """`execution` is None unless the robot is free to work. An idle drone keeps the territory for its way home."""
+        excursion = self._excursion
+        if excursion.plan is not self._plan:
+            self._plan = None
+        if execution is None:
+            return
+        if self._plan is not None and execution.token != self._token:
+            self._token = execution.token
+            if execution.task.area is None or not self._plan.area.covers(self._lanes(execution, alone=False)):
+                excursion.finish()
+        elif self._plan is None and execution.task.area is not None and excursion.needs_grounded:
+            area = self._lanes(execution, alone=len(self._board.held) == 1).buffer(self._margin, quad_segs=1)
+            excursion.request(area, partly=True, is_urgent=True)
+            self._plan, self._token = excursion.plan, execution.token
+
+    def _lanes(self, execution: Execution, alone: bool) -> shapely.Geometry:
+        """Return the convex hull of the robot's lanes, m; of all that are left if it is `alone` with the survey."""
+        entry = self._board.open[execution.number]
+        lanes = self._bidder.lanes(entry)
+        spans = [(each.start, each.end) for each in entry.parts if alone or each.token == execution.token]
+        return shapely.MultiPoint(np.concatenate([lanes.between(*each) for each in spans])).convex_hull

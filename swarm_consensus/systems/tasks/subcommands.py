@@ -1,0 +1,25 @@
+"""``swarm geotag``."""
+
+from __future__ import annotations
+
+import sys
+from argparse import Namespace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from swarm_consensus.robot.plugins.command_line import CommandLine
+
+
+def add_subcommands(commands: CommandLine) -> None:
+    parser = commands.add("geotag", "match a drone's image files to the pictures of a run", _geotag)
+    parser.add_argument("run", type=Path, metavar="DIR", help="run folder with pictures.csv; gets the folder images")
+    parser.add_argument("robot", metavar="ROBOT", help="the drone that has taken the images")
+    parser.add_argument("images", type=Path, metavar="IMAGES", help="folder with its JPEG files, which stay unchanged")
+
+
+def _geotag(args: Namespace) -> int:
+    from swarm_consensus.systems.tasks.geotag import geotag
+
+    sys.stdout.write(f"{geotag(args.run, args.robot, args.images)}\n")
+    return 0
