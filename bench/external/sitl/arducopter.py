@@ -70,6 +70,7 @@ class ArduCopter(Sitl):
     with_rtk: ClassVar = {"SIM_GPS1_ACC": 0.02}
     with_plain_gnss: ClassVar = {"SIM_GPS1_ACC": 1.5}
     with_battery: ClassVar = {"BATT_CAPACITY": 7000}
+    with_camera: ClassVar = {"CAM1_TYPE": 1, "SERVO9_FUNCTION": 10}
     with_gnss_height: ClassVar = {"EK3_SRC1_POSZ": 3}
     _line: SerialEnd | None = None
     _sticks: tuple[int, ...] = ()  # us: roll, pitch, throttle, yaw

@@ -12,6 +12,7 @@ from dataclasses import astuple
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import numpy as np
 
 from sitl.programs import FIRST, Judge, Sitl
@@ -47,6 +48,7 @@ from swarm_consensus.vehicles.mavlink.link import Link
 from swarm_consensus.vehicles.mavlink.pilot import Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
 from swarm_consensus.vehicles.mavlink.requests import Write
+from swarm_consensus.vehicles.pictures import PICTURE, TRIGGER, Trigger
 
 REPORT_TICKS = 10  # interval of a node's status messages and of an order's repetitions
 REPEATS = 6  # transmissions of each order
@@ -76,6 +78,13 @@ class Driver:
         """Return the odometry if it is new."""
         moved, self._moved = self._moved, False
         return self.pilot.see() if moved else None
+
+    def drive_camera(self, now: float, agent: Agent) -> None:
+        """Pass on the messages of the topics ``task/trigger`` and ``task/picture``."""
+        for text in agent.publications().get(TRIGGER, ()):
+            self.pilot.camera.trigger(msgspec.json.decode(text, type=Trigger).number, now)
+        for picture in self.pilot.camera.confirmed():
+            agent.subscriptions()[PICTURE](msgspec.json.encode(picture).decode())
 
     def steer(self, now: float, output: TickOutput | None, reports: bool) -> None:
         """Pass a robot's output to the autopilot."""
@@ -250,6 +259,8 @@ class Field:
             outputs.append(None if told is None else self._agents[i].tick(self._sense(i, told, packets)))
             self.status[i] = outputs[i] and outputs[i].status
             if driver is not None:
+                if told is not None:
+                    driver.drive_camera(self.now, self._agents[i])
                 driver.steer(self.now, outputs[i], tick % REPORT_TICKS == 0)
             self._narrate(i, always=tick % 40 == 0)
         for i in range(len(self.drivers), len(inputs)):

@@ -89,6 +89,7 @@ class Sitl:
     with_rtk: ClassVar[Mapping[str, float]] = {}  # parameters for a receiver that reports an accuracy of centimetres
     with_plain_gnss: ClassVar[Mapping[str, float]] = {}  # the same for metres
     with_battery: ClassVar[Mapping[str, float]] = {}  # parameters for a battery that lasts for about 15 minutes
+    with_camera: ClassVar[Mapping[str, float]] = {}  # parameters for a camera that takes a picture on command
     with_gnss_height: ClassVar[Mapping[str, float]] = {}  # parameters that make GNSS the source of the height
 
     def __init__(
@@ -106,6 +107,7 @@ class Sitl:
         self.heading = 0.0  # rad, counter-clockwise from east; ground truth
         self.armed = self.alive = self.powered = False
         self.texts: list[str] = []
+        self.pictures: list[tuple[float, float, float]] = []  # the true x, y and heading at each camera feedback
         self.clock = 0.0  # s, the autopilot's clock
         self.wind = math.nan  # m/s, at the vehicle; known for ArduCopter in lockstep
         self._number, self._folder, self._parameters = number, folder, parameters
@@ -231,6 +233,8 @@ class Sitl:
             self._system, self.armed = message.get_srcSystem(), bool(message.base_mode & 128)
         elif kind == "ATTITUDE":
             self.clock = message.time_boot_ms * 1e-3
+        elif kind in ("CAMERA_FEEDBACK", "CAMERA_IMAGE_CAPTURED"):
+            self.pictures.append((*self.position[:2].tolist(), self.heading))
         elif kind == "STATUSTEXT":
             self.texts.append(message.text)
         elif kind in ("MISSION_REQUEST", "MISSION_REQUEST_INT") and message.target_system == self._mav.srcSystem:

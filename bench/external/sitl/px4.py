@@ -17,6 +17,7 @@ observer=$((19450+px4_instance))
 mavlink start -x -u $observer -r 4000000 -m custom -o $((19410+px4_instance))
 mavlink stream -r 50 -s HIL_STATE_QUATERNION -u $observer
 mavlink stream -r 10 -s HEARTBEAT -u $observer
+mavlink stream -r 50 -s CAMERA_IMAGE_CAPTURED -u $observer
 mavlink stream -r 5 -s ATTITUDE -u $observer
 """
 SET_MODE, POSCTL, OFFBOARD = 176, 3, 6
@@ -39,6 +40,7 @@ class Px4(Sitl):
     with_rtk: ClassVar = {"SIM_GPS_NOISE": 0.02}
     with_plain_gnss: ClassVar = {"SIM_GPS_NOISE": 1.0}
     with_battery: ClassVar = {"SIM_BAT_DRAIN": 900.0, "SIM_BAT_MIN_PCT": 0.0}
+    with_camera: ClassVar = {"TRIG_MODE": 4, "TRIG_INTERFACE": 3}
     with_gnss_height: ClassVar = {"EKF2_HGT_REF": 1}
 
     def __init__(self, *arguments: Any) -> None:

@@ -85,6 +85,7 @@ class BehaviourArbiter:
         self._stays = task.base == self._config.index
         self._goal = None if task.goal is None else task.goal[: self._dims]
         follows_goal = task.goal is not None and task.behaviour in WITH_GOAL
+        self._stops_at_goal = self._braking < math.inf and task.behaviour in ("go_to", "tasks")
         self._climbs = self._dims == 3 and self._active_orders.altitude is not None and not follows_goal
         # The topic of the behaviour's messages includes the geofence, since they may describe the shared area.
         ordered = self._geofence.index
@@ -139,7 +140,9 @@ class BehaviourArbiter:
             if override.hurries:
                 return preferred
         else:
-            preferred = self._braked(self._behaviour_velocity(situation))
+            preferred = self._behaviour_velocity(situation)
+            if self._stops_at_goal and situation.goal is not None:
+                preferred = self._braked(preferred, situation, situation.goal)
             if self._climbs:
                 preferred = self._keep_altitude(situation, preferred)
             if self._yields:
@@ -148,10 +151,10 @@ class BehaviourArbiter:
             preferred = replace(preferred, velocity=saturate(preferred.velocity, self._pace()))
         return preferred
 
-    def _braked(self, preferred: PreferredVelocity) -> PreferredVelocity:
+    def _braked(self, preferred: PreferredVelocity, situation: Situation, goal: Array) -> PreferredVelocity:
         """Slow a drone down early enough to stop at its goal, since its velocity may change only gradually."""
-        left = preferred.left
-        if left is None or not 0.0 <= left * self._braking < self._speed * self._speed:
+        left = math.dist(situation.position.tolist(), goal.tolist())
+        if not left * self._braking < self._speed * self._speed:
             return preferred
         return replace(preferred, velocity=saturate(preferred.velocity, math.sqrt(left * self._braking)))
 
@@ -183,7 +186,7 @@ class BehaviourArbiter:
             speed = min(self._speed, math.sqrt(max(norm(x, y, z), 1.0) * self._braking))
             return PreferredVelocity(saturate(velocity, speed), arrived=False, keeps_course=True)
         situation = replace(whole(self.situation(context)), waypoint=self._planner.ahead, beside=straight)
-        return self._braked(go_to(situation, goal[: self._dims]))
+        return self._braked(go_to(situation, goal[: self._dims]), situation, goal[: self._dims])
 
     def head_back(self, context: TickContext, place: Array) -> PreferredVelocity:
         """Return the preferred velocity to the return place of an excursion, (3,) m. The behaviour goes on talking."""

@@ -229,8 +229,9 @@ class LaneFollower:
                 f"no progress on lane {self._lane + 1} for {BLOCKED_S:g} s{', blocked by ' * bool(cause)}{cause}"
             )
         elif self._stalled >= patience and self._steering is not None and self._steering.has_entry:
-            self._steering.start_from_rest()
-            self._stalled = 0
+            if math.hypot(*context.velocity[:2].tolist()) < _STEP:  # else it is on its way to the entry
+                self._steering.start_from_rest()
+                self._stalled = 0
         elif self._stalled >= patience and all(limit.kind != "link" for limit in context.active):
             is_near = math.dist(here, self._place(self._done)) < _SMALL + self._skip
             if is_near and self._skip < _WIDEST:

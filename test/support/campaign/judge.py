@@ -75,17 +75,16 @@ class GroundTruthJudge:
         """Return the violations so far, which are final, and the work that has not resumed yet."""
         verdict = self._verdict()
         breaches = "".join(f"; broken assumption {each}" for each in verdict.breaches)
-        has_gap = any(each.name == "tasks_falsely_done" and each.detail == SURVEY for each in verdict.expectations)
         unmet = [
             Finding(each.name, f"{each.value}; {each.detail}{breaches}")
             for each in verdict.expectations
-            if not each.held and not self._is_excused(each, has_gap)
+            if not each.held and not self._is_excused(each)
         ]
         violations = [each for each in unmet if not each.is_eventual]
         pending = [each for each in unmet if each.is_eventual]
         pending += [*self._stalled(verdict), *self._standing()]
-        if has_gap:  # a stretch that a robot goes around is left out, and coverage is not guaranteed
-            pending.append(Finding(JAM, "the survey has ended with a gap"))
+        if any(note.startswith(f"task {SURVEY} has failed") and "gap" in note for note in verdict.notes):
+            pending = [Finding(JAM, f"the survey has failed with a gap; {each}") for each in pending]
         if self._monitor.series.parts.last > 1:  # of the true radio graph: work resumes only if the network allows it
             pending = [Finding(JAM, f"robots are out of radio range; {each}") for each in pending]
         elif self._has_lost_voters():
@@ -116,14 +115,10 @@ class GroundTruthJudge:
     def _verdict(self) -> Verdict:
         return judge(self._monitor, self._engine.world.contacts, 0, {})
 
-    def _is_excused(self, unmet: Expectation, has_gap: bool) -> bool:
+    def _is_excused(self, unmet: Expectation) -> bool:
         if unmet.name == "connected":
             return self._is_split_excused()
-        if unmet.name == "pedestrian_contacts":
-            return self._are_touches_excused()
-        if has_gap and unmet.name == "tasks_done":
-            return int(unmet.value) + 1 >= self._scenario.expect.tasks_done
-        return has_gap and unmet.name == "tasks_falsely_done"
+        return unmet.name == "pedestrian_contacts" and self._are_touches_excused()
 
     def _are_touches_excused(self) -> bool:
         """By A10, people keep away from a drone while its autopilot takes off or lands."""

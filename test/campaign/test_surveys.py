@@ -1,0 +1,14 @@
+"""Missed pictures, battery changes, lost drones and terrain cause no contact, no false ending and no field landing."""
+
+from __future__ import annotations
+
+import pytest
+from campaign.judge import JAM
+from campaign.surveys.search import run
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("seed", range(30))
+def test_surveys_come_home_with_their_pictures(seed: int) -> None:
+    assert not [each for each in run(seed) if each.kind != JAM]

@@ -1,0 +1,114 @@
+"""One seed: a crew changes the batteries of the drones that come home, and arms them again until the survey has ended."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from random import Random
+
+from campaign.cases import Case
+from campaign.judge import JAM, Finding
+from campaign.surveys.fields import draw_field
+from swarm_consensus.arrays import Array
+from swarm_consensus.robot.messages import LifeState, Status
+from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.run.experiment import make_engine
+from swarm_consensus.run.memory import TickLoop, infrequent_collection
+from swarm_consensus.run.options import Options
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.tasks.board import TaskOutcome
+from swarm_consensus.systems.tasks.component import TasksComponent
+from swarm_consensus.systems.tasks.overlap import OverlapGrid
+from swarm_consensus.systems.tasks.simulated_cameras import TruePicture
+from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.validation import TaskValidator
+
+COVERED = 0.99
+HOME = 4.0  # m from its pad
+_UNNOTICED_S = 7.0  # for which the others may not know that a drone is lost: lost_after_s, and their confirmation
+_PATIENCE_S = 15.0  # before the crew repeats an order
+_ON_THE_GROUND = (LifeState.PREFLIGHT, LifeState.READY, LifeState.LANDED)
+
+
+class Crew:
+    """It unplugs a drone as soon as that has landed with a low battery, whatever the others do."""
+
+    def __init__(self, loop: TickLoop, seed: int) -> None:
+        self._loop, self._engine, self._rng = loop, loop.engine, Random(f"{seed} crew")
+        self._due: dict[int, float] = {}  # by robot: when its new battery is in, s
+        self._armed: dict[int, float] = {}  # when it was last ordered to arm, s
+
+    def work(self, statuses: Sequence[Status | None], is_open: bool) -> None:
+        engine, now = self._engine, self._engine.time
+        for robot in [robot for robot, due in self._due.items() if due <= now]:
+            del self._due[robot]
+            engine.change_battery(robot)
+            engine.switch_on(robot)
+        for robot, status in enumerate(statuses):
+            if status is None or status.state not in _ON_THE_GROUND or not is_open or not engine.alive[robot]:
+                continue
+            if status.reason is Reason.LOW_BATTERY:
+                engine.switch_off(robot)
+                self._due[robot] = now + self._rng.choice([5.0, 20.0, 70.0])
+            elif status.state is LifeState.LANDED and now > self._armed.get(robot, 0.0) + _PATIENCE_S:
+                self._armed[robot], tasks = now, self._loop.agents[robot].part(TasksComponent)
+                tasks.obey("reinstate")
+                self._loop.agents[robot].order("arm")
+
+
+class Witness:
+    """Observes the true pictures, and where the drones touch down."""
+
+    def __init__(self, pads: Sequence[Array]) -> None:
+        self.pictures: list[tuple[int, float, float, float]] = []  # robot, x, y and heading
+        self.in_the_field: set[int] = set()
+        self._pads = pads
+
+    def record(self, record: TickRecord) -> None:
+        truth = record.truth
+        for robot in [each.robot for each in record.observed(TruePicture)]:
+            self.pictures.append((robot, *truth.position[robot, :2].tolist(), heading_of(truth.orientation[robot])))
+        for robot, autopilot in enumerate(record.autopilots):
+            if not autopilot.airborne and math.dist(truth.position[robot, :2], self._pads[robot][:2]) > HOME:
+                self.in_the_field.add(robot)
+
+    def observe(self, path: Array) -> None:
+        pass
+
+
+def run(seed: int) -> list[Finding]:
+    """Return the first violation, or else a jam if the survey has not ended. A ground hit is a contact."""
+    scenario = Case(draw_field(seed), seed).scenario
+    engine = make_engine(Options(scenario, seed=seed), scenario)
+    loop, witness = TickLoop(engine), Witness([robot.position for robot in engine.robots])
+    engine.observers.append(witness)
+    crew, names = Crew(loop, seed), [robot.name for robot in engine.robots]
+    crashes = {names.index(fault.robot): fault.crash_s for fault in scenario.faults}
+    outcome, lost = None, set[int]()
+    with infrequent_collection():
+        while not engine.done:
+            statuses = [output and output.status for output in loop.step()]
+            if engine.world.contacts:
+                return [Finding("contact", str(engine.world.contacts[0]))]
+            if landed := witness.in_the_field - crashes.keys():
+                return [Finding("field_landing", f"{names[min(landed)]} at {engine.time:.0f} s")]
+            reports = [status.report_of(TaskStatus) for status in statuses if status]
+            if outcome is None and (outcome := next((each.outcomes[0] for each in reports if each.outcomes), None)):
+                flying = [robot for robot in crashes if engine.autopilots[robot].airborne]
+                lost = {robot for robot in flying if crashes[robot] < engine.time - _UNNOTICED_S}
+            if outcome and not any(each.airborne for i, each in enumerate(engine.autopilots) if i not in crashes):
+                return _judged(outcome, witness, lost, bool(crashes), engine.scenario)
+            crew.work(statuses, outcome is None)
+    return [Finding(JAM, "; ".join([status.text if status else "off" for status in statuses]))]
+
+
+def _judged(outcome: TaskOutcome, witness: Witness, lost: set[int], has_crash: bool, scenario) -> list[Finding]:
+    """Only a lost drone can keep the others from a lane."""
+    grid = OverlapGrid(TaskValidator(scenario).parse(scenario.tasks[0]).area, scenario)
+    grid.replace([(x, y, heading) for robot, x, y, heading in witness.pictures if robot not in lost])
+    if "gap" in outcome.why:
+        return [] if has_crash else [Finding("needless_gap", outcome.why)]
+    if outcome.ending != "done":
+        return [Finding(JAM, outcome.why)]
+    return [] if grid.share >= COVERED else [Finding("falsely_done", f"{grid.share:.1%} has the overlap")]
