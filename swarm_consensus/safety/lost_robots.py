@@ -41,7 +41,7 @@ class LostRobots:
         self, config: SafetyConfig, places: KnownPlaces, liveness: Liveness, advertisements: Advertisements
     ) -> None:
         self._config = config
-        self._terrain: Terrain | None = config.terrain
+        self.terrain: Terrain | None = config.terrain
         self._places = places
         self._liveness = liveness
         self._lease = liveness.lease
@@ -75,7 +75,7 @@ class LostRobots:
         """Return whether the known place of a robot is the column of a drone that is on the ground or lands."""
         places = self._places
         setpoint = (places.x[robot], places.y[robot], places.z[robot])
-        return is_grounded(self._config.roster[robot], setpoint, places.w[robot], self._terrain)
+        return is_grounded(self._config.roster[robot], setpoint, places.w[robot], self.terrain)
 
     def travel_ticks(self, robot: int, tick: i64) -> int:
         """Return for how many ticks a lost robot may have moved after its last state; FOR_EVER if it may move now.

@@ -28,7 +28,6 @@ from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.lost_robots import is_grounded
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
-from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.trail import pursue
 from swarm_consensus.safety.travel import Odometer
@@ -91,7 +90,6 @@ class Shield:
         self.blind_landing = BlindLanding(config)
         self._odometer = Odometer(config)
         self._peer = config.roster[config.index]
-        self._terrain: Terrain | None = config.terrain
         self._speed: float = self._peer.speed
         self._keeps_commands: bool = any(peer.silence for peer in config.roster)
         self._setpoint: Vector = (math.nan, math.nan, math.nan)
@@ -304,7 +302,7 @@ class Shield:
         if drift is None:
             behind = 0.0 if tail is None or self._tail is None else _distance(tail, self._tail)
             self._odometer.add(self._tick, max(_distance(start, self._setpoint), behind))
-        if self._tail is not None and is_grounded(self._peer, self._setpoint, self._tail[2], self._terrain):
+        if self._tail is not None and is_grounded(self._peer, self._setpoint, self._tail[2], self.peers.silent.terrain):
             self._grounded = self._tick + 1
         return ShieldStep(start, result, share)
 

@@ -22,6 +22,7 @@ a dock holder ignores its clock: test/agreement/test_lease.py::test_lease_runs_f
 a dock holder resumes after a crash: test/agreement/test_docks.py::test_a_permit_that_was_released_before_a_crash_is_not_used_from_an_old_copy_of_the_log
 a dock is given away before its title ends: test/systems/squads/test_parts.py::test_absent_squad_keeps_ownership_for_one_term
 a drone arms at its boot: test/robot/test_arm_orders.py::test_a_drone_without_a_position_stays_disarmed
+a drone below the floor flies on: test/safety/test_terrain.py::test_drone_stops_before_a_cliff_and_goes_on_once_it_has_climbed
 a drone in failsafe hovers for ever: test/worlds/test_landings.py::test_a_drone_that_its_link_keeps_stopped_lands[False]
 a drone keeps no column: test/safety/test_columns.py::test_drone_passes_above_a_rover_only_with_stacked_flight[False]
 a drone leaves its column unheard: test/safety/test_shield_rules.py::test_a_drone_leaves_its_column_only_after_a_quorum_has_heard_a_later_state
@@ -240,6 +241,7 @@ the driver retries after a refusal: test/vehicles/test_cancelled_orders.py::test
 the ends of a link have more room: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
 the fallback of separation ignores the other tail: test/safety/test_shield_rules.py::test_a_robot_that_is_too_near_a_segment_approaches_neither_of_its_ends
 the filter has no speed limit: test/safety/test_constraints.py::test_the_result_is_within_the_speed_limit_however_fast_the_request
+the floor ignores the altitude of the tail: test/safety/test_terrain.py::test_tail_that_is_still_low_keeps_the_setpoint_from_leading_it_over_an_edge
 the gate passes a late command: test/safety/test_gate.py::test_command_passes_only_in_the_period_of_its_step[1-0.0]
 the gate passes any speed: test/safety/test_gate.py::test_excessive_command_is_scaled_down_along_its_arc
 the gateway takes any token: test/station/gateway/test_gateway_http.py::test_nothing_is_read_or_changed_without_the_token[Bearer]

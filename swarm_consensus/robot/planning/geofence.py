@@ -121,6 +121,10 @@ class Geofence:
         """Raise an altitude at a point as far as uneven ground requires, m."""
         return altitude if self._ground is None else max(altitude, self._ground.lowest(x, y))
 
+    def ground(self, x: float, y: float) -> float:
+        """Return the altitude of the ground at a point, m."""
+        return 0.0 if self._terrain is None else self._terrain.height(x, y)
+
     def bottom(self, x: float, y: float) -> float:
         """Return the lower end of the altitude band at a point, m."""
         terrain = self._terrain

@@ -33,7 +33,6 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.body import VehicleControl
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.shield import Shield
-from swarm_consensus.safety.terrain import Terrain, ground_at
 
 _CLIMB_S: Final = 10.0  # maximum duration of the climb to the start altitude, which other robots may block
 _NOT_LANDING: Final = ON_GROUND | {LifeState.PILOT, LifeState.LANDED}
@@ -63,7 +62,6 @@ class SortieControl:
         self._config = config
         self._active_orders = active_orders
         self._geofence = geofence
-        self._terrain: Terrain | None = config.terrain
         self._flies: bool = config.vehicle.dims == 3
         self.orders = LocalOrders(config, active_orders, disk)
         flown = config.restarted and self.orders.flown
@@ -216,7 +214,7 @@ class SortieControl:
     def _below(self) -> float:
         """The altitude of the terrain below the setpoint, m."""
         x, y, _ = self._shield.setpoint
-        return 0.0 if self._terrain is None else self._terrain.height(x, y)
+        return self._geofence.ground(x, y)
 
     def _step(self, tick: int) -> None:
         life, active_orders, vehicle = self.life, self._active_orders, self.vehicle.state
@@ -294,7 +292,7 @@ class SortieControl:
             way, height, pad = 0.0, context.neighbours.here.z - self._below, self._pad.place
             if pad is not None:
                 way = self._site.way_to(context.reference, pad)
-                height = self._site.peak(context.reference, pad) - ground_at(self._terrain, pad[0], pad[1])
+                height = self._site.peak(context.reference, pad) - self._geofence.ground(pad[0], pad[1])
             self._endurance.update(tick * config.period, charge, way, height)
         returns = self._endurance.must_return or self._active_orders.is_finished or self.is_left_behind
         inputs.forced = Descent.HOME if returns else Descent.NONE

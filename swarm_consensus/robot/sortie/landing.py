@@ -24,7 +24,6 @@ from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.sortie.landing_site import NOISE, LandingSite
 from swarm_consensus.robot.sortie.life_cycle import LifeCycleInputs
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.terrain import ground_at
 
 # Seconds without progress after which a drone does the following:
 RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as long with a low battery
@@ -109,7 +108,7 @@ class Landing:
             wait = float(LANDING_PATIENCE_S if is_clear else LAST_RESORT_S)
             if is_open and cut_off:  # it would not learn that the robot below has left; a lower drone lands first
                 is_second = any(self._config.roster[robot].lands for robot in below)
-                height = here.z - self._below(here.x, here.y)
+                height = here.z - self._geofence.ground(here.x, here.y)
                 wait = min(wait, LANDING_PATIENCE_S + (height / _SLOWEST if is_second else 0.0))
             self.gives_up = site.stalled >= wait
 
@@ -120,7 +119,7 @@ class Landing:
             return LandingPhase.DOWN
         if self.phase is LandingPhase.APPROACH:
             return LandingPhase.SINK
-        ground = self._below(here.x, here.y) + self._ground
+        ground = self._geofence.ground(here.x, here.y) + self._ground
         if not has_driver:
             low = odometry is not None and odometry.position[2] < ground + model.localisation[1] + 2.0 * NOISE
             self._resting = self._resting + 1 if low and here.z <= ground + NOISE else 0
@@ -132,11 +131,8 @@ class Landing:
             return LandingPhase.RESERVE if model.trails else LandingPhase.DOWN
         return self.phase
 
-    def _below(self, x: float, y: float) -> float:
-        return float(ground_at(self._config.terrain, x, y))
-
     def _column_top(self, x: float, y: float) -> float:
-        return self._geofence.level_at(x, y, self._below(x, y) + self._top)
+        return self._geofence.level_at(x, y, self._geofence.ground(x, y) + self._top)
 
     def passes_floor(self, has_driver: bool) -> bool:
         """Return whether the setpoint may descend below the altitude band."""

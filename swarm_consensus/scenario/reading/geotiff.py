@@ -33,6 +33,7 @@ _UNITS = {  # of a band, by GDAL's and PROJ's names in lower case
 }
 _LAND = (-500.0, 9000.0)  # m; other values mark holes, also where the file does not declare them
 _SAMPLES = 7  # points along each axis, to which the map between the world frame and the pixels is fitted
+_RIM = 2.0  # pixels that are read around an area
 _BATCH = 500_000  # pixels that are compared with the grid at once
 _TO_SEA_LEVEL = "convert it to heights above mean sea level, as with gdalwarp -t_srs EPSG:4326+3855"
 
@@ -79,8 +80,8 @@ class _ElevationFile:
     def read(self, pixels: Array) -> tuple[Array, Array]:
         """Return the heights above sea level around some pixels, m, with NaN in holes; and the corner of that part."""
         file = self._file
-        low = np.maximum(np.floor(pixels.min(axis=0)) - 1.0, 0.0)
-        columns, rows = map(int, np.minimum(np.ceil(pixels.max(axis=0)) + 1.0, (file.width, file.height)) - low)
+        low = np.maximum(np.floor(pixels.min(axis=0)) - _RIM, 0.0)
+        columns, rows = map(int, np.minimum(np.ceil(pixels.max(axis=0)) + _RIM, (file.width, file.height)) - low)
         if (count := max(columns * rows, math.prod(file.block_shapes[0]))) > TERRAIN_PIXELS:
             found = f"of which {count:,} pixels must be read for the geofence, must be at most {TERRAIN_PIXELS:,}"
             raise InputError([f"{found}; make it coarser with gdalwarp -r max -tr, which keeps its peaks"])
@@ -166,8 +167,9 @@ def _grid(source: _ElevationFile, fence: Array, elevation: float) -> TerrainGrid
         raise InputError([f"{found}; fill them from another source or with gdal_fillnodata, or change bounds_m"])
     heights = _filled(heights) - elevation
 
-    pixel = math.sqrt(shapely.Polygon(fence).area / area.area)  # m; a finer grid would add nothing
-    cell = math.ceil(10.0 * max((far - corner).max() / (TERRAIN_POINTS - 1), min(0.5 * pixel, *(far - corner)))) / 10.0
+    pixel = math.sqrt(shapely.Polygon(fence).area / area.area)  # m
+    corner, far = corner - math.ceil(pixel), far + math.ceil(pixel)  # includes the centres of the pixels on the fence
+    cell = math.ceil(10.0 * max((far - corner).max() / (TERRAIN_POINTS - 1), 0.5 * pixel)) / 10.0
     columns, rows = (min(math.ceil(side / cell) + 1, TERRAIN_POINTS) for side in far - corner)
     points = corner + cell * _lattice(np.arange(columns), np.arange(rows))
     grid = _interpolated(heights, to_pixels(points) - low - 0.5).reshape(rows, columns).round(2) + 0.0

@@ -146,6 +146,8 @@ class Pilot:
             self._flown = self._landing = self._had_mode = self._drifts = False
             self._asked = -math.inf
             self._orders.spent = not telemetry.armed and self._orders.order == "armed"
+            if self._task.terrain is not None and not telemetry.armed:  # it may stand far above its last pad
+                self._transform.update(telemetry, now, grounded=True)
         self._flown = self._flown or telemetry.airborne
         self._interlocks.take(message, telemetry, now)
         self._traffic.take(message, telemetry, now)

@@ -559,3 +559,15 @@ the log takes a part of a batch:
   new: '""'
   origin: docs/specification/gateway.md
   guarantee: orders run once
+a drone below the floor flies on:
+  file: safety/terrain.py
+  old: into.add_stop(_FLOOR)
+  new: pass
+  origin: docs/specification/guarantees.md
+  guarantee: S15
+the floor ignores the altitude of the tail:
+  file: safety/terrain.py
+  old: if min(own.z, own.w) >= floor
+  new: if own.z >= floor
+  origin: docs/specification/guarantees.md
+  guarantee: S15

@@ -1,0 +1,108 @@
+"""Drones take off, cruise, survey, return and land on uneven ground."""
+
+from __future__ import annotations
+
+import numpy as np
+import pytest
+from hills import COPTER, hilly_world
+
+from swarm_consensus import Simulation
+
+pytestmark = pytest.mark.slow
+LEAST = 2.0  # m, of `hilly_world`
+HOME = {"contacts": 0, "inside_fence": True, "landed": True, "home_within_m": 1.0}
+QUICK = {"boot_s": 0}
+
+
+def slope(x, _):
+    return 0.2 * x
+
+
+def ridge(x, _):
+    return max(12.0 - 0.6 * abs(x - 20.0), 0.0) - 3.0
+
+
+def flown(world, until):
+    """Return the states until a condition holds, and the verdict."""
+    with Simulation(world) as sim:
+        states = [sim.step()]
+        while not (sim.done or until(states[-1])):
+            states.append(sim.step())
+        assert until(states[-1])
+        return states, sim.verdict()
+
+
+def are_landed(state):
+    return state.time > 30 and all(status.state.value in ("landed", "preflight") for status in state.status)
+
+
+def dash(height, direction, down):
+    """Return the states of a drone that wants to fly along x at 12 m/s and to sink, and its least height, m."""
+    start, vehicles = -100 * direction, {"copter": COPTER | {"speed_m_s": 12, "tracking_m": 2.0}}
+    world = hilly_world(height, [[-200, -30], [200, 30]], [start, 0, height(start, 0) + 7], vehicles=vehicles)
+    with Simulation(world | {"mission": {"behaviour": "wait"}}) as sim:
+        states = [sim.step({"drone_1": [12.0 * direction, 0.0, -down]}) for _ in range(170)]
+        return states, sim.verdict().metrics["above_ground_min_m"]
+
+
+@pytest.mark.parametrize("direction", [1, -1])
+def test_drone_crosses_a_slope_as_fast_as_level_ground_although_its_behaviour_knows_no_ground(direction):
+    (states, least), (level, _) = dash(slope, direction, 2.0), dash(lambda *_: 0.0, direction, 0.0)
+    assert least >= LEAST
+    for state, other in zip(states[90:], level[90:], strict=True):
+        assert np.linalg.norm(state.velocities[0]) > 0.9 * np.linalg.norm(other.velocities[0])
+    assert not any("floor" in state.status[0].active for state in states[10:])
+
+
+def test_two_drones_survey_a_slope_from_pads_at_different_heights():
+    area = {"polygon_m": [[0, 0], [30, 0], [30, 16], [0, 16]], "swath_m": 10, "above_ground_m": 10, "angle_rad": 0}
+    work = {"mission": {"behaviour": "tasks"}, "agreement": {}, "tasks": [{"name": "field", "survey": area}]}
+    world = hilly_world(slope, [[-40, -30], [60, 40]], [-12, 0, 4], [25, 22, 11], sortie=QUICK, expect=HOME, **work)
+    world["tasks"][0]["survey"]["speed_m_s"] = 4
+    states, verdict = flown(world, are_landed)
+    assert not verdict.has_failure, str(verdict)
+    assert verdict.metrics["covered_share"] > 0.99  # which counts only flight within 10 % of the height
+    assert verdict.metrics["above_ground_min_m"] >= LEAST
+    assert states[-1].positions[:, 2] == pytest.approx([-2.4 + 0.15, 5.0 + 0.15], abs=0.1)
+
+
+@pytest.mark.parametrize(
+    ("autopilot", "faults"),
+    [("ardupilot", []), pytest.param("px4", [{"kind": "driver_restart", "at_s": 20}], marks=pytest.mark.release)],
+)
+def test_drone_returns_over_a_ridge(autopilot, faults):
+    faults = [each | {"robot": "drone_1"} for each in (*faults, {"kind": "low_battery", "at_s": 36, "charge": 0.22})]
+    changes = {"sortie": QUICK | {"autopilot": autopilot, "faults": faults}, "expect": HOME}
+    mission = {"behaviour": "go_to", "goal_m": [48, 0]}
+    world = hilly_world(ridge, [[-30, -20], [70, 20]], [-8, 0, 2], mission=mission, **changes)
+    states, verdict = flown(world, are_landed)
+    turn = next(state for state in states if state.status[0].state.value == "returning")
+    assert turn.positions[0, 0] > 40
+    assert turn.positions[0, 2] < ridge(20, 0)
+    assert not verdict.has_failure, str(verdict)
+    assert verdict.metrics["above_ground_min_m"] >= LEAST
+    assert not verdict.breaches
+
+
+def test_drone_that_is_cut_off_lands_on_the_slope_below_it():
+    starts, mission = ([0, -8, 6], [0, 8, 6]), {"behaviour": "go_to", "goals_m": {"drone_1": [-30, -8, 0]}}
+    mission["goals_m"]["drone_2"] = [25, 8, 11]
+    world = hilly_world(slope, [[-50, -20], [50, 20]], *starts, mission=mission, sortie=QUICK)
+    world["faults"] = [{"robot": name, "deaf_s": 26} for name in ("drone_1", "drone_2")]  # the first breaks the tie
+    world["control"] |= {"lost_after_s": 3, "land_after_s": 5}
+    states, verdict = flown(world, lambda state: state.status[1].state.value == "landed")
+    assert not verdict.has_failure, str(verdict)
+    assert not any("take-off altitude" in event.what for event in verdict.events)
+    x, _, z = states[-1].positions[1]
+    assert x > 20
+    assert z == pytest.approx(0.2 * x + 0.15, abs=0.01)
+
+
+def test_ground_hit_is_a_contact():
+    world = hilly_world(slope, [[-40, -20], [40, 20]], [20, 0, 9], mission={"behaviour": "wait"}, duration_s=8)
+    world["gusts"] = [{"from_s": 1, "until_s": 8, "push_m_s2": [0, 0, -30]}]
+    with Simulation(world) as sim:
+        verdict = sim.run()
+    assert not verdict
+    assert any("ground" in event.what for event in verdict.events)
+    assert verdict.metrics["above_ground_min_m"] == pytest.approx(0.15)
