@@ -115,9 +115,9 @@ random 1.16:
 random 1.17:
   file: robot/tracking/body.py
   old: |2
-            ground = model.height if abs(ground - model.height) < LIFT else ground
+            ground = rest if abs(ground - rest) < LIFT else ground
   new: |2
-            ground = model.height if False else ground
+            ground = rest if False else ground
   origin: drawn with seed 1
 random 1.18:
   file: robot/tracking/stall_monitor.py

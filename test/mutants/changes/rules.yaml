@@ -426,7 +426,7 @@ a rover may land blind:
   guarantee: motion lease
 the upper drone does not wait for the lower:
   file: robot/sortie/landing.py
-  old: here.z / _SLOWEST if is_second else 0.0
+  old: height / _SLOWEST if is_second else 0.0
   new: '0.0'
   origin: docs/specification/guarantees.md
 a robot without a link stays where it is:
