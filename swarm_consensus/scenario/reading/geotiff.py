@@ -144,7 +144,8 @@ def _filled(heights: Array) -> Array:
     holes = np.isnan(heights)
     if not holes.any():
         return heights
-    return heights[tuple(ndimage.distance_transform_edt(holes, return_distances=False, return_indices=True))]
+    nearest = ndimage.distance_transform_edt(holes, return_distances=False, return_indices=True)
+    return np.asarray(heights[tuple(nearest)])
 
 
 def _grid(source: _ElevationFile, fence: Array, elevation: float) -> TerrainGrid:
