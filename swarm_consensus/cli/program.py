@@ -155,8 +155,9 @@ def _add_run(parser: argparse.ArgumentParser) -> None:
 def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "Create a world file with a geofence, obstacles and a few rovers from a Nav2 map (its YAML file), "
-        "GeoJSON, KML, KMZ, GML, or a geofence of QGroundControl or Mission Planner. The surveys of a "
-        "QGroundControl plan become tasks for drones. A Nav2 dock file becomes the section places."
+        "GeoJSON, KML, KMZ, GML, a shapefile (.shp or .zip), or a geofence of QGroundControl or Mission Planner. "
+        "The surveys and corridor scans of a QGroundControl plan become tasks for drones, with the plan's speed, "
+        "camera and terrain. A Nav2 dock file becomes the section places."
     )
     parser.add_argument("map", metavar="FILE", help="map file")
     parser.add_argument(

@@ -22,7 +22,7 @@ from swarm_consensus.scenario import Mission
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
 from swarm_consensus.scenario.checks.missions import mission_summary
 from swarm_consensus.scenario.checks.vehicles import consequences, speed_warnings
-from swarm_consensus.scenario.maps.surveys import VEHICLE
+from swarm_consensus.scenario.maps.drones import VEHICLE
 from swarm_consensus.scenario.placement import place, separation
 from swarm_consensus.scenario.syntax.text import write
 from swarm_consensus.simulation.engine import Engine

@@ -32,8 +32,9 @@ class Feature(NamedTuple):
     rings: Sequence[Sequence[Degrees]]  # the outline, then the holes; for a circle, only its centre
     radius: float = 0.0  # m, of a circle
     height: float | None = None  # m
-    settings: Mapping[str, float] = {}  # keys of a task's ``survey``
+    settings: Mapping[str, Any] = {}  # keys of a task's ``survey``; with ``width_m``, the only ring is an axis
     is_point: bool = False  # a circle that is drawn as a point
+    ground: Sequence[tuple[float, float, float]] = ()  # below a survey's waypoints: degrees, and m above home
 
 
 class Features:
@@ -46,17 +47,26 @@ class Features:
         self.band = (-math.inf, math.inf)  # m above the launch site, between which the geofence lets a vehicle fly
         self.home: Origin | None = None
         self.is_metric = False  # corners are y and x in the world frame, m, instead of latitude and longitude
+        self.is_outline = False  # its only polygon is a geofence, or a field if the user asks for a survey
         self.ignored: Counter[str] = Counter()  # what the import does not use, by its name in the plural
         self.notes: list[str] = []  # what was converted or assumed
         self.unflyable: list[str] = []  # why the mission cannot become tasks; its geofence can still be used
         self._corners = 0
 
-    def add(self, role: Role, rings: Sequence[Sequence[Any]], radius: float = 0.0, height: float | None = None) -> None:
+    def add(
+        self,
+        role: Role,
+        rings: Sequence[Sequence[Any]],
+        radius: float = 0.0,
+        height: float | None = None,
+        *,
+        line: bool = False,
+    ) -> None:
         """Add a shape whose corners are latitude and longitude, as the file gives them."""
         self._corners += sum(map(len, rings))
         at_most(len(self.shapes) + 1, SHAPES, "shapes", self.path)
         at_most(self._corners, CORNERS, "corners", self.path)
-        name, least = ("line", 2) if role in ("wall", "edge") else ("polygon", 3)
+        name, least = ("line", 2) if line or role in ("wall", "edge") else ("polygon", 3)
         for ring in rings:
             if not radius and len(ring) < least:
                 raise InputError([f"{self.path}: a {name} has {len(ring)} corners, must have at least {least}"])

@@ -82,7 +82,7 @@ def read_plan(content: dict[str, Any], path: Path) -> Features:
     mission = mapping(content.get("mission"))
     home = mission.get("plannedHomePosition")
     features.home = _home(home.get("coordinate") if isinstance(home, dict) else home, features)
-    add_mission(listed(mission.get("items")), features)
+    add_mission(mission, features)
     if not features.shapes:
         empty = "geoFence is missing or empty; draw an inclusion fence or a survey, and save again"
         raise InputError(f"{path}: {problem}" for problem in [*features.unflyable[:_LISTED], empty])
@@ -134,6 +134,8 @@ def read_points(text: str, path: Path) -> Features:
     if not closed and (path.suffix.lower() == ".fen" or points[1:2] == points[-1:]):
         features.ignored["return points"] += 1
         points = points[1:]
+    else:
+        features.is_outline = path.suffix.lower() != ".fen"
     features.add("inclusion", [points])
     return features
 

@@ -1,12 +1,9 @@
-"""Detect the format of a map from its content, and read it: GeoJSON (RFC 7946), KML, KMZ (zipped KML) or GML."""
+"""Detect the format of a map from its content, and read it: GeoJSON (RFC 7946), KML, KMZ, GML or shapefiles."""
 
 from __future__ import annotations
 
-import io
 import json
 import re
-import zipfile
-import zlib
 from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Mapping
 from pathlib import Path
@@ -14,6 +11,8 @@ from typing import Any, NoReturn
 from xml.parsers import expat
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.scenario.maps import shapefiles
+from swarm_consensus.scenario.maps.archives import unpacked
 from swarm_consensus.scenario.maps.features import Features
 from swarm_consensus.scenario.maps.fences import POINT_LIST, read_plan, read_points, read_waypoints
 from swarm_consensus.scenario.maps.limits import CONTAINERS, CORNERS, DEPTH, SHAPES, at_most, read_bounded
@@ -42,7 +41,8 @@ _GML = "http://www.opengis.net/gml"
 _AFTER_COMMA = re.compile(r",\s+")
 _HEAD = 65_536  # characters that identify a format; the YAML file of a Nav2 map has about 150
 _KNOWN = (
-    "the YAML file of a Nav2 map, GeoJSON, KML, KMZ, GML, or a plan or geofence of QGroundControl or Mission Planner"
+    "the YAML file of a Nav2 map, GeoJSON, KML, KMZ, GML, a shapefile, "
+    "or a plan or geofence of QGroundControl or Mission Planner"
 )
 _GEOMETRY = re.compile(r'"type"\s*:\s*"(?:Multi)?(?:Polygon|LineString)"')
 _IMAGES = (".pgm", ".pbm", ".ppm", ".pnm", ".png", ".bmp", ".jpg", ".jpeg", ".tif", ".tiff")
@@ -136,22 +136,23 @@ def read_kml(document: str | bytes, path: Path) -> Features:
     return reader.features
 
 
-def read_kmz(data: bytes, path: Path) -> Features:
-    """Return the polygons and lines of the main document of a KMZ archive, or raise `InputError`."""
-    try:
-        with zipfile.ZipFile(io.BytesIO(data)) as archive:
-            documents = [entry for entry in archive.infolist() if entry.filename.lower().endswith(".kml")]
-            if not documents:
-                raise InputError([f"{path}: is a zip archive without a .kml file; unpack it and pass the map"])
-            main = min(documents, key=lambda entry: (entry.filename.count("/"), entry.filename != "doc.kml"))
-            if main.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):  # others unpack without bound
-                raise InputError([f"{path}: is not compressed with Deflate; unpack it and pass the .kml file"])
-            with archive.open(main) as stream:
-                document = read_bounded(stream, path, "bytes when unpacked")
-    except (zipfile.BadZipFile, zlib.error, RuntimeError, EOFError, ValueError, OSError) as error:
-        raise InputError([f"{path}: can't be read as a zip archive: {error}"]) from None
-    features = read_kml(document, path)
-    features.ignored["further KML files in the archive"] += len(documents) - 1
+def read_zip(data: bytes, path: Path) -> Features:
+    """Return the shapes of the main document of a KMZ archive, or of zipped shapefiles; else raise `InputError`."""
+    files, counts = unpacked(data, path)
+    if not counts[".kml"]:
+        return read_shapefiles(files, path)
+    features = read_kml(next(iter(files.values())), path)
+    features.ignored["further KML files in the archive"] += counts[".kml"] - 1
+    features.ignored["shapefiles beside the KML file"] += counts[".shp"]
+    return features
+
+
+def read_shapefiles(files: Mapping[str, bytes], path: Path) -> Features:
+    """Return the shapes of all shapefiles among some files, which are given by name; else raise `InputError`."""
+    features = Features(path)
+    for name, members in shapefiles.layers(files, path, features.notes):
+        for member in members:
+            _collect(member, _of_layer(name), features, 0)
     return features
 
 
@@ -249,7 +250,9 @@ def read_map(path: Path) -> Features | dict[str, Any]:
     with path.open("rb") as stream:
         data = read_bounded(stream, path)
     if data.startswith(b"PK"):
-        return read_kmz(data, path)
+        return read_zip(data, path)
+    if data.startswith(shapefiles.SIGNATURE) or path.suffix.lower() in shapefiles.PARTS:
+        return read_shapefiles(shapefiles.beside(path), path)
     # Only names can have bytes that are not UTF-8, as in a file from Windows.
     text = data.decode("utf-16" if data.startswith((BOM_UTF16_LE, BOM_UTF16_BE)) else "utf-8-sig", errors="replace")
     head = text[:_HEAD].lstrip()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from itertools import compress
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -18,6 +18,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.geodesy import GeoPlace, apart, from_origin
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario.basics import Point
+from swarm_consensus.scenario.maps.corridors import corridor
 from swarm_consensus.scenario.maps.features import Feature, Features, Role
 from swarm_consensus.scenario.maps.outlines import (
     Barrier,
@@ -30,6 +31,8 @@ from swarm_consensus.scenario.maps.outlines import (
     polygons_of,
     shrunk,
 )
+from swarm_consensus.scenario.maps.plan_terrain import coverage_problems, tight_fence
+from swarm_consensus.scenario.maps.surveys import margin_for
 from swarm_consensus.scenario.syntax.degrees import FARTHEST, InMetres
 from swarm_consensus.scenario.syntax.form import problems, spell
 from swarm_consensus.scenario.vehicles import Origin
@@ -44,7 +47,7 @@ class _Shape(NamedTuple):
     role: Role
     area: shapely.Geometry  # m; may be invalid
     height: float | None = None  # m
-    settings: Mapping[str, float] = {}  # keys of a task's ``survey``
+    planned: Feature | None = None  # the survey of a plan; the `area` of its corridor scan is only the axis
 
 
 def geographic(
@@ -54,21 +57,30 @@ def geographic(
     inside: Place | None,
     swath: float | None = None,
     bounds: Any = None,
+    *,
+    flies: bool = False,
 ) -> Outline:
     """Return the site of a vector map, or raise `InputError`.
 
     `inside` is a point of the site, in degrees or in m from the origin. The free area only shrinks.
     With a `swath`, m, the polygons that are not obstacles are fields to survey, unless the map has surveys of its own.
     `bounds` is the unvalidated ``bounds_m`` of a world that has its own geofence. The obstacles within it are kept too.
+    If the world `flies` the surveys, a map without a geofence gets one that suits their speed and terrain.
     """
     path = features.path
     if not features.shapes:
         raise InputError([f"{path}: has no Polygon or LineString; points cannot form a geofence or an obstacle"])
     zero = origin if features.is_metric else origin or features.home or _middle(features.shapes)
+    if flies and zero is not None and features.home and any(each.ground for each in features.shapes):
+        zero = msgspec.structs.replace(zero, altitude_m=features.home.altitude_m)  # the terrain's heights are above it
     centre = (
         None if zero is None or features.is_metric else GeoPlace(zero.latitude_deg, zero.longitude_deg, zero.altitude_m)
     )
-    shapes = [_Shape(each.role, _local(each, centre, path), each.height, each.settings) for each in features.shapes]
+    shapes = [
+        _Shape(each.role, _local(each, centre, path), each.height, each if each.role == "survey" else None)
+        for each in features.shapes
+    ]
+    shapes = [shape._replace(role="area") for shape in shapes] if swath and features.is_outline else shapes
     point = inside if inside is None or centre is None else _in_metres(inside, centre, shapes)
     home = (
         from_origin(centre, features.home.latitude_deg, features.home.longitude_deg)
@@ -79,18 +91,21 @@ def geographic(
     shapes = list(_without_edges(shapes, notes))
     if swath and all(shape.role != "survey" for shape in shapes):
         shapes = _with_fields(shapes, swath, path, notes)
-    fields = [
-        FieldOutline(_sound(shape.area, path), {**shape.settings, **({"swath_m": swath} if swath else {})})
-        for shape in shapes
-        if shape.role == "survey"
-    ]
+    fields = [_field(shape, centre, path, notes) for shape in shapes if shape.role == "survey"]
+    unflyable = [*features.unflyable, *coverage_problems(fields)]
+    fields = [field._replace(settings=field.settings | {"swath_m": swath}) for field in fields] if swath else fields
+    shapes = [*(each for each in shapes if each.role != "survey"), *(_Shape("survey", each.shape) for each in fields)]
+    margin = max(AROUND, margin_for(fields)) if flies and fields else AROUND
     if swath and not fields:
         raise InputError([f"--swath {swath:g}: {path} has no survey, and no polygon that is not a zone or a building"])
     if any(shape.role == "inclusion" for shape in shapes):
         area = _included([_sound(shape.area, path) for shape in shapes if shape.role == "inclusion"], point, notes)
         shapes = [shape for shape in shapes if shape.role != "inclusion"]
+    elif flies and home and any(field.ground for field in fields):
+        area = tight_fence(fields, [home, point or home], margin)
+        notes.append(f"the geofence is {margin:g} m around the surveys and the ways to them, near the known ground")
     else:
-        area, shapes = _drawn_site(shapes, point, home, path, notes)
+        area, shapes = _drawn_site(shapes, point, home, margin, path, notes)
     parts = polygons_of(shrunk(area, tolerance))
     if not parts:
         message = "the geofence encloses no free space; if inclusion zones do not overlap, select one with --inside X Y"
@@ -104,9 +119,18 @@ def geographic(
     barriers = list(_barriers(shapes, reached, tolerance, notes))
     if zero is not None and not zero.altitude_m:
         notes.append("origin.altitude_m is 0: set it to the ground elevation before flying")
-    return Outline(
-        fence, barriers, notes, point or home, zero, fields, band=features.band, unflyable=features.unflyable
-    )
+    return Outline(fence, barriers, notes, point or home, zero, fields, False, features.band, unflyable, home)
+
+
+def _field(shape: _Shape, origin: GeoPlace | None, path: Path, notes: list[str]) -> FieldOutline:
+    """Return the area of a survey, with the settings and the ground that its plan gives."""
+    if shape.planned is None or origin is None:
+        return FieldOutline(_sound(shape.area, path), {})
+    settings = dict(shape.planned.settings)
+    ground = [(*from_origin(origin, latitude, longitude), z) for latitude, longitude, z in shape.planned.ground]
+    if "width_m" in settings:
+        return corridor(shape.area, settings, notes)._replace(ground=ground)
+    return FieldOutline(_sound(shape.area, path), settings, ground=ground)
 
 
 def _middle(features: Sequence[Feature]) -> Origin:
@@ -124,7 +148,8 @@ def _middle(features: Sequence[Feature]) -> Origin:
 
 def _local(feature: Feature, origin: GeoPlace | None, path: Path) -> shapely.Geometry:
     """Return a shape in m from the origin, if it has one. An inclusion circle is inscribed, others circumscribed."""
-    for corner in (extreme(feature.rings[0], key=key) for extreme in (min, max) for key in (None, lambda at: at[1])):
+    places = [*feature.rings[0], *(each[:2] for each in feature.ground)]
+    for corner in (extreme(places, key=key) for extreme in (min, max) for key in (None, lambda at: at[1])):
         if origin is not None and (away := apart(origin, GeoPlace(*corner, 0.0)) / 1000.0) > FARTHEST:
             where = f"{list(corner)}, {away:.0f} km from the origin [{origin.latitude}, {origin.longitude}]"
             message = f"must be within {FARTHEST:g} km; cut the map to your site, or correct --origin LAT LON"
@@ -133,6 +158,8 @@ def _local(feature: Feature, origin: GeoPlace | None, path: Path) -> shapely.Geo
     if feature.radius:
         radius = feature.radius / (1.0 if feature.role == "inclusion" else math.cos(math.pi / (4 * _ROUND)))
         return shapely.Point(outer[0]).buffer(radius, quad_segs=_ROUND)
+    if "width_m" in feature.settings:
+        return shapely.LineString(outer)
     if feature.role in ("wall", "edge"):
         return shapely.LineString(outer).buffer(0.5 * THICKNESS, cap_style="square", join_style="mitre")
     return shapely.Polygon([*outer, outer[0]], [[*hole, hole[0]] for hole in holes])
@@ -244,7 +271,7 @@ def _included(zones: Sequence[shapely.Geometry], point: Place | None, notes: lis
 
 
 def _drawn_site(
-    shapes: Sequence[_Shape], point: Place | None, home: Place | None, path: Path, notes: list[str]
+    shapes: Sequence[_Shape], point: Place | None, home: Place | None, margin: float, path: Path, notes: list[str]
 ) -> tuple[shapely.Geometry, list[_Shape]]:
     """Return the area of the site in a map without inclusion zones, and the shapes that are obstacles."""
     site, around = _likely_site(shapes), []
@@ -257,11 +284,11 @@ def _drawn_site(
         bounds = shapely.total_bounds(
             [*(each.area for each in shapes), *(shapely.Point(p) for p in (point, home) if p)]
         )
-        message = f"no polygon encloses the others, so the geofence is a rectangle {AROUND:g} m around all shapes"
+        message = f"no polygon encloses the others, so the geofence is a rectangle {margin:g} m around all shapes"
         if any(shape.role == "area" for shape in shapes):
             message += ", and all are obstacles; to make a polygon the site, pass a point in it with --inside X Y"
         notes.append(message)
-        return shapely.box(*np.add(bounds, (-AROUND, -AROUND, AROUND, AROUND))), list(shapes)
+        return shapely.box(*np.add(bounds, (-margin, -margin, margin, margin))), list(shapes)
     if len(around) > 1:
         notes.append(f"not imported: the outlines of larger polygons that contain --inside ({len(around) - 1})")
     shell = shapely.Polygon(_sound(site.area, path).exterior)

@@ -5,9 +5,12 @@ from __future__ import annotations
 import math
 from typing import Any, TypeGuard
 
+import shapely
+
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.maps.features import Features
+from swarm_consensus.scenario.maps.plan_cameras import camera_settings, spacing_of
 from swarm_consensus.scenario.syntax.form import spell
 
 LEVEL = 1.0  # m by which level ground may differ from the home position; half of the lowest altitude of a drone
@@ -15,46 +18,88 @@ _RELATIVE, _ABOVE_SEA, _ABOVE_TERRAIN, _TERRAIN_FRAME = 1, 2, 3, 4  # QGroundCon
 _SEA_FRAME = 0  # MAV_FRAME_GLOBAL
 _WAYPOINT = 16  # MAV_CMD_NAV_WAYPOINT
 _PLACES = (_WAYPOINT, 17, 18, 19, 31, 82)  # also the four loiter commands, and the spline waypoint
-_SCANS = {"CorridorScan": "corridor scan", "StructureScan": "structure scan"}
+_CHANGE_SPEED = 178  # MAV_CMD_DO_CHANGE_SPEED
+_HORIZONTAL = (0, 1)  # its first parameter, for airspeed and ground speed
+_KEEP, _RESET = (-1, 0), -2  # its second parameter, if that is not a speed
+_CORRIDOR = "CorridorScan"
+_LANDINGS = ("fwLandingPattern", "vtolLandingPattern")
 _LOWEST, _HIGHEST = 0.05, 1000.0  # m, of a survey's lengths
 _MAKE_RELATIVE = "in QGroundControl, give it an altitude relative to launch"
 
 
-def add_mission(items: list[Any], into: Features) -> None:
-    """Add the surveys among the items of a mission, after the home position; else raise `InputError`."""
-    waypoints, has_surveys = [], False
-    for index, item in enumerate(map(mapping, items)):
-        name, kind = f"mission.items[{index}]", str(item.get("complexItemType", item.get("type")))
-        if "survey" in (kind, item.get("type")):
-            _add_survey(item, name, into)
-            has_surveys = True
-        elif kind in _SCANS:
-            repair = "replace it by a survey, or delete it" if kind == "CorridorScan" else "delete it"
-            into.unflyable.append(f"{name} is a {_SCANS[kind]}, which is not supported; in QGroundControl, {repair}")
+def add_mission(mission: dict[str, Any], into: Features) -> None:
+    """Add the surveys and corridor scans of a mission, after the home position; else raise `InputError`."""
+    items, waypoints = list(map(mapping, listed(mission.get("items")))), []
+    speed = usual = ("mission.hoverSpeed", mission.get("hoverSpeed") or None)  # the field that sets it, and its value
+    grounds = [_ground(mapping(item.get("TransectStyleComplexItem")), into) for item in items if _is_survey(item)]
+    is_hilly = any(abs(height) > LEVEL for ground in grounds for _, height in ground)
+    for index, item in enumerate(items):
+        name, kind = f"mission.items[{index}]", item.get("complexItemType")
+        if _is_survey(item):
+            inner = map(mapping, listed(mapping(item.get("TransectStyleComplexItem")).get("Items")))
+            changes = [change for each in inner if (change := _speed_set(each, f"a speed in {name}", usual))]
+            if len({spell(value) for _, value in changes}) > 1:
+                into.notes.append(f"{name} changes its speed on the way; its first speed applies throughout")
+            _add_survey(item, name, _speed_settings(*(changes or [speed])[0], into), into, is_hilly=is_hilly)
+            speed = (changes or [speed])[-1]
+        elif kind in _LANDINGS:
+            into.ignored["landing patterns; drones land where they took off"] += 1
+        elif kind is not None:
+            what = "a structure scan" if kind == "StructureScan" else f"a pattern of the type {spell(kind)}"
+            into.unflyable.append(f"{name} is {what}, which is not supported; in QGroundControl, delete it")
+        elif change := _speed_set(item, f"the speed of {name}", usual):
+            speed = change
         else:
             into.ignored["mission items"] += 1
             waypoints += [name] * (item.get("command") in _PLACES)
-    if waypoints and has_surveys:
+    if waypoints and grounds:
         into.unflyable.append(
             f"{waypoints[0]} is a waypoint, but drones plan their own paths to a survey; delete the waypoints "
             f"({len(waypoints):,}), and draw an exclusion zone around anything that they avoid"
         )
 
 
-def _add_survey(item: dict[str, Any], name: str, into: Features) -> None:
-    """Add a survey item. Versions 2 and 3 keep its settings in ``grid``, and later ones in ``CameraCalc``."""
+def _is_survey(item: dict[str, Any]) -> bool:
+    return item.get("complexItemType") in ("survey", _CORRIDOR) or item.get("type") == "survey"
+
+
+def _speed_set(item: dict[str, Any], field: str, usual: tuple[str, Any]) -> tuple[str, Any] | None:
+    """Return the field and the value of the speed that a mission item sets, or None if it sets none."""
+    kind, value, *_ = [*listed(item.get("params")), item.get("param1"), item.get("param2")]
+    if item.get("command") != _CHANGE_SPEED or kind not in _HORIZONTAL or value in _KEEP:
+        return None
+    return usual if value == _RESET else (field, value)
+
+
+def _speed_settings(field: str, value: Any, into: Features) -> dict[str, Any]:
+    if isinstance(value, (int, float)) and _LOWEST <= value <= _HIGHEST:
+        return {"speed_m_s": round(value, 2)}
+    problem = f"{field} is {spell(value)}, must be from {_LOWEST:g} to {_HIGHEST:g} m/s; set it in QGroundControl"
+    into.unflyable += [problem] * (value is not None and problem not in into.unflyable)
+    return {}
+
+
+def _add_survey(item: dict[str, Any], name: str, speed: dict[str, Any], into: Features, *, is_hilly: bool) -> None:
+    """Add a survey or a corridor scan. Versions 2 and 3 of a survey have ``grid`` instead of ``CameraCalc``."""
     style, grid = mapping(item.get("TransectStyleComplexItem")), mapping(item.get("grid"))
-    camera, settings = mapping(style.get("CameraCalc")), {}
+    camera, is_corridor = mapping(style.get("CameraCalc")), item.get("complexItemType") == _CORRIDOR
+    subject = f"{name} is a {'corridor scan' if is_corridor else 'survey'}"
+    ground: list[tuple[float, float, float]] = []
+    altitude, optics = None, {}
     try:
-        altitude = _above_home(style, grid, into)
+        if is_hilly:
+            altitude, ground = _above_ground(style, into)
+        else:
+            altitude = _above_home(style, grid, into)
+        optics = camera_settings(camera, into.notes)
     except InputError as error:
-        into.unflyable += [f"{name} is a survey {problem}" for problem in error.problems]
-        altitude = None
+        into.unflyable += [f"{subject} {problem}" for problem in error.problems]
+    settings: dict[str, Any] = {}
     for key, word, value in (
         ("swath_m", "spacing", camera.get("AdjustedFootprintSide", grid.get("spacing"))),
-        ("altitude_m", "altitude", altitude),
+        ("above_ground_m" if is_hilly else "altitude_m", "altitude", altitude),
         ("trigger_m", "trigger distance", camera.get("AdjustedFootprintFrontal", item.get("cameraTriggerDistance"))),
-        ("angle_rad", "angle", item.get("angle", grid.get("angle"))),
+        ("angle_rad", "angle", None if is_corridor else item.get("angle", grid.get("angle"))),
     ):
         least = -_HIGHEST if key == "angle_rad" else _LOWEST
         if value is None or (value == 0 and least > 0.0):
@@ -62,26 +107,84 @@ def _add_survey(item: dict[str, Any], name: str, into: Features) -> None:
         if not (isinstance(value, (int, float)) and least <= value <= _HIGHEST):
             raise InputError([f"{into.path}: a survey's {word} is {spell(value)}, must be from {least:g} to 1000"])
         settings[key] = round(math.radians(90.0 - value) % math.pi if least < 0.0 else value, 4)  # clockwise from north
+    if optics and altitude:
+        settings = {key: round(value, 4) for key, value in spacing_of(settings | optics).items()} | settings | optics
+    into.ignored["cameras of surveys without an altitude"] += bool(optics and not altitude)
+    into.ignored["cameras of surveys in the format of version 2 or 3"] += "camera" in item
     into.ignored["second passes at 90 degrees"] += bool(style.get("Refly90Degrees") or item.get("refly90Degrees"))
     into.ignored["hovering for pictures"] += bool(style.get("HoverAndCapture") or item.get("hoverAndCapture"))
-    into.add("survey", [listed(item.get("polygon"))])
-    into.shapes[-1] = into.shapes[-1]._replace(settings=settings)
+    if not is_corridor:
+        into.add("survey", [listed(item.get("polygon"))])
+    elif problem := _corridor_problem(item, into):
+        into.unflyable.append(f"{subject} {problem}")
+        return
+    else:
+        into.add("survey", [item["polyline"]], line=True)
+        settings = {"width_m": item["CorridorWidth"], **settings}
+    into.shapes[-1] = into.shapes[-1]._replace(settings=settings | speed, ground=ground)
+
+
+def _corridor_problem(item: dict[str, Any], features: Features) -> str:
+    """Return the end of a sentence on why a corridor scan cannot be flown, or nothing."""
+    width, points = item.get("CorridorWidth"), [features.degrees(each) for each in listed(item.get("polyline"))]
+    if not (isinstance(width, (int, float)) and _LOWEST <= width <= _HIGHEST):
+        return f"whose CorridorWidth is {spell(width)}, must be from {_LOWEST:g} to 1000 m; set it in QGroundControl"
+    if len(set(points)) < 2:
+        return f"whose polyline is {spell(item.get('polyline'))}, must have at least 2 different points; draw it again"
+    if (axis := shapely.LineString(points)).is_closed or not axis.is_simple:
+        return "whose polyline crosses or touches itself; in QGroundControl, divide it into several corridor scans"
+    return ""
+
+
+def _mode(style: dict[str, Any], grid: dict[str, Any]) -> Any:
+    """Return the altitude mode of a survey."""
+    camera = mapping(style.get("CameraCalc"))
+    is_relative = camera.get("DistanceToSurfaceRelative", grid.get("relativeAltitude", True))
+    mode = camera.get("DistanceMode", _RELATIVE if is_relative else _ABOVE_SEA)
+    return _ABOVE_TERRAIN if style.get("FollowTerrain") else mode
+
+
+def _ground(style: dict[str, Any], features: Features) -> list[tuple[list[Any], float]]:
+    """Return the position of each waypoint, and the ground there in m above home; nothing if the plan does not say.
+
+    Only the waypoints of a survey that follows the terrain tell it: they lie ``DistanceToSurface`` above it.
+    """
+    clearance = mapping(style.get("CameraCalc")).get("DistanceToSurface")
+    home = features.home.altitude_m if features.home else 0.0  # 0 is also the value of a plan without an elevation
+    if not home or _mode(style, {}) not in (_ABOVE_TERRAIN, _TERRAIN_FRAME) or not _is_altitude(clearance):
+        return []
+    waypoints = [item for item in map(mapping, listed(style.get("Items"))) if item.get("command") == _WAYPOINT]
+    places = [listed(each.get("coordinate", each.get("params")))[-3:] for each in waypoints]
+    if any(each.get("frame") != _SEA_FRAME for each in waypoints):
+        return []
+    if not all(place and _is_altitude(place[-1]) for place in places):
+        return []
+    return [(place[:-1], place[-1] - clearance - home) for place in places]
+
+
+def _above_ground(style: dict[str, Any], features: Features) -> tuple[float, list[tuple[float, float, float]]]:
+    """Return a survey's height above the terrain, m, and its ground; else raise `InputError` with a sentence's end."""
+    if not (ground := _ground(style, features)):
+        repair = "in QGroundControl, give all surveys an altitude that is calculated above terrain, or none"
+        raise InputError([f"whose waypoints do not give the ground's elevation, which another survey needs; {repair}"])
+    if not _LOWEST <= (clearance := style["CameraCalc"]["DistanceToSurface"]) <= _HIGHEST:
+        raise InputError([f"whose DistanceToSurface is {clearance:g}, must be from {_LOWEST:g} to 1000 m; correct it"])
+    if _is_altitude(tolerance := style.get("TerrainAdjustTolerance")) and tolerance > 0.0:
+        note = f"between a survey's waypoints, the ground may be {tolerance:g} m higher (its TerrainAdjustTolerance)"
+        features.notes.append(note)
+    return clearance, [(*features.degrees(place), height) for place, height in ground]
 
 
 def _above_home(style: dict[str, Any], grid: dict[str, Any], features: Features) -> Any:
     """Return a survey's altitude above the home position, m; else raise `InputError` with the end of a sentence."""
-    camera = mapping(style.get("CameraCalc"))
-    given = camera.get("DistanceToSurface", grid.get("altitude"))
-    is_relative = camera.get("DistanceToSurfaceRelative", grid.get("relativeAltitude", True))
-    mode = camera.get("DistanceMode", _RELATIVE if is_relative else _ABOVE_SEA)
-    mode = _ABOVE_TERRAIN if style.get("FollowTerrain") else mode
+    given, mode = mapping(style.get("CameraCalc")).get("DistanceToSurface", grid.get("altitude")), _mode(style, grid)
     if mode == _RELATIVE:
         return given
     if mode not in (_ABOVE_SEA, _ABOVE_TERRAIN, _TERRAIN_FRAME) or not _is_altitude(given):
         raise InputError([f"with the DistanceMode {spell(mode)} and the altitude {spell(given)}; {_MAKE_RELATIVE}"])
     home = features.home.altitude_m if features.home else 0.0  # 0 is also the value of a plan without an elevation
     if mode != _ABOVE_SEA:
-        altitude = _on_level_ground(listed(style.get("Items")), given, home)
+        altitude = given + _level_ground(style, features)
     elif not home:
         raise InputError([f"at {given:g} m above sea level, but plannedHomePosition has no altitude; {_MAKE_RELATIVE}"])
     else:
@@ -96,27 +199,15 @@ def _above_home(style: dict[str, Any], grid: dict[str, Any], features: Features)
     return altitude
 
 
-def _on_level_ground(items: list[Any], clearance: float, home: float) -> float:
-    """Return the altitude above home, m, of a survey that follows level terrain; else raise `InputError`.
-
-    Only the waypoints tell the terrain: they lie `clearance` above it. `home` is above sea level, m.
-    """
-    waypoints = [item for item in map(mapping, items) if item.get("command") == _WAYPOINT]
-    altitudes = [
-        [None, *listed(each.get("coordinate", each.get("params")))][-1] if each.get("frame") == _SEA_FRAME else None
-        for each in waypoints
-    ]
-    ground: list[float] = [altitude - clearance - home for altitude in filter(_is_altitude, altitudes)]
-    if not home or not ground or len(ground) < len(waypoints):
-        found = "the plan does not give the ground's elevation"
-        enough = "that clears the highest ground"
-    elif max(map(abs, ground)) > LEVEL:
-        found = f"its ground is {min(ground):+.1f} to {max(ground):+.1f} m from the home position's elevation"
-        enough = f"of at least {math.ceil(clearance + max(*ground, 0.0))} m"
-    else:
-        return clearance + max(*ground, 0.0)
-    repair = f"{_MAKE_RELATIVE} {enough}. Drones still assume level ground when they take off, give way or land"
-    raise InputError([f"with terrain following, which is not supported, and {found}; {repair}"])
+def _level_ground(style: dict[str, Any], features: Features) -> float:
+    """Return the highest ground, m above home, of a survey that follows level terrain; else raise `InputError`."""
+    if ground := _ground(style, features):
+        return max(0.0, *(height for _, height in ground))
+    repair = (
+        "in QGroundControl, save it with an altitude that is calculated above terrain, once that has loaded, "
+        "or give it an altitude relative to launch that clears the highest ground"
+    )
+    raise InputError([f"with terrain following, but the plan does not give the ground's elevation; {repair}"])
 
 
 def _is_altitude(value: Any) -> TypeGuard[float]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 import shapely
@@ -31,7 +31,9 @@ class FieldOutline(NamedTuple):
     """An area to survey."""
 
     shape: shapely.Polygon  # m
-    settings: dict[str, float]  # keys of a task's ``survey``
+    settings: dict[str, Any]  # keys of a task's ``survey``
+    axis: shapely.LineString | None = None  # m, of a corridor
+    ground: Sequence[tuple[float, float, float]] = ()  # m, below the waypoints of a survey that follows the terrain
 
 
 class Outline(NamedTuple):
@@ -46,6 +48,7 @@ class Outline(NamedTuple):
     is_image: bool = False  # the map is a floor plan
     band: tuple[float, float] = (-math.inf, math.inf)  # m, lowest and highest altitude that the geofence allows
     unflyable: Sequence[str] = ()  # why the map's mission cannot become tasks
+    home: Place | None = None  # of a plan
 
 
 def grown(area: shapely.Geometry, tolerance: float) -> shapely.Geometry:

@@ -17,7 +17,8 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Expect, MapFile, Obstacle, Radio, Robot, Scenario, Spawn
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.limits import CORNERS, OBSTACLES, PROBLEMS
-from swarm_consensus.scenario.maps import surveys
+from swarm_consensus.scenario.maps import plan_terrain, surveys
+from swarm_consensus.scenario.maps.drones import Drones
 from swarm_consensus.scenario.maps.features import Features
 from swarm_consensus.scenario.maps.formats import read_map
 from swarm_consensus.scenario.maps.geographic import geographic
@@ -87,7 +88,7 @@ def imported(
     """
     if inside is not None and not all(abs(number) <= LARGEST for number in inside):
         raise InputError([f"--inside {inside[0]:g} {inside[1]:g}: must be two numbers within ±{LARGEST:,.0f}"])
-    site = _site(path, tolerance, origin, inside, keep_out, swath)
+    site = _site(path, tolerance, origin, inside, keep_out, swath, flies=True)
     if site.is_image and (origin is not None or swath):
         raise InputError(
             [f"{path}: {'--swath' if swath else '--origin'} is for maps in degrees, and this is a floor plan in metres"]
@@ -119,15 +120,40 @@ def imported(
         floor_plan=_recorded(path, out) if site.is_image else "",
     )
     content = msgspec.to_builtins(scenario)
+    floor, ceiling = site.band
     if site.fields:
-        near = site.inside or site.fields[0].shape.exterior.coords[0]
-        content["robots"] = [_drones(start, near, surveys.start_altitude(site.fields), path)]
-        content |= surveys.survey_sections(site.fields, site.fence, notes)
+        terrain = None
+        if site.home is not None and site.fields[0].ground:
+            terrain = plan_terrain.estimated(site.fields, site.home, site.fence)
+            # A geofence's limits are above the launch site, and those of a world with terrain are above the ground.
+            floor, ceiling = floor - float(terrain.heights.min()), ceiling - float(terrain.heights.max())
+        content |= _flight(site, start, terrain, path, notes)
     if site.band != _ANY_ALTITUDE:
-        low, high = content.get("altitude_m", (_USUAL_BAND[0], site.band[1]))
-        low = max(low, site.band[0])
-        content["altitude_m"] = [low, min(high if math.isfinite(high) else low + _USUAL_BAND[1], site.band[1])]
-    return write(content), tuple(notes)
+        low, high = content.get("altitude_m", (_USUAL_BAND[0], ceiling))
+        low = max(low, floor)
+        content["altitude_m"] = [low, min(high if math.isfinite(high) else low + _USUAL_BAND[1], ceiling)]
+    return write(content), tuple(dict.fromkeys(notes))
+
+
+def _flight(
+    site: Outline, free: shapely.Polygon, terrain: plan_terrain.TerrainGrid | None, path: Path, notes: list[str]
+) -> dict[str, Any]:
+    """Return the sections of a world in which drones take off in a free area, and fly the site's surveys."""
+    drones = Drones.of(site.fields).fitted(free, notes)
+    pad = _pad(free, site.inside or site.fields[0].shape.exterior.coords[0], drones, path)
+    altitude = surveys.start_altitude(site.fields)
+    spawn = {
+        "polygon_m": _corners(pad),
+        "spacing_m": drones.spacing,
+        "altitude_m": altitude if terrain is None else round(altitude + terrain.highest(pad), 2),
+    }
+    relief = None if terrain is None else float(np.ptp(terrain.heights))
+    sections = surveys.survey_sections(site.fields, site.fence, drones, relief, notes)
+    sections["robots"] = [{"group": "drone", "vehicle": "drone", "count": surveys.DRONES, "spawn": spawn}]
+    if terrain is not None:
+        sections["terrain"] = terrain.section
+        notes.append(plan_terrain.NOTE)
+    return sections
 
 
 def map_sections(
@@ -185,12 +211,14 @@ def _site(
     masks: Sequence[Path],
     swath: float | None,
     bounds: Any = None,
+    *,
+    flies: bool = False,
 ) -> Outline:
     content = read_map(path)
     if isinstance(content, Features):
         if masks:
             raise InputError([f"{path}: --keep-out is for Nav2 maps, and this is a map in degrees"])
-        return geographic(content, tolerance, origin, inside, swath, bounds)
+        return geographic(content, tolerance, origin, inside, swath, bounds, flies=flies)
     return floor_plan(read_cells(content, path), [_mask(mask) for mask in masks], path, tolerance, inside)
 
 
@@ -240,19 +268,13 @@ def _robots(area: shapely.Polygon, near: Place | None, path: Path) -> Robot:
     return Robot(group="rover", vehicle="rover", count=3, spawn=Spawn(polygon_m=_corners(about), spacing_m=SPACING))
 
 
-def _drones(area: shapely.Polygon, near: Place, altitude: float, path: Path) -> dict[str, Any]:
-    """Place drones on the ground, in the free square that is nearest to a point. They climb to `altitude`, m."""
-    half = 1.25 * surveys.SPACING
-    roomy = area.buffer(-half * math.sqrt(2.0) - 1.0)
+def _pad(area: shapely.Polygon, near: Place, drones: Drones, path: Path) -> shapely.Polygon:
+    """Return the free square for the drones' take-off that is nearest to a point."""
+    half, roomy = drones.half_pad, area.buffer(-drones.pad_room)
     if roomy.is_empty:
         raise InputError([f"{path}: the free area is nowhere {3.0 * half + 2.0:g} m wide, as drones need to take off"])
     x, y = shapely.shortest_line(roomy, shapely.Point(near)).coords[0]
-    spawn = {
-        "polygon_m": _corners(shapely.box(x - half, y - half, x + half, y + half)),
-        "spacing_m": surveys.SPACING,
-        "altitude_m": altitude,
-    }
-    return {"group": "drone", "vehicle": "drone", "count": surveys.DRONES, "spawn": spawn}
+    return shapely.box(x - half, y - half, x + half, y + half)
 
 
 def floor_plan(free: Cells, masks: Sequence[Cells], path: Path, tolerance: float, inside: Place | None) -> Outline:
