@@ -20,7 +20,7 @@ from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory import footprint
-from swarm_consensus.safety.vehicle import LEASH
+from swarm_consensus.safety.vehicle import LEASH, LIFT
 
 _BEYOND: Final = 0.002  # m, by which a retreat aims past the bound, because states are rounded
 _EXACT: Final = 1e-9  # m, a start exactly at a bound is valid
@@ -90,12 +90,17 @@ class BaseCase:
 
     def _is_too_close(self, robot: int) -> bool:
         peers, reach = self._peers, self._config.roster[robot].reach
-        return peers.newest(robot) >= 0 and self._counts(robot) and bool(peers.slack(robot) < -reach)
+        is_sound = robot not in peers.adrift and robot not in peers.misplaced  # a running robot may leave the others
+        return peers.newest(robot) >= 0 and is_sound and self._counts(robot) and bool(peers.slack(robot) < -reach)
 
     def _counts(self, robot: int) -> bool:
-        """A robot may leave a vehicle that is out of control or misplaced. In a territory, the border protects it."""
-        peers = self._peers
-        return robot not in peers.adrift and robot not in peers.misplaced and not peers.is_confined
+        """A robot may escape from a drone that is out of control in the air. In a territory, the border protects it.
+
+        A vehicle on the ground counts even if it is misplaced or out of control, since it may be where it reports.
+        """
+        peers, peer = self._peers, self._config.roster[robot]
+        is_up = peer.flies and min(peers.places.z[robot], peers.places.w[robot]) > peer.height + LIFT
+        return not (peers.is_confined or (is_up and (robot in peers.adrift or robot in peers.misplaced)))
 
     def _check_walls(self) -> None:
         wall = self._filter.nearest_obstacle(self._peers.here, self._clearance)

@@ -81,3 +81,9 @@ a slow snapshot causes an election:
   old: self._elapsed = min(self._elapsed, self._settings.heartbeat_ticks)
   new: pass
   origin: reverts bc4a706a
+a placement ignores misplaced robots:
+  file: safety/base_case.py
+  old: (is_up and (robot in peers.adrift or robot in peers.misplaced))
+  new: robot in peers.adrift or robot in peers.misplaced
+  origin: the contact search, seed 3545
+  guarantee: S2
