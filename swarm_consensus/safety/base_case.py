@@ -18,6 +18,7 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.filter import CLEARANCE, SafetyFilter, wall_clearance
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory import footprint
 from swarm_consensus.safety.vehicle import LEASH, LIFT
@@ -98,8 +99,9 @@ class BaseCase:
 
         A vehicle on the ground counts even if it is misplaced or out of control, since it may be where it reports.
         """
-        peers, peer = self._peers, self._config.roster[robot]
-        is_up = peer.flies and min(peers.places.z[robot], peers.places.w[robot]) > peer.height + LIFT
+        peers, places, peer = self._peers, self._peers.places, self._config.roster[robot]
+        ground = ground_at(self._config.terrain, places.x[robot], places.y[robot])
+        is_up = peer.flies and min(places.z[robot], places.w[robot]) > ground + peer.height + LIFT
         return not (peers.is_confined or (is_up and (robot in peers.adrift or robot in peers.misplaced)))
 
     def _check_walls(self) -> None:

@@ -71,7 +71,7 @@ def photograph(start: Start, kind: Kind, has_faults: bool = True) -> Field:
         _change_battery(field, kind)
     judge.expect(field.run(600, lambda: any(each.outcomes for each in reports())), "it has not ended")
     judge.note("done_s", field.now - began)
-    judge.figures["ending"] = [f"{each.ending} {each.why}".strip() for each in reports()[0].outcomes]
+    judge.figures["ending"] = sorted({f"{end.ending} {end.why}".strip() for each in reports() for end in each.outcomes})
     survivors = [drone for drone in range(len(PADS)) if drone != LOST or not has_faults]
 
     def landed() -> bool:

@@ -46,7 +46,7 @@ class Bid(msgspec.Struct, array_like=True, frozen=True):
     cost: Count  # tenths of a second until the robot can begin
 
 
-class Gap(msgspec.Struct, array_like=True, frozen=True):
+class SurveyGap(msgspec.Struct, array_like=True, frozen=True):
     """A stretch of a survey that a robot has left out: the progress from `start` up to `end`, and its two ends."""
 
     start: Count
@@ -75,7 +75,7 @@ class Update(msgspec.Struct, array_like=True, frozen=True, tag=2, omit_defaults=
     load: Name | None = None  # the task whose load it has or is about to take, or ''; None up to version 0.4.0
     retries: Count = 0  # attempts at the action of its next stop that have failed or were aborted
     milestones: Annotated[tuple[Milestone, ...], Meta(max_length=MILESTONES)] | None = None  # None up to version 0.4.0
-    gap: Gap | None = None  # the only one before `progress` that the log lacks
+    gap: SurveyGap | None = None  # the only one before `progress` that the log lacks
     lost: Annotated[tuple[Name, ...], Meta(max_length=1)] = ()  # a drone that is lost in the air with pictures
 
 

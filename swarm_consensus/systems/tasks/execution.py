@@ -10,7 +10,7 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.systems.tasks.commands import Fail, Gap
+from swarm_consensus.systems.tasks.commands import Fail, SurveyGap
 from swarm_consensus.systems.tasks.gaps import Gaps
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.milestones import Milestones
@@ -48,7 +48,7 @@ class Execution:
         self.retries = part.retries
         self.milestones = Milestones()
         self.failure: Fail | None = None  # the task cannot be done
-        self.gap: Gap | None = None  # of a survey, for the next update
+        self.gap: SurveyGap | None = None  # of a survey, for the next update
         self.has_failed = False  # its action has failed on this robot, which leaves it to the others
 
     @property

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from swarm_consensus.systems.tasks.commands import Gap
+from swarm_consensus.systems.tasks.commands import SurveyGap
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.task import centimetres
 
@@ -22,7 +22,7 @@ class Gaps:
                 merged.append((first, last, blocked))
         self._spans = merged
 
-    def report(self, logged: int, settled: int, end: int) -> tuple[int, Gap | None]:
+    def report(self, logged: int, settled: int, end: int) -> tuple[int, SurveyGap | None]:
         """Return the progress and the gap for the next update.
 
         The log has the part from `logged` to `end`. Up to `settled`, each picture is either taken or in a gap.
@@ -35,5 +35,5 @@ class Gaps:
         if last > settled:
             return min(settled, start), None
         (x, y), (u, v) = self._lanes.point(start).tolist(), self._lanes.point(last - 1).tolist()
-        gap = Gap(start, last, (centimetres(x), centimetres(y)), (centimetres(u), centimetres(v)), is_blocked)
+        gap = SurveyGap(start, last, (centimetres(x), centimetres(y)), (centimetres(u), centimetres(v)), is_blocked)
         return min([settled, *[each[0] for each in others[:1]]]), gap

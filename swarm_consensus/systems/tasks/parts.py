@@ -6,7 +6,7 @@ from typing import Literal
 
 import msgspec
 
-from swarm_consensus.systems.tasks.commands import Gap, Place
+from swarm_consensus.systems.tasks.commands import Place, SurveyGap
 from swarm_consensus.systems.tasks.task import StoredTask
 
 PARTS = 256  # most parts of a survey
@@ -39,7 +39,7 @@ class OpenTask(msgspec.Struct, array_like=True):
     ended_before: int  # tasks that had ended at its submission: a measure of age that needs no clock
     why: str = ""  # a part has failed
     content: bytes = b""  # the digest of the task as it was submitted
-    gaps: list[Gap] = []  # of a survey, that could not be flown
+    gaps: list[SurveyGap] = []  # of a survey, that could not be flown
     taken: dict[str, list[tuple[int, int]]] = {}  # by robot, the progress whose pictures are on board
 
     @property

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from swarm_consensus.systems.tasks.commands import Gap, Update
+from swarm_consensus.systems.tasks.commands import SurveyGap, Update
 from swarm_consensus.systems.tasks.parts import ATTEMPTS, PARTS, OpenTask, Part
 
 LARGEST_GAPS = 0.1  # share of its lanes; a survey whose final gaps are longer fails
@@ -37,7 +37,7 @@ def _note_taken(entry: OpenTask, robot: str, start: int, end: int) -> None:
     spans[:] = sorted([*[each for each in spans if each not in touched], merged])
 
 
-def _note_gap(entry: OpenTask, gap: Gap) -> None:
+def _note_gap(entry: OpenTask, gap: SurveyGap) -> None:
     if len(entry.gaps) < PARTS:
         entry.gaps.append(gap)
     else:
@@ -72,7 +72,7 @@ def restore_pictures(entry: OpenTask, robot: str) -> bool:
     return bool(found)
 
 
-def named_gaps(gaps: Sequence[Gap]) -> str:
+def named_gaps(gaps: Sequence[SurveyGap]) -> str:
     """Describe the longest gaps of a survey; '' if it has none."""
     longest = sorted(gaps, key=lambda each: each.start - each.end)[:_NAMED]
     named = [

@@ -13,7 +13,7 @@ from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.tasks.heights import FlightHeight
 from swarm_consensus.systems.tasks.lanes import Lanes
-from swarm_consensus.systems.tasks.turns import Entry, Turns
+from swarm_consensus.systems.tasks.turns import LaneEntry, Turns
 
 FACING = 0.2  # rad from the lane's direction, within which a drone begins it
 _YAW = 0.5  # share of its yaw rate with which a drone turns to face a lane
@@ -21,7 +21,7 @@ _TOUCHES = 0.05  # m between two lanes that are parts of one line
 
 
 @dataclass(frozen=True, slots=True)
-class Stretch:
+class LaneStretch:
     """The part of a lane that is left to this robot: from `start` in the direction `along` to `end`, each (2,) m."""
 
     start: Array
@@ -54,8 +54,8 @@ class LaneSteering:
         self._turns = Turns(robot.config.vehicle, robot.config.period, self._is_free)
         self._radius = self._turns.radius(lanes.swath, speed)
         self._fence = robot.geofence
-        self._entry: Entry | None = None  # of the body's lane; None: the drone begins it from rest
-        self._onward: tuple[float, Entry | None] | None = None  # the run-out, m, and the entry of the next lane
+        self._entry: LaneEntry | None = None  # of the body's lane; None: the drone begins it from rest
+        self._onward: tuple[float, LaneEntry | None] | None = None  # the run-out, m, and the entry of the next lane
         self._has_left = False  # the setpoint is beyond the end of the body's lane
         self._has_joined = False  # it has turned onto the next one
         self.is_lined_up = False
@@ -71,7 +71,7 @@ class LaneSteering:
         """Whether the drone makes a flying start on the body's lane."""
         return self._entry is not None
 
-    def begin(self, stretch: Stretch) -> None:
+    def begin(self, stretch: LaneStretch) -> None:
         """Go on to the next lane, with a flying start if there is room for it."""
         if self._onward is not None and self._has_left:
             self._entry, self.is_lined_up = self._onward[1], self._has_joined
@@ -86,7 +86,7 @@ class LaneSteering:
         self._entry = self._onward = None
         self.is_lined_up = self.is_continued = self._has_left = self._has_joined = False
 
-    def velocity(self, situation: Situation, yaw: float, stretch: Stretch, following: Stretch | None) -> Array:
+    def velocity(self, situation: Situation, yaw: float, stretch: LaneStretch, following: LaneStretch | None) -> Array:
         """Return the preferred velocity, (3,) m/s. `yaw` is the body's heading, rad."""
         here = situation.position[:2]
         self.is_lined_up = self.is_lined_up or self._may_join(situation, yaw, stretch, self._entry)
@@ -104,13 +104,15 @@ class LaneSteering:
             self._follow(situation, following, 0.0) if self._has_joined else self._approach(situation, following, entry)
         )
 
-    def _turn(self, stretch: Stretch, following: Stretch) -> tuple[float, Entry | None]:
+    def _turn(self, stretch: LaneStretch, following: LaneStretch) -> tuple[float, LaneEntry | None]:
         if math.dist(stretch.end, following.start) < _TOUCHES:
-            return self._turns.bend(stretch.along, following.along, self._tolerance), Entry(following.start, math.inf)
+            return self._turns.bend(stretch.along, following.along, self._tolerance), LaneEntry(
+                following.start, math.inf
+            )
         entry = self._turns.entry(following.start, following.along, self._radius)
         return self._turns.run_out(stretch.end, stretch.along, self._radius), entry
 
-    def _may_join(self, situation: Situation, yaw: float, stretch: Stretch, entry: Entry | None) -> bool:
+    def _may_join(self, situation: Situation, yaw: float, stretch: LaneStretch, entry: LaneEntry | None) -> bool:
         """Return whether the setpoint is near enough to an entry, and the drone will be level and face the lane."""
         if entry is None or entry.lead == math.inf:
             return entry is not None
@@ -122,7 +124,7 @@ class LaneSteering:
         climb = abs(self._height.at(situation.position) - float(situation.position[2]))
         return askew <= FACING + self._yaw_rate * self._turns.duration(entry.lead) and climb <= 0.5 * entry.lead
 
-    def _approach(self, situation: Situation, stretch: Stretch, entry: Entry | None) -> Array:
+    def _approach(self, situation: Situation, stretch: LaneStretch, entry: LaneEntry | None) -> Array:
         here, place = situation.position, stretch.start if entry is None else entry.place
         goal = np.array((*place, self._height.at(place)))
         ahead = situation.beside(self._planner.ahead(here, goal), goal)
@@ -135,7 +137,7 @@ class LaneSteering:
             level = way * (min(self._turns.stopping_speed(distance + rest), situation.speed) / max(distance, 1e-9))
         return self._with_climb(situation, level, max(float(ahead[2]) - float(goal[2]), 0.0))
 
-    def _follow(self, situation: Situation, stretch: Stretch, run_out: float) -> Array:
+    def _follow(self, situation: Situation, stretch: LaneStretch, run_out: float) -> Array:
         offset = stretch.end + run_out * stretch.along - situation.position[:2]
         speed = min(self._speed, situation.speed)
         return self._with_climb(situation, self._turns.along(offset, stretch.along, situation.velocity[:2], speed), 0.0)

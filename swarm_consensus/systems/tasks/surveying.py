@@ -28,7 +28,7 @@ from swarm_consensus.systems.tasks.gaps import Gaps
 from swarm_consensus.systems.tasks.heights import FlightHeight
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.shutter import Shutter, picture_counts
-from swarm_consensus.systems.tasks.steering import FACING, LaneSteering, Stretch
+from swarm_consensus.systems.tasks.steering import FACING, LaneSteering, LaneStretch
 from swarm_consensus.systems.tasks.task import SurveyArea
 
 PASS_S = 3.0  # without progress, beyond the time to turn round, after which it aims further along the lane
@@ -75,7 +75,7 @@ class LaneFollower:
             self._steering = LaneSteering(robot, lanes, self._height, self._tolerance, self._lane_speed)
         self.progress, self.on_lane, self.blocked = start, False, ""
         self._here, self._yaw = np.zeros(2), 0.0  # m, the setpoint; rad, the body's heading
-        self._following: Stretch | None = None  # of the next lane, if this robot goes on to it
+        self._following: LaneStretch | None = None  # of the next lane, if this robot goes on to it
         self._is_steering = self._waits = self._is_alone = self._is_met = False
         self._enter(lanes.lane_at(start))
 
@@ -99,7 +99,7 @@ class LaneFollower:
                 self._numbered, self._count = int(counts[:-1].sum()), int(counts[-1])
                 self._next_trigger = min(math.ceil(self._done / self._interval), self._count - 1)
             if self._steering is not None:
-                self._steering.begin(Stretch(self._origin + self._done * self._along, end, self._along))
+                self._steering.begin(LaneStretch(self._origin + self._done * self._along, end, self._along))
 
     def _distance_at(self, progress: int) -> float:
         share: float = (progress - self._first) / max(self._last - self._first, 1)
@@ -140,12 +140,12 @@ class LaneFollower:
             self.progress = max(self.progress, min(self._progress_at(self._done), end - 1))
         self._following = self._next_stretch(end) if may_go_on and self._steering is not None else None
 
-    def _next_stretch(self, end: int) -> Stretch | None:
+    def _next_stretch(self, end: int) -> LaneStretch | None:
         lane, lanes = self._lane + 1, self._lanes
         if lane >= lanes.count or lanes.marks[lane, 0] >= end:
             return None
         start, last = lanes.ends[lane]
-        return Stretch(
+        return LaneStretch(
             start, last if end >= lanes.marks[lane, 1] else lanes.point(end), (last - start) / lanes.lengths[lane]
         )
 
@@ -291,7 +291,7 @@ class LaneFollower:
             )
         goal = self._place(self._stop if self.on_lane else self._done + self._skip)
         if self._steering is not None:
-            stretch = Stretch(self._place(self._done + self._skip)[:2], self._place(self._stop)[:2], self._along)
+            stretch = LaneStretch(self._place(self._done + self._skip)[:2], self._place(self._stop)[:2], self._along)
             velocity = self._steering.velocity(situation, self._yaw, stretch, self._following)
         elif self.on_lane:
             speed = min(situation.speed, self._lane_speed)

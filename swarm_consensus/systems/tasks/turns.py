@@ -23,7 +23,7 @@ _CUT = 3.0  # stopping distance over the distance by which the body cuts a right
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class LaneEntry:
     """The setpoint heads for `place`, (2,) m, and turns onto the lane when it is within `lead` of that, m."""
 
     place: Array
@@ -66,12 +66,12 @@ class Turns:
         speed = 2.0 * way / (lag + math.sqrt(lag * lag + 2.0 * way / self._model.braking))
         return min(tolerance / (sine * sine), 0.5 * speed * speed / self._braking)
 
-    def entry(self, start: Array, along: Array, radius: float) -> Entry | None:
+    def entry(self, start: Array, along: Array, radius: float) -> LaneEntry | None:
         """Return the entry of a lane for a turn of up to a radius, m; None if there is no room for a run-in."""
         while radius >= _SHORTEST:
             place = start - (radius + self._model.stopping(math.sqrt(2.0 * self._braking * radius))) * along
             if self._is_free(start, place):
-                return Entry(place, radius)
+                return LaneEntry(place, radius)
             radius *= 0.5
         return None
 

@@ -255,9 +255,9 @@ random 1.36:
 random 1.37:
   file: systems/tasks/rounds.py
   old: |2
-            if not (is_beyond or self._excursion.is_held_back):
+            if not (is_beyond or self._excursion.is_held_back or (is_survey and self._excursion.needs_grounded)):
   new: |2
-            if (is_beyond or self._excursion.is_held_back):
+            if (is_beyond or self._excursion.is_held_back or (is_survey and self._excursion.needs_grounded)):
   origin: drawn with seed 1
 random 1.38:
   file: systems/tasks/surveying.py

@@ -1,4 +1,4 @@
-"""One seed: a crew changes the batteries of the drones that come home, and arms them again until the survey has ended."""
+"""One seed: a crew changes the batteries of the drones that come home, and arms them again until the survey ends."""
 
 from __future__ import annotations
 
