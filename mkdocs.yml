@@ -126,6 +126,7 @@ nav:
       - specification/vehicles.md
       - specification/keys.md
       - specification/maps.md
+      - specification/surveys.md
       - specification/terrain.md
       - specification/verdict.md
       - specification/ros-interface.md

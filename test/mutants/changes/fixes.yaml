@@ -87,3 +87,13 @@ a placement ignores misplaced robots:
   new: robot in peers.adrift or robot in peers.misplaced
   origin: the contact search, seed 3545
   guarantee: S2
+a lagging vehicle is slowed down:
+  file: robot/tracking/tracking.py
+  old: reached = reached_share(traits, pose, velocity)
+  new: reached = 0.0
+  origin: the positive feedback of version 0.4.0
+an unconfirmed picture counts:
+  file: systems/tasks/shutter.py
+  old: 'if self._needs_confirmation:'
+  new: 'if False:'
+  origin: the triggers of version 0.4.0

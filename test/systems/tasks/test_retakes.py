@@ -1,0 +1,89 @@
+"""The board flies gaps and the pictures of a lost drone again, and names the gaps that remain."""
+
+from hypothesis import given
+from hypothesis import strategies as st
+
+from swarm_consensus.systems.tasks.board import TaskBoard
+from swarm_consensus.systems.tasks.commands import Bid, Submit, SurveyGap, Update, pack
+from swarm_consensus.systems.tasks.gaps import Gaps
+from swarm_consensus.systems.tasks.lanes import Lanes
+from swarm_consensus.systems.tasks.task import EXTENT, StoredTask, SurveyArea
+
+AREA = SurveyArea(((0, 0, 10_000, 0, 0, 10_000, -10_000, 0),), 2000, 0, trigger_cm=1000)
+LANES = Lanes(AREA, AREA.shape.buffer(5.0))
+
+
+def surveyed() -> TaskBoard:
+    board = TaskBoard()
+    board.apply(1, pack(Submit((StoredTask("field", area=AREA),))))
+    return board
+
+
+def update(board, robot, **fields):
+    token = board.held[robot][1].token if robot in board.held else 0
+    board.apply(2, pack(Update(robot, 1, (0, 0), token, **fields)))
+
+
+def fly(board, robot, start, end, gap=None):
+    update(board, robot, bids=(Bid(1, start, end, 1),))
+    update(board, robot, progress=end, gap=gap)
+
+
+def free(board):
+    return [(part.start, part.end) for part in board.open[1].parts if not part.robot]
+
+
+def test_missed_picture_is_flown_again_before_the_survey_is_done():
+    board = surveyed()
+    fly(board, "a", 0, EXTENT, SurveyGap(100, 300, (0, 0), (0, 0)))
+    assert free(board) == [(100, 300)]
+    fly(board, "b", 100, 300)
+    assert [(each.ending, each.why, each.has_gaps) for each in board.outcomes] == [("done", "", False)]
+
+
+def test_gap_that_is_blocked_twice_is_named():
+    board, gap = surveyed(), SurveyGap(100, 300, (1200, 500), (3400, 500), is_blocked=True)
+    fly(board, "a", 0, EXTENT, gap)
+    fly(board, "a", 100, 300, gap)
+    (outcome,) = board.outcomes
+    assert (outcome.ending, outcome.why, outcome.has_gaps) == ("done", "a gap from [12, 5] to [34, 5] is blocked", True)
+
+
+def test_survey_with_gaps_of_over_a_tenth_fails():
+    board, gap = surveyed(), SurveyGap(0, EXTENT // 10 + 1, (0, 0), (900, 0), is_blocked=True)
+    fly(board, "a", 0, EXTENT, gap)
+    fly(board, "a", 0, gap.end, gap)
+    assert board.outcomes[0].ending == "failed"
+
+
+def test_pictures_of_a_lost_drone_keep_the_survey_open_also_in_the_last_update():
+    board = surveyed()
+    fly(board, "a", 0, 20_000)
+    board.restore(board.snapshot())
+    update(board, "b", bids=(Bid(1, 20_000, EXTENT, 1),))
+    update(board, "b", progress=EXTENT, lost=("a",))
+    assert free(board) == [(0, 20_000)]
+
+
+def test_drone_that_comes_back_has_its_pictures_unless_they_are_being_flown():
+    board = surveyed()
+    fly(board, "a", 0, 20_000)
+    update(board, "b", bids=(Bid(1, 0, 5000, 1),), lost=("a",))
+    assert free(board) == [(5000, 20_000), (20_000, EXTENT)]
+    update(board, "a")
+    assert free(board) == [(20_000, EXTENT)]
+    assert board.open[1].taken == {"a": [(5000, 20_000)]}
+
+
+@given(st.lists(st.tuples(st.integers(0, EXTENT - 1000), st.integers(1, 900)), max_size=12))
+def test_every_gap_of_a_robot_reaches_the_board(spans):
+    board, gaps = surveyed(), Gaps(LANES)
+    update(board, "a", bids=(Bid(1, 0, EXTENT, 1),))
+    for start, length in spans:
+        gaps.add(start, start + length, False)
+    for _ in range(len(spans) + 1):
+        if "a" in board.held:
+            progress, gap = gaps.report(board.held["a"][1].start, EXTENT, EXTENT)
+            update(board, "a", progress=progress, gap=gap)
+    left = {each for start, end in (free(board) if board.open else ()) for each in range(start, end)}
+    assert left == {each for start, length in spans for each in range(start, start + length)}
