@@ -53,6 +53,7 @@ MOVED = {
     "preflight": "station.preflight",
     "play": "station.play",
     "debrief": "flight_record.debrief",
+    "systems.tasks.pictures": "systems.tasks.plots",
 }
 # modules that kept their names: (old package, new package, modules)
 _REGROUPED = (

@@ -73,17 +73,17 @@ def test_lanes_of_a_bent_corridor_are_as_long_as_its_axis():
 @pytest.mark.slow
 @pytest.mark.parametrize(("speed", "rate"), [(3, 10), (12, 10), (6, 20)])
 def test_drone_keeps_its_speed_on_a_straight_leg_and_stops_at_its_goal(speed, rate):
-    goal = 14.0 * speed + 10.0
+    goal = 26.0 * speed
     mission = {"behaviour": "go_to", "goals_m": {"a": [goal, 0]}}
-    vehicles = (
-        {"mapper": {"kind": "multirotor", "like": "copter_450"}} if speed == 3 else world(speed=speed)["vehicles"]
-    )
-    site = world(starts=[(0, 0, 5)], vehicles=vehicles, mission=mission, control={"rate_hz": rate, "margin_m": 0.5})
+    preset = {"mapper": {"kind": "multirotor", "like": "copter_450"}}
+    site = world(starts=[(0, 0, 5)], speed=speed, mission=mission, control={"rate_hz": rate, "margin_m": 0.5})
+    site |= {"bounds_m": [[-50, -70], [400, 90]], "duration_s": 42} | ({"vehicles": preset} if speed == 3 else {})
     del site["tasks"], site["agreement"]
-    sim, speeds, farthest = Simulation(site | {"duration_s": 28}), [], 0.0
+    sim, speeds, farthest = Simulation(site), [], 0.0
     while not sim.done:
         state = sim.step()
-        speeds += [np.linalg.norm(state.velocities[0])] * (8.5 < state.time < 12.0)
+        if 0.35 < state.positions[0, 0] / goal < 0.75:  # between the run-up and the braking
+            speeds.append(np.linalg.norm(state.velocities[0]))
         farthest = max(farthest, state.positions[0, 0])
         assert state.status[0].strays == 0.0
     assert min(speeds) > 0.9 * speed
