@@ -28,6 +28,7 @@ STEADY = {
         "release_s",
         "blocked_s",
         "jitter_s",
+        "interval_s",  # of a camera
         "max_age_s",
         "lost_after_s",
         "absent_after_s",
