@@ -187,7 +187,8 @@ class LaneFollower:
             self._leave_out(along)
         self.on_lane, self._has_begun, self._skip = True, True, 0.0
         self._done = self._stop if along >= self._stop - within else max(self._done, along)
-        if self._interval and (due := self._due(self._done)) >= self._next_trigger:
+        is_early = along < self._done - within  # a flying start begins the lane up to a tick before the body is there
+        if self._interval and not is_early and (due := self._due(self._done)) >= self._next_trigger:
             self._shutter.fire(self._numbered + due, self._span(due, due), body, self._yaw)
             self._next_trigger = due + 1
 

@@ -65,11 +65,12 @@ def test_drone_holds_the_altitude_faces_along_the_lanes_and_triggers_by_distance
     metrics = finished(simulation("copter", [[0, -3, 3]], area))
     assert metrics["covered_share"] > 0.99
     triggers = [each for _, some in followers for each in some]
-    assert [each.number for each in triggers] == list(range(12))
-    expected = [(x, 2.25, 8) for x in range(0, 22, 4)] + [(22 - x, 6.75, 8) for x in range(0, 22, 4)]
+    assert [each.number for each in triggers] == list(range(14))
+    along = [*range(0, 22, 4), 22]  # half a trigger distance remains, so each lane also ends with a picture
+    expected = [(x, 2.25, 8) for x in along] + [(22 - x, 6.75, 8) for x in along]
     # a drone joins a lane within an eighth of the swath
     assert np.array([(each.x, each.y, each.z) for each in triggers]) == pytest.approx(np.array(expected), abs=0.7)
-    assert [math.cos(each.heading) for each in triggers] == pytest.approx([1] * 6 + [-1] * 6, abs=0.03)
+    assert [math.cos(each.heading) for each in triggers] == pytest.approx([1] * 7 + [-1] * 7, abs=0.03)
 
 
 @pytest.mark.release
