@@ -93,7 +93,8 @@ class LaneSteering:
         if not self.is_lined_up:
             return self._approach(situation, stretch, self._entry)
         if following is None:
-            self._onward, self._has_left, self._has_joined = None, False, False
+            self._onward = None
+            self._has_left = self._has_joined = False
             return self._follow(situation, stretch, 0.0)
         run_out, entry = self._onward = self._onward or self._turn(stretch, following)
         self._has_left = self._has_left or (run_out > 0.0 and float((here - stretch.end) @ stretch.along) >= 0.0)

@@ -185,7 +185,8 @@ class LaneFollower:
             self._steering.is_lined_up = True
         if self._skip:
             self._leave_out(along)
-        self.on_lane, self._has_begun, self._skip = True, True, 0.0
+        self.on_lane = self._has_begun = True
+        self._skip = 0.0
         self._done = self._stop if along >= self._stop - within else max(self._done, along)
         is_early = along < self._done - within  # a flying start begins the lane up to a tick before the body is there
         if self._interval and not is_early and (due := self._due(self._done)) >= self._next_trigger:
