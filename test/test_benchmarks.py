@@ -20,7 +20,16 @@ from swarm_consensus.run import benchmarks
 
 ROOT = Path(__file__).parents[1]
 # shared modules, which print nothing themselves
-SHARED = {"_support", "autopilots", "gazebo_follower", "gazebo_judge", "gazebo_ros", "gazebo_server", "stopwatch"}
+SHARED = {
+    "_seeds",
+    "_support",
+    "autopilots",
+    "gazebo_follower",
+    "gazebo_judge",
+    "gazebo_ros",
+    "gazebo_server",
+    "stopwatch",
+}
 SHARED |= {"compare_builds", "compare_worker"}
 PAGE = (ROOT / "docs" / "benchmarks.md").read_text(encoding="utf-8")
 TOOLS = {"measure", "stored", "tables"}  # the files in bench/ itself, which store results and show them

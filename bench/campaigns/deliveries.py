@@ -11,26 +11,17 @@ seed goes on until all work is done, and counts as a *jam* if that takes 200 s m
 
 from __future__ import annotations
 
-import argparse
 import sys
 
+from _seeds import chosen_seeds, search
 from _support import store
 from campaign.deliveries.search import FINISHED, run
-from campaign.judge import JAM
-from joblib import Parallel, delayed
 
 
 def main() -> int:
     """Run the seeds, and return 1 if one fails."""
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("runs", type=int, nargs="?", default=100, help="number of runs (100)")
-    parser.add_argument("--first", type=int, default=0, help="seed of the first run (0)")
-    chosen, failed, jams = parser.parse_args(), 0, 0
-    seeds = range(chosen.first, chosen.first + chosen.runs)
-    for seed, findings in zip(seeds, Parallel(-1, return_as="generator")(map(delayed(run), seeds)), strict=True):
-        for finding in findings[:1]:
-            failed, jams = failed + (finding.kind != JAM), jams + (finding.kind == JAM)
-            print(f"seed {seed}: {finding}", flush=True)
+    seeds = chosen_seeds(__doc__, 100)
+    failed, jams = search(run, seeds)
     finished = sum(seed % FINISHED == 0 for seed in seeds)
     row = {"Runs": len(seeds), "Failed": failed, "Run to the end": finished, "Ended in a jam": jams}
     print(row)

@@ -11,26 +11,17 @@ has not ended after 600 s counts as a *jam*.
 
 from __future__ import annotations
 
-import argparse
 import sys
 
+from _seeds import chosen_seeds, search
 from _support import store
-from campaign.judge import JAM
 from campaign.surveys.search import run
-from joblib import Parallel, delayed
 
 
 def main() -> int:
     """Run the seeds, and return 1 if one fails."""
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("runs", type=int, nargs="?", default=30, help="number of runs (30)")
-    parser.add_argument("--first", type=int, default=0, help="seed of the first run (0)")
-    chosen, failed, jams = parser.parse_args(), 0, 0
-    seeds = range(chosen.first, chosen.first + chosen.runs)
-    for seed, findings in zip(seeds, Parallel(-1, return_as="generator")(map(delayed(run), seeds)), strict=True):
-        for finding in findings[:1]:
-            failed, jams = failed + (finding.kind != JAM), jams + (finding.kind == JAM)
-            print(f"seed {seed}: {finding}", flush=True)
+    seeds = chosen_seeds(__doc__, 30)
+    failed, jams = search(run, seeds)
     row = {"Runs": len(seeds), "Failed": failed, "Ended in a jam": jams}
     print(row)
     store(row)

@@ -91,8 +91,9 @@ class BaseCase:
 
     def _is_too_close(self, robot: int) -> bool:
         peers, reach = self._peers, self._config.roster[robot].reach
-        is_sound = robot not in peers.adrift and robot not in peers.misplaced  # a running robot may leave the others
-        return peers.newest(robot) >= 0 and is_sound and self._counts(robot) and bool(peers.slack(robot) < -reach)
+        if robot in peers.adrift or robot in peers.misplaced:  # a running robot may leave these
+            return False
+        return peers.newest(robot) >= 0 and self._counts(robot) and bool(peers.slack(robot) < -reach)
 
     def _counts(self, robot: int) -> bool:
         """A robot may escape from a drone that is out of control in the air. In a territory, the border protects it.

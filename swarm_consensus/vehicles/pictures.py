@@ -14,12 +14,12 @@ CONFIRM_S = 2.0  # after its trigger, within which a picture must be confirmed
 class Trigger(msgspec.Struct, frozen=True):
     """A request to take a picture, with the body's pose then. The geographic position needs the world's ``origin``."""
 
-    task: str
     number: int  # counts along all lanes, so a picture that is taken twice has the same number
     x: float  # m
     y: float
     z: float
     heading: float  # rad, counter-clockwise from east
+    task: str = ""
     time_s: float = 0.0  # by the robot's clock: Unix time, or since the start of a simulation
     latitude: float | None = None  # degrees
     longitude: float | None = None

@@ -60,7 +60,7 @@ a newcomer shrinks the region of a lost robot: test/safety/test_base_case.py::te
 a parcel that many have relayed does not yield: test/network/test_mesh.py::test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped[8-new]
 a patrol does not plan around one lost robot: test/worlds/test_dead_in_the_way.py::test_a_patrol_in_the_open_plans_around_a_single_failed_robot
 a placement ignores borders: test/safety/test_territory_rules.py::test_holder_that_is_placed_too_near_its_border_retreats_or_stands[0.02-True]
-a placement ignores misplaced robots: test/safety/test_base_case.py::test_vehicle_whose_position_is_in_doubt_counts_for_a_placement_but_stops_no_running_robot[True-misplaced]
+a placement ignores misplaced robots: test/safety/test_base_case.py::test_misplaced_or_uncontrolled_vehicle_counts_for_a_placement_but_stops_no_running_robot[True-misplaced]
 a placement ignores position errors: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_another_stands_and_says_how_far_to_move_it[vague-1.0]
 a placement is not checked: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_a_wall_stands[rover-0.0]
 a position error is ignored: test/safety/test_shield_rules.py::test_a_position_error_widens_the_separation

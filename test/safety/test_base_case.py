@@ -71,9 +71,9 @@ def test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_trave
     assert robot.peers.places.rho[2] == reach > 1.2
 
 
-@pytest.mark.parametrize("doubt", ["misplaced", "adrift"])
+@pytest.mark.parametrize("condition", ["misplaced", "adrift"])
 @pytest.mark.parametrize("is_placed", [True, False])
-def test_vehicle_whose_position_is_in_doubt_counts_for_a_placement_but_stops_no_running_robot(doubt, is_placed):
+def test_misplaced_or_uncontrolled_vehicle_counts_for_a_placement_but_stops_no_running_robot(condition, is_placed):
     """A robot that stands must still track its setpoint, which moves it as its position error changes."""
     robot = LoneShield([[0, 4]], "vague", vehicles=VAGUE)
     robot.run(20)
@@ -81,6 +81,6 @@ def test_vehicle_whose_position_is_in_doubt_counts_for_a_placement_but_stops_no_
         robot.shield.reset((0.0, 3.0, robot.shield.setpoint[2]), None, None)
     else:
         robot.peers.places.put(1, 0.0, 1.0, robot.peers.places.z[1])
-    setattr(robot.peers, doubt, (1,))
+    setattr(robot.peers, condition, (1,))
     robot.run(1, EAST, heard=())
     assert (robot.shield.base_case.hold is not None) == is_placed

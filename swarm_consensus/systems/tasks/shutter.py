@@ -82,7 +82,7 @@ class Shutter:
         x, y, z = body.tolist()
         origin = self._origin
         place = () if origin is None else (*to_degrees(origin, x, y), origin.altitude + z)
-        trigger = Trigger(self._task, number, x, y, z, heading, self._time, *place)
+        trigger = Trigger(number, x, y, z, heading, self._task, self._time, *place)
         self.triggers.append(trigger)
         if self._needs_confirmation:
             self._pending.append(_Pending(trigger, span))

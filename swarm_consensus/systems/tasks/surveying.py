@@ -30,6 +30,7 @@ from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.shutter import Shutter, picture_counts
 from swarm_consensus.systems.tasks.steering import FACING, LaneSteering, LaneStretch
 from swarm_consensus.systems.tasks.task import SurveyArea
+from swarm_consensus.vehicles.pictures import Trigger as Trigger  # noqa: PLC0414 (its place up to 0.4.0)
 
 PASS_S = 3.0  # without progress, beyond the time to turn round, after which it aims further along the lane
 _MET_S = 15.0  # for which it waits instead, if a robot that has not failed is near
