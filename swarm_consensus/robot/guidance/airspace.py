@@ -126,6 +126,8 @@ class Airspace:
         here, places, course = neighbours.here, neighbours.places, math.atan2(preferred[1], preferred[0])
         turn = 0.0  # rad, clockwise
         for robot in neighbours.uncertain:
+            if robot in neighbours.lost:  # its last frame still has a velocity
+                continue
             u, v, _ = neighbours.velocity(robot)
             is_under_way = neighbours.pushes(robot) or math.hypot(u, v) > 0.1 * self._speed
             is_oncoming = is_under_way and u * preferred[0] + v * preferred[1] < 0.5 * self._speed * math.hypot(u, v)

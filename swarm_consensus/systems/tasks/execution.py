@@ -82,7 +82,7 @@ class SurveyExecution(Execution):
         assert entry.task.area is not None
         self.shutter = Shutter(entry.task.name, origin, entry.task.area.is_confirmed)
         self._gaps = Gaps(lanes)
-        self.follower = LaneFollower(entry.task.area, lanes, robot, part.start, self.shutter, self._gaps)
+        self.follower = LaneFollower(entry.task.area, lanes, robot, part, self.shutter, self._gaps)
         self.remaining = 0.0
         self._lanes = lanes
 

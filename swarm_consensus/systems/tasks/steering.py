@@ -11,6 +11,8 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.systems.tasks.closed_space import ClosedSpace
+from swarm_consensus.systems.tasks.edge_flight import SLOWER, EdgeFlight
 from swarm_consensus.systems.tasks.heights import FlightHeight
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.turns import LaneEntry, Turns
@@ -44,7 +46,16 @@ class LaneSteering:
         The body's lane begins where its last one has ended.
     """
 
-    def __init__(self, robot: RobotContext, lanes: Lanes, height: FlightHeight, tolerance: float, speed: float) -> None:
+    def __init__(
+        self,
+        robot: RobotContext,
+        lanes: Lanes,
+        height: FlightHeight,
+        closed: ClosedSpace,
+        tolerance: float,
+        speed: float,
+    ) -> None:
+        self._closed = closed
         self._lanes = lanes
         self._planner = robot.planner
         self._height = height
@@ -62,6 +73,10 @@ class LaneSteering:
         self.is_continued = False
 
     def _is_free(self, start: Array, end: Array) -> bool:
+        return self.is_mapped_free(start, end) and self._closed.is_free(start, end)
+
+    def is_mapped_free(self, start: Array, end: Array) -> bool:
+        """Return whether the straight way between two points, (2,) m, is inside the fence and clear of obstacles."""
         (x, y), (u, v) = start.tolist(), end.tolist()
         is_inside = self._lanes.is_free(start, end) and self._fence.enclosure.holds(x, y, u, v)
         return bool(is_inside and self._planner.guidance.sees(start, end))
@@ -91,7 +106,7 @@ class LaneSteering:
         here = situation.position[:2]
         self.is_lined_up = self.is_lined_up or self._may_join(situation, yaw, stretch, self._entry)
         if not self.is_lined_up:
-            return self._approach(situation, stretch, self._entry)
+            return self._approach(situation, stretch.start if self._entry is None else self._entry.place)
         if following is None:
             self._onward = None
             self._has_left = self._has_joined = False
@@ -101,9 +116,19 @@ class LaneSteering:
         if not self._has_left:
             return self._follow(situation, stretch, run_out)
         self._has_joined = self._has_joined or self._may_join(situation, yaw, following, entry)
-        return (
-            self._follow(situation, following, 0.0) if self._has_joined else self._approach(situation, following, entry)
-        )
+        if self._has_joined:
+            return self._follow(situation, following, 0.0)
+        return self._approach(situation, following.start if entry is None else entry.place)
+
+    def along_edge(self, situation: Situation, edge: EdgeFlight) -> Array:
+        """Return the preferred velocity on a flight around a lost robot, (3,) m/s."""
+        here = situation.position[:2]
+        target, rest = edge.target(here)
+        if not edge.has_begun:
+            return self._approach(situation, target)
+        distance = math.dist(here, target)
+        speed = min(self._turns.stopping_speed(distance + rest), SLOWER * self._speed, situation.speed)
+        return self._with_climb(situation, (target - here) * (speed / max(distance, 1e-9)), 0.0)
 
     def _turn(self, stretch: LaneStretch, following: LaneStretch) -> tuple[float, LaneEntry | None]:
         if math.dist(stretch.end, following.start) < _TOUCHES:
@@ -125,8 +150,8 @@ class LaneSteering:
         climb = abs(self._height.at(situation.position) - float(situation.position[2]))
         return askew <= FACING + self._yaw_rate * self._turns.duration(entry.lead) and climb <= 0.5 * entry.lead
 
-    def _approach(self, situation: Situation, stretch: LaneStretch, entry: LaneEntry | None) -> Array:
-        here, place = situation.position, stretch.start if entry is None else entry.place
+    def _approach(self, situation: Situation, place: Array) -> Array:
+        here = situation.position
         goal = np.array((*place, self._height.at(place)))
         ahead = situation.beside(self._planner.ahead(here, goal), goal)
         if math.dist(ahead[:2], place) < _TOUCHES:

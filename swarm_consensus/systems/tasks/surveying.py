@@ -8,9 +8,9 @@ obstruction. The stretch that it has gone around is a gap, and so is each pictur
 from __future__ import annotations
 
 import math
+from itertools import pairwise
 
 import numpy as np
-import shapely
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
@@ -23,10 +23,12 @@ from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import heading_of
-from swarm_consensus.safety.territory import segment_of
+from swarm_consensus.systems.tasks.closed_space import ClosedSpace
+from swarm_consensus.systems.tasks.edge_flight import EdgeFlight
 from swarm_consensus.systems.tasks.gaps import Gaps
 from swarm_consensus.systems.tasks.heights import FlightHeight
 from swarm_consensus.systems.tasks.lanes import Lanes
+from swarm_consensus.systems.tasks.parts import Part
 from swarm_consensus.systems.tasks.shutter import Shutter, picture_counts
 from swarm_consensus.systems.tasks.steering import FACING, LaneSteering, LaneStretch
 from swarm_consensus.systems.tasks.task import SurveyArea
@@ -40,12 +42,13 @@ _STEP = 0.3  # m that count as progress
 _FAR = 10.0  # m by which a way must grow for the approach to be measured anew
 _SMALL = 3.0  # m from where it left the lane, within which a robot without progress has met an obstruction
 _WIDEST = 12.0  # m, the longest stretch that is left out for an obstacle
-_LOOKS = 4  # ticks between two looks for failed robots on the lane
+_EDGE = 1.0  # m that a drone with inertia stays outside a lost robot's region
+_LOOKS = 4  # ticks between two looks for lost robots on the lane
 _WALLS = ("obstacle", "fence")
 
 
 class LaneFollower:
-    """Follows `lanes` from the progress `start`. It fires the `shutter`, and adds to the `gaps`.
+    """Follows `lanes` from the start of a `part`. It fires the `shutter`, and adds to the `gaps`.
 
     Attributes
     ----------
@@ -58,7 +61,7 @@ class LaneFollower:
     """
 
     def __init__(
-        self, area: SurveyArea, lanes: Lanes, robot: RobotContext, start: int, shutter: Shutter, gaps: Gaps
+        self, area: SurveyArea, lanes: Lanes, robot: RobotContext, part: Part, shutter: Shutter, gaps: Gaps
     ) -> None:
         self._lanes, self._robot, self._vehicle, self._rate = lanes, robot, robot.config.vehicle, robot.config.rate
         self._shutter, self._gaps = shutter, gaps
@@ -72,13 +75,16 @@ class LaneFollower:
         self._lane_speed = min(area.speed_cm_s / 100.0 or math.inf, self._speed)
         self._turn_ticks = round(math.pi / self._vehicle.yaw_rate * self._rate)
         self._steering: LaneSteering | None = None
-        if self._vehicle.dims == 3 and self._vehicle.braking < math.inf:
-            self._steering = LaneSteering(robot, lanes, self._height, self._tolerance, self._lane_speed)
-        self.progress, self.on_lane, self.blocked = start, False, ""
+        has_inertia = self._vehicle.dims == 3 and self._vehicle.braking < math.inf
+        self._closed = ClosedSpace(robot, _EDGE if has_inertia else 2.0 * _STEP, _WIDEST + _MEETING_S * self._speed)
+        if has_inertia:
+            self._steering = LaneSteering(robot, lanes, self._height, self._closed, self._tolerance, self._lane_speed)
+        self._is_retake = part.retries > 0
+        self.progress, self.on_lane, self.blocked = part.start, False, ""
         self._here, self._yaw = np.zeros(2), 0.0  # m, the setpoint; rad, the body's heading
         self._following: LaneStretch | None = None  # of the next lane, if this robot goes on to it
         self._is_steering = self._waits = self._is_alone = self._is_met = False
-        self._enter(lanes.lane_at(start))
+        self._enter(lanes.lane_at(part.start))
 
     def _enter(self, lane: int) -> None:
         """Make a lane the current one. Distances along it count from its start, m."""
@@ -88,6 +94,9 @@ class LaneFollower:
         self._stalled = 0  # ticks without progress since it last met a robot or aimed further
         self._turning = 0  # ticks of turning at the lane
         self._skip = 0.0  # m, aimed beyond `_done`
+        self._open_to = math.inf  # where a lost robot closes the lane ahead
+        self._edge: EdgeFlight | None = None  # around a lost robot
+        self._beyond = -math.inf  # where the lane is open again after the last lost robot
         if lane < self._lanes.count:
             self._origin, end = self._lanes.ends[lane]
             self._length = float(self._lanes.lengths[lane])
@@ -129,8 +138,11 @@ class LaneFollower:
             return
         tolerance = self._at_wall if any(limit.kind in _WALLS for limit in context.active) else self._tolerance
         self._yaw = heading_of(context.odometry.orientation)
-        self._measure(context.odometry.position, tolerance)
-        self._pass_obstructions(context)
+        if self._edge is not None:
+            self._follow_edge(self._edge, context.odometry.position, context.reference)
+        else:
+            self._measure(context.odometry.position, tolerance)
+            self._pass_obstructions(context)
         if self._has_begun and self._done >= self._stop:
             self.progress = min(self._last, end)
             if self._last <= end:
@@ -139,7 +151,8 @@ class LaneFollower:
             self._stop = 0.0 if self._waits else self._distance_at(end)
         elif self.on_lane:
             self.progress = max(self.progress, min(self._progress_at(self._done), end - 1))
-        self._following = self._next_stretch(end) if may_go_on and self._steering is not None else None
+        goes_on = may_go_on and self._steering is not None and self._open_to > self._stop
+        self._following = self._next_stretch(end) if goes_on else None
 
     def _next_stretch(self, end: int) -> LaneStretch | None:
         lane, lanes = self._lane + 1, self._lanes
@@ -239,31 +252,45 @@ class LaneFollower:
             is_near = math.dist(here, self._place(self._done)) < _SMALL + self._skip
             if is_near and self._skip < _WIDEST:
                 self._aim(self._skip + _SMALL / 3.0, here)
-        if context.neighbours.lost and context.tick % _LOOKS == 0:
-            self._pass_failed(context, here)
+        if (context.neighbours.lost or not self._closed.shape.is_empty) and context.tick % _LOOKS == 0:
+            self._pass_lost(context, here)
 
-    def _pass_failed(self, context: TickContext, here: Array) -> None:
-        """Aim past the failed robots, if this one would join the lane where it must keep out of their way."""
-        line = shapely.LineString(self._origin + np.outer((-_FAR, self._length + _FAR), self._along))
-        closed = shapely.union_all([self._kept_from(context, robot, here) for robot in context.neighbours.lost])
-        excursion = self._robot.planner.excursion
-        if not excursion.longest and not excursion.area.is_empty:  # its territory leaves them more room than it would
-            closed = closed.union(closed.buffer(_FAR).difference(excursion.area))
-        for part in shapely.get_parts(shapely.line_merge(closed.intersection(line))):
-            first, last = np.sort((shapely.get_coordinates(part) - self._origin) @ self._along)[[0, -1]].tolist()
-            if first - self._tolerance < self._done + self._skip < last:
-                self._aim(last + self._tolerance - self._done, here)
+    def _pass_lost(self, context: TickContext, here: Array) -> None:
+        """Note where lost robots close the lane. If this robot would join it there, aim past them."""
+        self._closed.look(context, here)
+        self._open_to = math.inf
+        for first, last in self._closed.stretches(self._origin, self._along, self._length):
+            if first - self._tolerance >= self._done + self._skip:
+                self._open_to = min(self._open_to, first)
+            elif self._done + self._skip < last:
+                self._edge = self._edge_flight(first, last)
+                self._beyond = last + self._tolerance
+                if self._edge is not None:
+                    self._leave_lane()
+                    return
+                self._aim(self._beyond - self._done, here)
 
-    def _kept_from(self, context: TickContext, robot: int, here: Array) -> shapely.Geometry:
-        """Return where the setpoint cannot go at its altitude because of a lost robot that has stopped, m."""
-        known = context.neighbours
-        if robot not in known.placed:
-            return shapely.Polygon()
-        kept = float(known.separation[robot] + context.view.rho[robot]) + 2.0 * _STEP
-        other = known.places.span(robot).other
-        rise = 0.0 if len(here) == 2 or known.keeps_column(robot) else max(float(here[2]) - max(other.z, other.w), 0.0)
-        is_known = rise < kept < _WIDEST + _MEETING_S * self._speed and known.is_stationary(robot)
-        return segment_of(other).buffer(math.sqrt(kept * kept - rise * rise)) if is_known else shapely.Polygon()
+    def _edge_flight(self, first: float, last: float) -> EdgeFlight | None:
+        """Return the flight that replaces the pictures of a closed stretch of the lane, m, if there are any."""
+        if self._steering is None or not self._interval or self._is_retake:
+            return None
+        if first < self._beyond or self._due(min(last, self._stop)) < self._next_trigger:
+            return None
+        way = self._closed.way_around(*(self._origin + np.outer((first, last), self._along)))
+        is_free = all(self._steering.is_mapped_free(*leg) for leg in pairwise(way))
+        return EdgeFlight(way, self._interval, self._lane_speed) if is_free else None
+
+    def _follow_edge(self, edge: EdgeFlight, body: Array, here: Array) -> None:
+        """Its pictures have the number of the first that is left out."""
+        is_level = abs(body[2] - self._height.at(body)) <= self._height.tolerance
+        if edge.advance(body[:2], 1.0 / self._rate) and is_level:
+            edge.note_picture(body[:2])
+            first = self._next_trigger
+            self._shutter.fire(self._numbered + first, self._span(first, first), body, self._yaw)
+        if edge.is_over:
+            self._edge = None
+            self._watch.restart()
+            self._aim(self._beyond - self._done, here)
 
     def _aim(self, skip: float, here: Array) -> None:
         """Leave out a stretch of the lane, m. If that reaches the end, the lane is finished."""
@@ -293,8 +320,11 @@ class LaneFollower:
                 PreferredVelocity(saturate(making_way(situation), situation.speed), arrived=True), 0, waits=True
             )
         goal = self._place(self._stop if self.on_lane else self._done + self._skip)
-        if self._steering is not None:
-            stretch = LaneStretch(self._place(self._done + self._skip)[:2], self._place(self._stop)[:2], self._along)
+        if self._steering is not None and self._edge is not None:
+            velocity = self._steering.along_edge(situation, self._edge)
+        elif self._steering is not None:
+            start, end = self._place(self._done + self._skip), self._place(self._open_to)
+            stretch = LaneStretch(start[:2], end[:2], self._along)
             velocity = self._steering.velocity(situation, self._yaw, stretch, self._following)
         elif self.on_lane:
             speed = min(situation.speed, self._lane_speed)
@@ -305,13 +335,15 @@ class LaneFollower:
             velocity = attraction(here, ahead, goal, _GAIN, situation.speed)
         left = math.dist(here, goal)
         preferred = PreferredVelocity(velocity, arrived=False, pushing=True, left=left)
-        return Override(preferred, 1 + round(10.0 * left), heading=self._heading)
+        return Override(preferred, 1 + round(10.0 * left), heading=self._edge.heading if self._edge else self._heading)
 
     def route(self) -> Array | None:
         """Return the rest of the lane, or only the robot's target, as `SystemComponent.route`."""
         if self._waits:
             return None
         here, end = self._here, self._place(self._stop)[:2]
+        if self._edge is not None:
+            return self._edge.target(here)[0][None]
         if self.on_lane:  # a whole path costs right of way more time
             beside = self._place(float((here - self._origin) @ self._along))[:2]
             return end[None] if self._is_alone else np.array([here, beside, end])
