@@ -28,7 +28,7 @@ import numpy as np
 from sitl import faults, px4_cases
 from sitl.arducopter import ArduCopter
 from sitl.lockstep import Field
-from sitl.pictures import photograph
+from sitl.pictures import against_auto, photograph
 from sitl.programs import CONTACT, LOW, crossing, isolate, site
 from sitl.px4 import Px4
 from sitl.real_time import two_sorties
@@ -276,7 +276,7 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "px4_corridors": partial(corridors, kind=Px4),
     "survey": partial(survey, kind=ArduCopter),
     "pictures": partial(photograph, kind=ArduCopter),
-    "pictures_no_faults": partial(photograph, kind=ArduCopter, has_faults=False),
+    "pictures_against_auto": against_auto,
     "px4_pictures": partial(photograph, kind=Px4),
     "px4_survey": partial(survey, kind=Px4),
     "px4_survey_rtk": partial(survey, kind=Px4, rtk=True),

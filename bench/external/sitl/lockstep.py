@@ -133,6 +133,7 @@ class Field:
         grounds: Sequence[float] = (),
         baud: int = 0,
     ) -> None:
+        self.folder = folder
         self._file = folder / "world.yaml"
         self._file.write_text(write(dict(world)))
         self._log = stack.enter_context((folder / "flight.log").open("w", buffering=1))

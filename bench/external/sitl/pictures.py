@@ -7,6 +7,8 @@ from typing import Any
 
 import numpy as np
 
+from sitl.arducopter import ArduCopter
+from sitl.auto_mission import fly_auto
 from sitl.faults import Kind
 from sitl.lockstep import Field
 from sitl.programs import LOW, site
@@ -90,6 +92,21 @@ def photograph(start: Start, kind: Kind, has_faults: bool = True) -> Field:
     judge.note("from_pad_m", farthest)
     judge.expect(grid.share >= COVERED, "too little has the requested overlap")
     judge.expect(farthest < HOME, "not all survivors are at home")
+    return field
+
+
+def against_auto(start: Start) -> Field:
+    """Fly without faults, and then let one drone fly the same field as an AUTO mission, both from ground to ground."""
+    field = photograph(start, ArduCopter, has_faults=False)
+    parameters, figures = ArduCopter.with_battery | ArduCopter.with_wind(WIND), field.judge.figures
+    area = TaskValidator(field.scenario).parse(field.scenario.tasks[0]).area
+    assert area is not None
+    lanes = AREA["polygon_m"][2], area.swath_cm / 100.0, AREA["above_ground_m"], SPEED
+    seconds, speed = fly_auto(field.folder / "auto", PADS[0], parameters, *lanes)
+    field.judge.note("auto_landed_s", seconds)
+    field.judge.note("auto_lane_speed_m_s", speed)
+    field.judge.note("times_as_fast", seconds / figures["landed_s"][0])
+    field.judge.note("lane_speed_share", figures["lane_speed_m_s"][0] / speed)
     return field
 
 

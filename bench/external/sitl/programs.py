@@ -33,7 +33,7 @@ import sys
 from collections.abc import Mapping, Sequence
 from itertools import combinations
 from pathlib import Path
-from typing import Any, ClassVar
+from typing import Any, ClassVar, NamedTuple
 
 import numpy as np
 
@@ -49,6 +49,17 @@ FIRST = int(os.environ.get("SWARM_SITL_FIRST", "3"))  # instance; PX4 locks its 
 CONTACT = 0.72  # m, between the centres of two drones of radius 0.36 m
 LOW = 0.4  # m, altitude below which a drone counts as on the ground
 FENCE, INCLUSION = 1, 5001  # MAV_MISSION_TYPE_FENCE, MAV_CMD_NAV_FENCE_POLYGON_VERTEX_INCLUSION
+MISSION, ABOVE_HOME = 0, 3  # MAV_MISSION_TYPE_MISSION, MAV_FRAME_GLOBAL_RELATIVE_ALT
+
+
+class PlanItem(NamedTuple):
+    """A MAVLink command of a mission or a fence, with its first two parameters and its place, m."""
+
+    command: int
+    values: tuple[float, float] = (0.0, 0.0)
+    east: float = 0.0
+    north: float = 0.0
+    up: float = 0.0
 
 
 def isolate() -> None:
@@ -214,9 +225,13 @@ class Sitl:
         self._send(self._mav.command_long_encode(self._system, 1, number, 0, *values, *(0,) * (7 - len(values))))
 
     def upload_fence(self, corners: Sequence[Sequence[float]]) -> None:
-        """Begin to upload an inclusion polygon, as a ground station does. The autopilot asks for each corner."""
-        self._corners = corners
-        self._send(self._mav.mission_count_encode(self._system, 1, len(corners), FENCE))
+        """Begin to upload an inclusion polygon."""
+        self.upload([PlanItem(INCLUSION, (len(corners), 0), *corner) for corner in corners], FENCE)
+
+    def upload(self, items: Sequence[PlanItem], kind: int = MISSION) -> None:
+        """Begin to upload a mission or a fence, as a ground station does. The autopilot asks for each item."""
+        self._items, self._kind = items, kind
+        self._send(self._mav.mission_count_encode(self._system, 1, len(items), kind))
 
     def observe(self) -> None:
         """Read the ground truth that has arrived."""
@@ -238,9 +253,10 @@ class Sitl:
         elif kind == "STATUSTEXT":
             self.texts.append(message.text)
         elif kind in ("MISSION_REQUEST", "MISSION_REQUEST_INT") and message.target_system == self._mav.srcSystem:
-            place = (round(each * 1e7) for each in degrees(*self._corners[message.seq]))
-            item = (message.seq, 0, INCLUSION, 0, 0, len(self._corners), 0, 0, 0, *place, 0, FENCE)
-            self._send(self._mav.mission_item_int_encode(self._system, 1, *item))
+            item, frame = self._items[message.seq], ABOVE_HOME if self._kind == MISSION else 0
+            place = (round(each * 1e7) for each in degrees(item.east, item.north))
+            fields = (message.seq, frame, item.command, 0, self._kind == MISSION, *item.values, 0, 0, *place, item.up)
+            self._send(self._mav.mission_item_int_encode(self._system, 1, *fields, self._kind))
 
     def _locate(self, latitude: int, longitude: int, altitude: float, attitude: Sequence[float]) -> None:
         """Set the ground truth from 1e-7 degrees, the underside's altitude above sea level, m, and a NED quaternion."""

@@ -97,3 +97,8 @@ an unconfirmed picture counts:
   old: 'if self._needs_confirmation:'
   new: 'if False:'
   origin: the triggers of version 0.4.0
+no pictures from the edge of a closed space:
+  file: systems/tasks/surveying.py
+  old: if edge.advance(body[:2], 1.0 / self._rate) and is_level
+  new: if edge.advance(body[:2], 1.0 / self._rate) and not is_level
+  origin: a flight of three PX4 drones with one lost

@@ -127,3 +127,18 @@ def test_last_drone_in_the_air_finishes_its_lanes_and_lands_at_home_while_the_ot
         working += 55 < state.time < 58 and np.linalg.norm(state.velocities[0]) > 1.0
     assert working > 20
     assert sim.state.positions[0] == pytest.approx((0, -40, 0.15), abs=0.5)
+
+
+@pytest.mark.slow
+def test_space_around_a_lost_drone_is_photographed_from_its_edge():
+    survey = STRIP | {"polygon_m": [[0, 0], [130, 0], [130, 72], [0, 72]]}
+    starts, faults = [(-20, -20, 40), (65, 38, 40), (-40, 20, 20)], [{"robot": "b", "crash_s": 1}]
+    tasks = [{"name": "field", "survey": survey, "robots": ["a"]}]
+    sim = Simulation(world(survey, starts, faults=faults, tasks=tasks, duration_s=260))
+    pictures = set()
+    while not sim.done and not any(row.reason for row in sim.tasks() if row.state in ("done", "failed")):
+        pictures.update(sim.step().status[0].reports[-1].pictures)
+    assert "is blocked" in sim.tasks()[0].reason
+    assert min(np.hypot(each.x - 65, each.y - 38) for each in pictures) > 18
+    assert min(np.diff(sorted(each.time_s for each in pictures))) >= 1.0  # the camera's interval_s
+    assert sim.verdict().metrics["surveys"][0]["overlap_share"] > 0.99
