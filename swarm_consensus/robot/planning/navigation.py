@@ -59,7 +59,7 @@ class PathsAroundFailed:
         self._closed = tuple(closed)
         self._among = partial(Overflight, altitude, ceiling, tuple(walls), fence, clearance, planners=planners)
         self._plain = self._among(self._closed)
-        self._dead: tuple[tuple[float, ...], ...] = ()  # x, y, z and the distance to keep, m, for each lost robot
+        self._dead: tuple[tuple[float, ...], ...] = ()  # of each lost robot: x, y, z, the distance to keep, its tail; m
         self._past: Overflight | None = None  # the planner with lost robots as walls
         self.dead: tuple[Prism, ...] = ()  # these walls
 
@@ -70,8 +70,15 @@ class PathsAroundFailed:
         if not lost and not self._dead:
             return
         distance = (neighbours.separation + view.rho)[lost, None]
-        places = np.round(np.hstack((neighbours.positions(lost), distance)) / GRAIN) * GRAIN
-        dead = tuple(map(tuple, places.tolist()))
+        points = np.round(np.hstack((neighbours.positions(lost), distance)) / GRAIN) * GRAIN
+        places = neighbours.places
+        tails = np.round(np.array([(places.u[robot], places.v[robot]) for robot in lost]) / GRAIN) * GRAIN
+        dead = tuple(
+            [
+                (x, y, math.inf if neighbours.keeps_column(robot) else z, kept, u, v)
+                for robot, (x, y, z, kept), (u, v) in zip(lost, points.tolist(), tails.tolist(), strict=True)
+            ]
+        )
         if dead != self._dead:
             self._dead = dead
             self.dead = tuple(map(self._wall, dead))
@@ -79,8 +86,10 @@ class PathsAroundFailed:
 
     def _wall(self, dead: tuple[float, ...]) -> Prism:
         """Return a wall that keeps paths as far from a lost robot as the safety filter does."""
-        x, y, z, distance = dead
-        around = shapely.Point(x, y).buffer(distance + SLACK - self._clearance, quad_segs=4)
+        x, y, z, distance, u, v = dead
+        around = shapely.MultiPoint([(x, y), (u, v)]).convex_hull.buffer(
+            distance + SLACK - self._clearance, quad_segs=4
+        )
         return Prism(shapely.get_coordinates(around)[:-1], z + distance - self._clearance)
 
     def waypoint(self, position: Array, goal: Array, followers: Array = NOBODY) -> Array:
@@ -252,6 +261,7 @@ class PathPlanner:
         """Map the scans. Update the lost robots once per second, since a new map is expensive.
 
         In the open a robot backs away from one lost robot and goes around it, but it can get stuck between several.
+        The region of a drone with inertia is so wide that one is enough.
         """
         self.budget.spent = 0
         self._planners.work()
@@ -264,7 +274,8 @@ class PathPlanner:
         )
         if context.tick % self._config.rate:
             return
-        tolerated = 0 if len(self._settings[0].points) else 1  # a robot that revisits points passes it in every lap
+        revisits = len(self._settings[0].points) > 0  # it would pass a lost robot in every lap
+        tolerated = 0 if revisits or (self._dims == 3 and self._config.vehicle.trails) else 1
         if self._paths is None and len(context.neighbours.lost) > tolerated and len(self._config.fence):
             self._paths = self._among_dead()
         if self._paths is not None:

@@ -8,7 +8,7 @@ from typing import Final
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
@@ -35,7 +35,7 @@ class LandingSite:
         self._walls = shapely.STRtree([shapely.Polygon(wall.polygon) for wall in config.obstacles])
         self._preferred = (0.0, 0.0)  # m
         self.spot = (0.0, 0.0)
-        self._watch = ProgressWatch(_PROGRESS)
+        self._watch = ProgressWatch(_PROGRESS, 2.0 * self._step)
         self._changes = 0
         self._occupied = 0  # s for which the preferred spot has been occupied
 
@@ -75,7 +75,8 @@ class LandingSite:
         self.spot = spot
         self._watch.elapse(1.0)
         peak = self.peak(here, spot)  # the drone has to climb there, and then to descend from there
-        self._watch.approach(self.way_to(here, spot) + (peak - float(here[2])) + peak)
+        place = spatial(here) if returns else (0.0, 0.0, 0.0)  # the way home may lead around a lost robot
+        self._watch.approach(self.way_to(here, spot) + (peak - float(here[2])) + peak, place)
 
     def peak(self, here: Array, place: tuple[float, float]) -> float:
         """Return the altitude that suffices to get from `here`, (3,) m, over the terrain to a point, m."""

@@ -30,6 +30,7 @@ _UNEXPLAINED: Final = 0.5  # share of the squared changes that a delay may leave
 _SUSPECT: Final = 0.97  # likewise, for a suspicion
 _LEAST: Final = 0.15  # m/s, or that share of a top speed below 1 m/s; smaller errors of the prediction are noise
 _PROBE_S: Final = 0.4
+_FASTEST_PROBE: Final = 1.5  # m/s; autopilots limit their vertical motion, and would seem late for more
 _CYCLE_S: Final = 3.0  # s from one probe to the next, without the vehicle's lag
 
 
@@ -150,7 +151,8 @@ class _Probes:
         self.pulse: int = max(round(_PROBE_S * config.rate), 1)  # ticks, like the next two
         self._due: int = self.pulse + round((vehicle.lag + 0.5 * _WINDOW_S) * config.rate)
         self._cycle: int = round((_CYCLE_S + 3.0 * vehicle.lag) * config.rate)
-        self.size: float = 0.5 * (vehicle.tracking / _PROBE_S if vehicle.dims == 3 else min(vehicle.yaw_rate, 1.0))
+        climb = min(0.5 * vehicle.tracking / _PROBE_S, _FASTEST_PROBE)
+        self.size: float = climb if vehicle.dims == 3 else 0.5 * min(vehicle.yaw_rate, 1.0)
         self._ticks = 0  # since the vehicle was found to be late
         self._moved = 0.0  # m or rad, since this probe began
         self._answers = 0  # consecutive probes that were answered in time

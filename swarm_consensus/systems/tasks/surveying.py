@@ -260,7 +260,10 @@ class LaneFollower:
         self._closed.look(context, here)
         self._open_to = math.inf
         for first, last in self._closed.stretches(self._origin, self._along, self._length):
-            if first - self._tolerance >= self._done + self._skip:
+            needed = self._done + self._skip  # from where the lane is to be flown, m
+            if self._interval and not self.on_lane:
+                needed = max(needed, min(self._next_trigger * self._interval, self._stop))
+            if first - self._tolerance >= needed:
                 self._open_to = min(self._open_to, first)
             elif self._done + self._skip < last:
                 self._edge = self._edge_flight(first, last)
@@ -293,11 +296,12 @@ class LaneFollower:
             self._aim(self._beyond - self._done, here)
 
     def _aim(self, skip: float, here: Array) -> None:
-        """Leave out a stretch of the lane, m. If that reaches the end, the lane is finished."""
+        """Leave out a stretch of the lane, m. If no picture or no lane is left beyond that, the lane is finished."""
         self._skip, self._stalled, self.on_lane = skip, 0, False
         if self._steering is not None:
             self._steering.start_from_rest()
-        if self._done + skip > self._stop + self._tolerance:
+        has_pictures = not self._interval or self._due(self._done + skip) < self._due(self._stop)
+        if self._done + skip > self._stop + self._tolerance or not has_pictures:
             self._leave_out(self._stop)
             self._done, self._has_begun = self._stop, True
         else:

@@ -102,3 +102,8 @@ no pictures from the edge of a closed space:
   old: if edge.advance(body[:2], 1.0 / self._rate) and is_level
   new: if edge.advance(body[:2], 1.0 / self._rate) and not is_level
   origin: a flight of three PX4 drones with one lost
+a drone does not plan around one lost robot:
+  file: robot/planning/navigation.py
+  old: 0 if revisits or (self._dims == 3 and self._config.vehicle.trails) else 1
+  new: 0 if revisits else 1
+  origin: a flight of three ArduCopters with one lost

@@ -142,3 +142,17 @@ def test_space_around_a_lost_drone_is_photographed_from_its_edge():
     assert min(np.hypot(each.x - 65, each.y - 38) for each in pictures) > 18
     assert min(np.diff(sorted(each.time_s for each in pictures))) >= 1.0  # the camera's interval_s
     assert sim.verdict().metrics["surveys"][0]["overlap_share"] > 0.99
+
+
+@pytest.mark.slow
+def test_drone_with_a_low_battery_flies_home_around_a_lost_one():
+    starts, goals = [(0, 0, 10), (70, 30, 10), (0, 30, 10)], {"a": [108, -16], "b": [70, 0], "c": [0, 30]}
+    sortie = {"boot_s": 0, "faults": [{"robot": "a", "kind": "low_battery", "at_s": 48, "charge": 0.25}]}
+    site = world(starts=starts, sortie=sortie, faults=[{"robot": "b", "crash_s": 36}], duration_s=120)
+    site["bounds_m"] = [[-50, -26], [200, 90]]  # the fence closes the shorter way
+    site["vehicles"]["mapper"]["localisation_m"] = [2.5, 1.5]
+    del site["tasks"], site["agreement"]
+    sim = Simulation(site | {"mission": {"behaviour": "go_to", "goals_m": goals}})
+    while not sim.done and not (sim.state.time > 48 and sim.state.positions[0, 2] < 0.3):
+        sim.step()
+    assert sim.state.positions[0] == pytest.approx((0, 0, 0.15), abs=1.0)

@@ -32,7 +32,7 @@ def draw_field(seed: int) -> dict[str, Any]:
         "altitude_m": [2, 50],
         "origin": {"latitude_deg": 47.0, "longitude_deg": 8.0, "altitude_m": 400.0},
         "radio": {"range_m": 500, "loss": rng.choice([0.0, 0.1])},
-        "control": {"rate_hz": 10, "margin_m": 0.5},
+        "control": {"rate_hz": 10, "margin_m": max(0.5, 0.05 * speed)},
         "vehicles": {
             "mapper": {"kind": "multirotor", "radius_m": 0.36, "speed_m_s": speed, "localisation_m": [error, 0.5]}
         },
