@@ -16,6 +16,7 @@ from swarm_consensus.safety.territory import CORNERS, footprint, segment_of
 
 _GAP: Final = 0.03  # m from what the polygon must not touch, for the rounding to centimetres
 _SEAM: Final = 0.01  # m between two territories; a robot that stands at a border must still fit into its own
+_WIDE: Final = 15.0  # m, as the region of a lost drone
 _PIECES: Final = 16  # of an area, to each of which a corridor is planned
 
 
@@ -139,4 +140,6 @@ class TerritoryShapes:
 
 def _wider(shape: shapely.Geometry, distance: float) -> shapely.Geometry:
     """Return a polygon with few corners that contains all points within a distance of a shape, m."""
+    if distance > _WIDE:  # an octagon would reach metres further, and enclose a robot that passes there
+        return shape.buffer(1.005 * distance, quad_segs=8)
     return shape.buffer(1.09 * distance, quad_segs=2)  # 1 / cos(22.5 degrees), and a little more
