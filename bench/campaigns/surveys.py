@@ -6,7 +6,7 @@ run low, and one computer may fail for good. A crew unplugs each drone that land
 
 A run fails on a contact or a ground hit, on a working drone that lands away from its pad, on a gap that no lost drone
 explains, and on a survey that is done without a named gap although less than 99 % has the requested overlap. One that
-has not ended after 600 s counts as a *jam*.
+has not ended after 600 s counts as a *jam*. A drone whose pad a lost one closes must land beside the closed space.
 """
 
 from __future__ import annotations

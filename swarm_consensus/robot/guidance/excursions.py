@@ -199,18 +199,25 @@ class ExcursionControl:
             sortie.is_left_behind = sortie.is_left_behind or due <= now.tick
             if sortie.is_left_behind and home is None:  # from the next tick on it is homeward
                 return None
-            place = shapely.Point(home or now.here.numbers[:2])
+            place = shapely.Point(now.here.numbers[:2] if home is None else self._beside_lost(home))
             return ExcursionPlan(place, math.inf if home else (due - now.tick) / self._rate, is_urgent=True)
         is_far = home is not None and math.dist(now.here.numbers[:2], home) > _HOME
         if not (excursion.is_held_back or (excursion.needs_grounded and is_far)):
             return None
         if home is not None:
-            return ExcursionPlan(shapely.Point(home), math.inf, is_urgent=True)
+            return ExcursionPlan(shapely.Point(self._beside_lost(home)), math.inf, is_urgent=True)
         if goal is None or self._behaviour != "go_to" or not self._orders.cruises:
             return None
         way = sortie.way_to(now.reference, (float(goal[0]), float(goal[1])))
         is_near = round_trip(way, self._speed) < excursion.longest
         return ExcursionPlan(shapely.Point(goal[:2]), excursion.longest) if is_near else None
+
+    def _beside_lost(self, pad: tuple[float, float]) -> tuple[float, float]:
+        """Return a pad, m, or the nearest point to it if a lost robot closes it."""
+        if not len(self._config.fence):
+            return pad
+        inside = self._shapes.inner(shapely.Polygon(self._config.fence)).union(shapely.Point(pad).buffer(_HOME))
+        return self._shapes.clear_of_lost(inside, pad) or pad
 
     def _leave_a_quorum(self, now: TickContext) -> bool:
         """Return whether those that stay are a quorum and in range: of this robot or, if it leaves, of each other."""
@@ -229,7 +236,8 @@ class ExcursionControl:
         return known.liveness.is_quorum(bits_of(reached)) and (own in stayers or len(reached) == len(stayers))
 
     def _claim(self, now: TickContext, plan: ExcursionPlan) -> bool:
-        excursion, pad = self._excursion, self._sortie.pad if self._sortie.lands_if_cut_off else None
+        excursion, pad = self._excursion, self._sortie.pad
+        pad = self._beside_lost(pad) if pad is not None and self._sortie.lands_if_cut_off else None
         docks = [shapely.Point(each.middle).buffer(each.radius, quad_segs=2) for each in self._systems.closed()]
         avoided = shapely.union_all([plan.avoided, *docks]) if docks else plan.avoided
         shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad, avoided)
@@ -355,8 +363,10 @@ class ExcursionControl:
             self.goal[:2] = known.positions(far[:1])[0, :2] if far else self.goal[:2]
         else:
             self._partners = []
-            self._enter(ExcursionPhase.TOGETHER, now.tick)
-            self._stay_together(now)
+            if self._excursion.phase is ExcursionPhase.TOGETHER:  # else the systems first get a tick to ask again
+                self._stay_together(now)
+            else:
+                self._enter(ExcursionPhase.TOGETHER, now.tick)
 
     @property
     def _is_stuck(self) -> bool:

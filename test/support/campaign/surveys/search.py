@@ -16,6 +16,7 @@ from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop, infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.tasks.board import TaskOutcome
 from swarm_consensus.systems.tasks.component import TasksComponent
@@ -91,8 +92,9 @@ def run(seed: int) -> list[Finding]:
             statuses = [output and output.status for output in loop.step()]
             if engine.world.contacts:
                 return [Finding("contact", str(engine.world.contacts[0]))]
-            if landed := witness.in_the_field - crashes.keys():
-                return [Finding("field_landing", f"{names[min(landed)]} at {engine.time:.0f} s")]
+            for robot in sorted(witness.in_the_field - crashes.keys()):
+                if not any(_closes_pad(engine, other, robot) for other in crashes):
+                    return [Finding("field_landing", f"{names[robot]} at {engine.time:.0f} s")]
             reports = [status.report_of(TaskStatus) for status in statuses if status]
             if outcome is None and (outcome := next((each.outcomes[0] for each in reports if each.outcomes), None)):
                 flying = [robot for robot in crashes if engine.autopilots[robot].airborne]
@@ -101,6 +103,15 @@ def run(seed: int) -> list[Finding]:
                 return _judged(outcome, witness, lost, bool(crashes), engine.scenario)
             crew.work(statuses, outcome is None)
     return [Finding(JAM, "; ".join([status.text if status else "off" for status in statuses]))]
+
+
+def _closes_pad(engine: Engine, lost: int, robot: int) -> bool:
+    """Return whether a robot's pad may be in the space that a lost drone closes, and it has landed beside it."""
+    model, position = engine.robots[lost].model, engine.world.truth().position[:, :2]
+    travel = model.speed * (2.0 * engine.scenario.control.max_age_s + model.silence) + model.stopping(model.speed)
+    closed = 2.0 * (model.radius + model.reach + model.localisation[0]) + travel
+    is_closed = math.dist(position[lost], engine.robots[robot].position[:2]) < closed
+    return is_closed and math.dist(position[lost], position[robot]) < closed + 2.0 * HOME
 
 
 def _judged(outcome: TaskOutcome, witness: Witness, lost: set[int], has_crash: bool, scenario) -> list[Finding]:
