@@ -12,8 +12,8 @@ a territory dates from its claim:
   origin: reverts eb13eed7
 a patrol does not plan around one lost robot:
   file: robot/planning/navigation.py
-  old: tolerated = 0 if len(self._settings[0].points) else 1
-  new: tolerated = 1
+  old: revisits = len(self._settings[0].points) > 0
+  new: revisits = False
   origin: reverts ebe16f2a
 an idle robot keeps pushing towards its start:
   file: systems/tasks/parking.py
