@@ -89,7 +89,7 @@ class ExcursionControl:
         if self._lands and now.tick % self._half_second == 0:
             excursion.needs_grounded = self._needs_grounded(now)
             if territories.is_ready:
-                self._sortie.needs_grounded = excursion.needs_grounded
+                self._sortie.faults.needs_grounded = excursion.needs_grounded
         if not (
             territories.is_used or excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery
         ):

@@ -83,8 +83,6 @@ class SortieControl:
         self.is_forced = False  # the robot may move although it is cut off, because it must land
         self.uncontrolled = False  # the vehicle has moved without the safety filter, and has not rejoined since
         self.awaits_territory = False  # its return waits until it has claimed or released one
-        self.needs_grounded = False  # when it was last in contact, its quorum depended on drones on the ground
-        self._outwaits = False  # it waits for their battery change, for as long as its own battery allows
         self.is_left_behind = False  # the robots that go home would leave it without a quorum, so it returns too
         self.cause: Hold | None = None  # reason for the current return or landing
 
@@ -183,9 +181,8 @@ class SortieControl:
         self.stops = self.orders.halts(tick)
         self.halted = _HALTED if self.stops else None if active_orders.halt_yields else active_orders.halted
         has_charge = context.charge is not None and not self._endurance.must_return
-        may_hover = has_charge and self._config.battery_reserve is not None and not self._config.stacked
-        self._outwaits = cut_off is not None and self.needs_grounded and may_hover
-        is_cut_off = (cut_off is not None and not self._outwaits) or active_orders.uncertain
+        self.faults.note_contact(cut_off is not None, has_charge)
+        is_cut_off = (cut_off is not None and not self.faults.awaits_grounded) or active_orders.uncertain
         self.faults.update(is_cut_off, vehicle is LifeState.FAILSAFE)
         inputs.vehicle, inputs.located, inputs.unfit, inputs.halted = vehicle, True, unfit, self.halted is not None
         if unfit is None:
@@ -322,7 +319,7 @@ class SortieControl:
         elif not life.released and life.state not in _NOT_LANDING:
             if landing is None or (landing.descent is not life.descent and landing.phase is LandingPhase.APPROACH):
                 landing = self._landing = self._begin_landing(context)
-            landing.advance(context, inputs, cut_off, self.awaits_territory or self._outwaits)
+            landing.advance(context, inputs, cut_off, self.awaits_territory or self.faults.awaits_grounded)
             self.is_forced, inputs.arrived = landing.is_forced, not landing.returns
             inputs.released = landing.gives_up or landing.phase is LandingPhase.DOWN
 
