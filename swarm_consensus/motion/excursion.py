@@ -49,6 +49,8 @@ class Excursion:
         Where the setpoint may go while the robot holds a territory, m; else empty.
     closed
         The other robots' territories and claims, m. The path planner knows both.
+    abandoned
+        By robot index, the territories of holders that should answer and do not, m. Only drones keep track of them.
     away
         For each of these whose robot returns, the ticks at which it was claimed and at which the robot is due.
     clearance
@@ -68,6 +70,7 @@ class Excursion:
         self.plan: ExcursionPlan | None = None
         self.area: shapely.Geometry = shapely.Polygon()
         self.closed: shapely.Geometry = shapely.Polygon()
+        self.abandoned: dict[int, shapely.Geometry] = {}
         self.away: list[tuple[int, int]] = []
         self.time_left, self.is_held_back, self.refusal = math.inf, False, ""
         self.needs_grounded = False

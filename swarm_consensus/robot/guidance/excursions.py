@@ -21,12 +21,12 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.admission.interface import Admission
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.territory_shapes import TerritoryShapes
+from swarm_consensus.robot.guidance.voters import Voters
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.census import bits_of
 from swarm_consensus.safety.ledger import Stage
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.territories import Territories
@@ -62,6 +62,7 @@ class ExcursionControl:
         self._excursion = planner.excursion
         self._territories = territories
         self._shapes = TerritoryShapes(config, neighbours, planner)
+        self._voters = Voters(config, territories, neighbours)
         self._planner = planner
         self._sortie = sortie
         self._orders = orders
@@ -87,9 +88,7 @@ class ExcursionControl:
     def observe(self, now: TickContext) -> None:
         excursion, territories = self._excursion, self._territories
         if self._lands and now.tick % self._half_second == 0:
-            excursion.needs_grounded = self._needs_grounded(now)
-            if territories.is_ready:
-                self._sortie.faults.needs_grounded = excursion.needs_grounded
+            self._count_voters(now.tick)
         if not (
             territories.is_used or excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery
         ):
@@ -119,14 +118,13 @@ class ExcursionControl:
             self.goal = None
         self._sortie.awaits_territory = self.hold is _CLAIMING or (self.goal is not None and not self._is_stuck)
 
-    def _needs_grounded(self, now: TickContext) -> bool:
-        """Return whether the robots that a person cannot switch off for a battery change are no quorum."""
-        known, own = now.neighbours, self._config.index
-        if len(self._config.roster) < 3 or not self._sortie.lands_if_cut_off:  # of two, the one in the air has it
-            return False
-        flying = [robot for robot in known.census.running if not known.is_grounded(robot)]
-        holders = [robot for robot, each in self._territories.table.entries.items() if each.rings]
-        return not known.liveness.is_quorum(bits_of([own, *[each for each in flying if each not in holders]]))
+    def _count_voters(self, tick: int) -> None:
+        depends = len(self._config.roster) > 2 and self._sortie.lands_if_cut_off  # of two, the one in the air decides
+        is_exposed = depends and self._voters.needs_grounded(counts_holders=False)
+        self._excursion.needs_grounded = is_exposed and self._voters.needs_grounded(counts_holders=True)
+        if self._territories.is_ready:
+            self._sortie.faults.expects_battery_change = is_exposed
+            self._excursion.abandoned = {each.robot: each.shape for each in self._voters.lost_holders(tick)}
 
     def _enter(self, phase: ExcursionPhase, tick: int) -> None:
         if phase is not self._excursion.phase:
@@ -193,8 +191,8 @@ class ExcursionControl:
 
     def _own_plan(self, now: TickContext, home: tuple[float, float] | None, goal: Array | None) -> ExcursionPlan | None:
         excursion, sortie = self._excursion, self._sortie
-        leavers = [each for each in self._territories.table.entries.values() if each.leaves]
-        if leavers and sortie.lands_if_cut_off and not self._leave_a_quorum(now):
+        leavers = self._voters.leavers()
+        if leavers and sortie.lands_if_cut_off and not self._voters.leave_a_quorum():
             due = max([each.due for each in leavers])
             sortie.is_left_behind = sortie.is_left_behind or due <= now.tick
             if sortie.is_left_behind and home is None:  # from the next tick on it is homeward
@@ -219,22 +217,6 @@ class ExcursionControl:
         inside = self._shapes.inner(shapely.Polygon(self._config.fence)).union(shapely.Point(pad).buffer(_HOME))
         return self._shapes.clear_of_lost(inside, pad) or pad
 
-    def _leave_a_quorum(self, now: TickContext) -> bool:
-        """Return whether those that stay are a quorum and in range: of this robot or, if it leaves, of each other."""
-        known, entries, own = now.neighbours, self._territories.table.entries, self._config.index
-        places = {robot: known.positions([robot])[0] for robot in known.living.tolist()}
-        places |= {
-            robot: np.array(each.return_place)
-            for robot, each in entries.items()
-            if each.rings and robot != own and known.liveness.present >> robot & 1
-        }
-        stayers = [robot for robot in (own, *places) if robot not in entries or not entries[robot].leaves]
-        places[own], reached = now.reference, stayers[:1]
-        for robot in reached:
-            near = [each for each in stayers if math.dist(places[each], places[robot]) < self._config.radio_range]
-            reached += [each for each in near if each not in reached]
-        return known.liveness.is_quorum(bits_of(reached)) and (own in stayers or len(reached) == len(stayers))
-
     def _claim(self, now: TickContext, plan: ExcursionPlan) -> bool:
         excursion, pad = self._excursion, self._sortie.pad
         pad = self._beside_lost(pad) if pad is not None and self._sortie.lands_if_cut_off else None
@@ -242,7 +224,7 @@ class ExcursionControl:
         avoided = shapely.union_all([plan.avoided, *docks]) if docks else plan.avoided
         shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad, avoided)
         due = now.tick + round(plan.duration * self._rate) if math.isfinite(plan.duration) else 0
-        if shape is None and plan is self._automatic and not self._leave_a_quorum(now):  # better than being cut off
+        if shape is None and plan is self._automatic and not self._voters.leave_a_quorum():  # better than being cut off
             shape = self._shapes.around(shapely.Point(now.here.numbers[:2]), False, excursion.closed)
         if shape is not None and self._territories.claim(shape, due, self._waits(plan)):
             return True
@@ -255,7 +237,7 @@ class ExcursionControl:
 
     def _refuse(self, now: TickContext, why: str) -> None:
         self._excursion.plan, self._excursion.refusal = None, why
-        self._retry = now.tick + round(_CLAIM_S * self._rate) * self._leave_a_quorum(now)
+        self._retry = now.tick + round(_CLAIM_S * self._rate) * self._voters.leave_a_quorum()
         self._territories.release()
 
     def _await_grant(self, now: TickContext, own: Territory) -> None:
@@ -286,10 +268,12 @@ class ExcursionControl:
         if plan is not None and plan is self._automatic and not plan.is_urgent:
             is_same = goal is not None and plan.area.distance(shapely.Point(goal[:2])) < _THERE
             excursion.plan = plan if is_same else None
-        elif self._waits(plan) and self._leave_a_quorum(now):
+        elif self._waits(plan) and self._voters.leave_a_quorum():
             excursion.plan = None
         if self._works_on(plan) and home is None and not is_down:
             excursion.plan = plan if excursion.needs_grounded or not self._territories.release() else None
+            if plan is not None and plan.area.is_empty and (pad := self._sortie.pad) is not None:
+                self._narrow(now, own, pad)
         elif is_down or goes_home or not own.due:
             self._leave_for_good(now, own, home if goes_home else None, is_down)
         elif not self._sortie.has_goal or home is not None:
@@ -305,7 +289,7 @@ class ExcursionControl:
         present = [robot for robot in range(len(self._config.roster)) if known.liveness.present >> robot & 1]
         stayers = [robot for robot in present if robot not in entries or entries[robot].stage is not ClaimStage.HELD]
         waiting = [robot for robot in stayers if robot != self._orders.task.base and not known.is_grounded(robot)]
-        strands = bool(waiting) and not self._leave_a_quorum(now)
+        strands = bool(waiting) and not self._voters.leave_a_quorum()
         self._held_since = self._held_since if self._held_since > own.tick else now.tick + 1  # its first such frame
         is_unheard = any(known.lease.granted[robot] < self._held_since for robot in stayers)
         is_needed = is_unheard or strands or any(each.stage is ClaimStage.CLAIMED for each in entries.values())
@@ -319,9 +303,14 @@ class ExcursionControl:
         is_over = is_down or not sortie.has_goal or (self._orders.halted is not None and home is None)
         if is_over and self._territories.release():
             return
-        is_due = now.tick - own.tick >= (self._rate if is_down else _NARROW_S * self._rate)
-        if is_due and now.tick % self._rate == 0 and (is_down or home is not None):
-            shape = self._shapes.ahead(own.shape, None if is_down else home)
+        if is_down or home is not None:
+            self._narrow(now, own, None if is_down else home)
+
+    def _narrow(self, now: TickContext, own: Territory, goal: tuple[float, float] | None) -> None:
+        """Keep only the way to a goal, m, or else the place where the robot stands."""
+        is_due = now.tick - own.tick >= (self._rate if goal is None else _NARROW_S * self._rate)
+        if is_due and now.tick % self._rate == 0:
+            shape = self._shapes.ahead(own.shape, goal)
             if shape is not None and shape.area < 0.8 * own.shape.area:
                 self._territories.narrow(shape)
 

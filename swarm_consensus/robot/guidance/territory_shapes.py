@@ -112,10 +112,7 @@ class TerritoryShapes:
         """Return the point of an area nearest to a place that is well outside the regions of all lost robots, m."""
         known, places = self._neighbours, self._neighbours.places
         lost = [robot for robot in known.placed if known.is_stationary(robot)]
-        regions = [
-            _wider(segment_of(places.span(each).other), known.margins.apart[each] + places.rho[each] + 0.3)
-            for each in lost
-        ]
+        regions = [_wider(segment_of(places.span(each).other), known.closed_radius(each) + 0.3) for each in lost]
         free = area.buffer(-0.1).difference(shapely.union_all([shapely.Polygon(), *regions]))
         return None if free.is_empty else shapely.shortest_line(free, shapely.Point(place)).coords[0]
 

@@ -179,6 +179,10 @@ class Neighbours(PeerTable):
         """Return the velocity of a robot's setpoint in its last frame, m/s."""
         return self._frames[robot].velocity
 
+    def closed_radius(self, robot: int) -> float:
+        """Return the distance, m, that the setpoint must keep from a robot's last known segment to move freely."""
+        return self.margins.apart[robot] + self.places.rho[robot]
+
     def pushes(self, robot: int) -> bool:
         """Return whether a robot reports that it is blocked far from its goal."""
         return self._frames[robot].pushing

@@ -26,7 +26,7 @@ from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
 from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_planner import RobotPlanners, ShortestPaths
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.peers.neighbours import Neighbours, View
+from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import parking_clearance
 from swarm_consensus.safety.obstacles import Prism, blocking_walls, convex_pieces
@@ -63,13 +63,13 @@ class PathsAroundFailed:
         self._past: Overflight | None = None  # the planner with lost robots as walls
         self.dead: tuple[Prism, ...] = ()  # these walls
 
-    def mind(self, neighbours: Neighbours, view: View) -> None:
+    def mind(self, neighbours: Neighbours) -> None:
         """Update the positions of the lost robots."""
         # one that is away has no position, and none is in this robot's territory
         lost = [robot for robot in neighbours.lost if robot in neighbours.placed and not neighbours.is_apart]
         if not lost and not self._dead:
             return
-        distance = (neighbours.separation + view.rho)[lost, None]
+        distance = np.array([neighbours.closed_radius(robot) for robot in lost])[:, None]
         points = np.round(np.hstack((neighbours.positions(lost), distance)) / GRAIN) * GRAIN
         places = neighbours.places
         tails = np.round(np.array([(places.u[robot], places.v[robot]) for robot in lost]) / GRAIN) * GRAIN
@@ -279,7 +279,7 @@ class PathPlanner:
         if self._paths is None and len(context.neighbours.lost) > tolerated and len(self._config.fence):
             self._paths = self._among_dead()
         if self._paths is not None:
-            self._paths.mind(context.neighbours, context.view)
+            self._paths.mind(context.neighbours)
 
     @property
     def dead(self) -> tuple[Prism, ...]:

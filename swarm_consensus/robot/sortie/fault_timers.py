@@ -22,13 +22,13 @@ class FaultTimers:
         self._failsafe_ticks = 0
         self.cut_off_ticks = 0
         self.disk_fault: Hold | None = None
-        self.needs_grounded = False  # when the drone was last in contact, its quorum depended on drones on the ground
+        self.expects_battery_change = False  # at the last contact, its quorum depended on drones on the ground
         self.awaits_grounded = False  # it is cut off, and hovers during their battery change
 
     def note_contact(self, is_cut_off: bool, has_charge: bool) -> None:
         """Decide whether a drone waits for those on the ground. In stacked flight, the lower drone must land first."""
         may_hover = has_charge and self._config.battery_reserve is not None and not self._config.stacked
-        self.awaits_grounded = is_cut_off and self.needs_grounded and may_hover
+        self.awaits_grounded = is_cut_off and self.expects_battery_change and may_hover
 
     def update(self, is_cut_off: bool, is_in_failsafe: bool) -> None:
         self.cut_off_ticks = self.cut_off_ticks + 1 if is_cut_off else 0

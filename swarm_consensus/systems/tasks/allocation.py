@@ -60,6 +60,15 @@ class Bidder:
             self._lanes[entry.number] = self.validator.lanes(entry.task)
         return self._lanes[entry.number]
 
+    def lanes_of_others(self) -> shapely.Geometry | None:
+        """Return the convex hulls of the lanes that other robots hold, m; None if there are none."""
+        hulls = [
+            shapely.MultiPoint(self.lanes(entry).between(part.start, part.end)).convex_hull
+            for entry, part in self._board.held.values()
+            if part.robot != self._name and entry.task.area is not None
+        ]
+        return shapely.union_all(hulls) if hulls else None
+
     def avoid(self, number: int, end: int, tick: int) -> None:
         self._avoided = {key: until for key, until in self._avoided.items() if until > tick}
         self._avoided[number, end] = tick + round(RETRY_S * self._robot.config.rate)

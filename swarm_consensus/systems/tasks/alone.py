@@ -7,6 +7,8 @@ photographs the same lanes again.
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import numpy as np
 import shapely
 
@@ -36,11 +38,13 @@ class WorkAlone:
     def is_granted(self) -> bool:
         return self._plan is not None and self._excursion.phase is ExcursionPhase.APART
 
-    def update(self, execution: Execution | None) -> None:
-        """`execution` is None unless the robot is free to work. An idle drone keeps the territory for its way home."""
+    def update(self, execution: Execution | None, is_idle: bool) -> None:
+        """`execution` is None unless the robot is free to work. An idle drone keeps only its way home."""
         excursion = self._excursion
         if excursion.plan is not self._plan:
             self._plan = None
+        if is_idle and self._plan is not None and not self._plan.area.is_empty:
+            self._plan = excursion.plan = replace(self._plan, area=shapely.Polygon())
         if execution is None:
             return
         if self._plan is not None and execution.token != self._token:
@@ -49,7 +53,7 @@ class WorkAlone:
                 excursion.finish()
         elif self._plan is None and execution.task.area is not None and excursion.needs_grounded:
             area = self._lanes(execution, alone=len(self._board.held) == 1).buffer(self._margin, quad_segs=1)
-            excursion.request(area, partly=True, is_urgent=True)
+            excursion.request(area, partly=True, is_urgent=True, avoided=self._bidder.lanes_of_others())
             self._plan, self._token = excursion.plan, execution.token
 
     def _lanes(self, execution: Execution, alone: bool) -> shapely.Geometry:

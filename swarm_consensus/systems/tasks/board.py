@@ -31,13 +31,7 @@ from swarm_consensus.systems.tasks.commands import (
 )
 from swarm_consensus.systems.tasks.events import KINDS, EventKind, StoredEvent
 from swarm_consensus.systems.tasks.parts import ATTEMPTS, PARTS, OpenTask, Part
-from swarm_consensus.systems.tasks.retakes import (
-    LARGEST_GAPS,
-    named_gaps,
-    note_progress,
-    reopen_pictures,
-    restore_pictures,
-)
+from swarm_consensus.systems.tasks.retakes import LARGEST_GAPS, named_gaps, note_loss, note_progress, note_return
 from swarm_consensus.systems.tasks.task import EXTENT, StoredTask, TaskStop, content_of
 
 OPEN = 1000  # most open tasks
@@ -259,8 +253,10 @@ class TaskBoard:
         """Reopen what a lost drone has photographed, and close it again if that drone is back before another has."""
         for entry in list(self.surveys.values()):
             for robot in update.lost:
-                reopen_pictures(entry, robot)
-            if restore_pictures(entry, update.robot) and not entry.parts:
+                note_loss(entry, robot)
+            if update.robot and update.robot in entry.lost:
+                note_return(entry, update.robot)
+            if not entry.parts:
                 self._finish(entry, update.robot)
 
     def _advance(self, entry: OpenTask, part: Part, update: Update) -> None:

@@ -34,10 +34,12 @@ class ClosedSpace:
         self.shape = shape
 
     def _region(self, context: TickContext, robot: int, here: Array) -> shapely.Geometry:
-        known = context.neighbours
+        known, excursion = context.neighbours, self._excursion
+        if robot in excursion.abandoned and not excursion.longest:
+            return excursion.abandoned[robot].buffer(excursion.clearance + self._margin, quad_segs=4)
         if robot not in known.placed:
             return shapely.Polygon()
-        kept = float(known.separation[robot] + context.view.rho[robot]) + self._margin
+        kept = known.closed_radius(robot) + self._margin
         other = known.places.span(robot).other
         rise = 0.0 if len(here) == 2 or known.keeps_column(robot) else max(float(here[2]) - max(other.z, other.w), 0.0)
         is_known = rise < kept < self._widest and known.is_stationary(robot)
@@ -51,9 +53,10 @@ class ClosedSpace:
         """Return where a lane's line enters and leaves it, in order, as distances from the lane's `origin`; m."""
         if self.shape.is_empty:
             return []
-        line = shapely.LineString(origin + np.outer((-2.0 * self._widest, length + 2.0 * self._widest), along))
+        extent = math.dist(self.shape.bounds[:2], self.shape.bounds[2:])  # so that the line has no end inside
+        line = shapely.LineString(origin + np.outer((-extent, length + extent), along))
         parts = shapely.get_parts(shapely.line_merge(self.shape.intersection(line)))
-        distances = [(shapely.get_coordinates(part) - origin) @ along for part in parts]
+        distances = [(shapely.get_coordinates(part) - origin) @ along for part in parts if not part.is_empty]
         return sorted([(float(each.min()), float(each.max())) for each in distances])
 
     def way_around(self, start: Array, end: Array) -> Array:

@@ -76,7 +76,7 @@ class Update(msgspec.Struct, array_like=True, frozen=True, tag=2, omit_defaults=
     retries: Count = 0  # attempts at the action of its next stop that have failed or were aborted
     milestones: Annotated[tuple[Milestone, ...], Meta(max_length=MILESTONES)] | None = None  # None up to version 0.4.0
     gap: SurveyGap | None = None  # the only one before `progress` that the log lacks
-    lost: Annotated[tuple[Name, ...], Meta(max_length=1)] = ()  # a drone that is lost in the air with pictures
+    lost: Annotated[tuple[Name, ...], Meta(max_length=1)] = ()  # a drone that is lost in the air
 
 
 class Expire(msgspec.Struct, array_like=True, frozen=True, tag=3):

@@ -16,7 +16,7 @@ from swarm_consensus.motion.planning.progress import ProgressWatch
 
 SLOWER = 0.5  # share of the speed on lanes
 _PATIENCE_S = 15.0  # without progress, after which it gives up
-_NEAR = 2.0  # m from the way, within which the setpoint follows it
+_NEAR = 2.0  # m from the start of the way, within which the body has reached it
 _LEAD = 4.0  # m by which it aims ahead
 _STEP = 1.0  # m that count as progress
 

@@ -68,6 +68,8 @@ class Lanes:
         The progress at those points, (count, 2), from 0 to `EXTENT`.
     lengths, length
         Of each lane, (count,), and of all lanes with the ways between them, m.
+    spacing
+        The distance between neighbouring lanes, m.
     covered_share
         The share of the area that the lanes cover, apart from the obstacles that `free` surrounds.
     """
@@ -80,9 +82,12 @@ class Lanes:
         shapely.prepare(self._free)
         if area.width_cm:  # its angle is 0
             tour = axis_lanes(area, (1.0 - OVERLAP) * strip, self._free)
+            self.spacing = area.width_cm / 100.0 / line_count(area, (1.0 - OVERLAP) * strip)
             self.covered_share = covered_share(area, tour, self._free)
         else:
-            tour = self._sweep(_LaneRows(_turned(shape, -angle), strip), area.first_end)
+            rows = _LaneRows(_turned(shape, -angle), strip)
+            self.spacing = rows.spacing
+            tour = self._sweep(rows, area.first_end)
         steps = np.zeros((len(tour), 2))
         steps[1:, 0], steps[:, 1] = self._ways(tour[:-1, 1], tour[1:, 0]), _norm(tour[:, 1] - tour[:, 0])
         self.count, self.length = len(tour), float(steps.sum())
@@ -220,6 +225,10 @@ class _LaneRows:
         self._south = float(south)
         self.count = max(1, math.ceil((north - self._south) / ((1.0 - OVERLAP) * swath) - 1e-3))
         self._west, self._half = west - 10.0 * swath, 0.5 * max(north - self._south, _MM) / self.count
+
+    @property
+    def spacing(self) -> float:
+        return float(2.0 * self._half)
 
     def _cuts(self, shape: shapely.Geometry, reach: float) -> Stretches:
         """Return the stretches along which each edge of a shape is within `reach` strips of a line."""

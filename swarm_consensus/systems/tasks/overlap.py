@@ -1,8 +1,4 @@
-"""The overlap that a survey's pictures achieve, on a grid. It knows nothing of the lanes.
-
-At the requested overlap, each picture has a *cell* of its own: a rectangle of ``trigger_m`` by ``swath_m``. A point has
-that overlap if it is in a picture's cell, or in as many pictures as a complete set has at least.
-"""
+"""The overlap that a survey's pictures achieve, on a grid. It knows nothing of the lanes."""
 
 from __future__ import annotations
 
@@ -15,10 +11,9 @@ from numpy.typing import NDArray
 
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.tasks.coverage import OUTSIDE
+from swarm_consensus.systems.tasks.footprints import Footprints
 from swarm_consensus.systems.tasks.task import SurveyArea
 
-TOLERANCE = 0.05  # share of a picture's side by which its overlap may be less than requested
-_UNKNOWN = 4.0  # cells in a picture's side, for that tolerance, if the camera is not known
 _POINTS = 250_000  # most points of the grid
 _ACROSS = 8  # points across the shorter side of a cell, if that limit allows
 
@@ -27,14 +22,11 @@ class OverlapGrid:
     """The pictures of an `area` that has triggers. Footprints are those at the requested height."""
 
     def __init__(self, area: SurveyArea, scenario: Scenario) -> None:
-        spacing = np.array((area.trigger_cm, area.swath_cm)) / 100.0
-        sides = np.array(area.footprint_cm) / 100.0
-        self._cell = 0.5 * (spacing + TOLERANCE * (sides if sides.all() else _UNKNOWN * spacing))  # m, half sides
-        self._footprint = 0.5 * sides if sides.all() else self._cell
-        self._enough = int(np.prod(np.floor(sides / spacing + 0.01))) or math.inf
+        self._footprints = Footprints(area)
+        shorter = min(area.trigger_cm, area.swath_cm) / 100.0
         west, south, east, north = area.shape.bounds
         width, height = east - west, north - south
-        step = max(spacing.min() / _ACROSS, math.sqrt(width * height / _POINTS), (width + height) / _POINTS)
+        step = max(shorter / _ACROSS, math.sqrt(width * height / _POINTS), (width + height) / _POINTS)
         self._xs = np.arange(west + 0.5 * step, east + 0.5 * step, step)
         self._ys = np.arange(south + 0.5 * step, north + 0.5 * step, step)
         self.bounds = (west, south, west + step * len(self._xs), south + step * len(self._ys))  # m
@@ -47,15 +39,13 @@ class OverlapGrid:
 
     def add(self, x: float, y: float, heading: float) -> None:
         """Add a picture from a position, m, with a heading, rad."""
-        reach = math.hypot(*np.maximum(self._footprint, self._cell))
+        reach = self._footprints.reach
         columns = slice(*self._xs.searchsorted((x - reach, x + reach)))
         rows = slice(*self._ys.searchsorted((y - reach, y + reach)))
-        east, north = self._xs[columns] - x, self._ys[rows, None] - y
-        along = np.abs(east * math.cos(heading) + north * math.sin(heading))
-        across = np.abs(north * math.cos(heading) - east * math.sin(heading))
-        self._in_cell[rows, columns] |= (along <= self._cell[0]) & (across <= self._cell[1])
+        in_cell, in_picture = self._footprints.locate(self._xs[columns] - x, self._ys[rows, None] - y, heading)
+        self._in_cell[rows, columns] |= in_cell
         counts = self._counts[rows, columns]
-        counts += (along <= self._footprint[0]) & (across <= self._footprint[1]) & (counts < OUTSIDE - 1)
+        counts += in_picture & (counts < OUTSIDE - 1)
 
     def replace(self, pictures: Iterable[tuple[float, float, float]]) -> None:
         """Keep only these pictures, each with the arguments of `add`."""
@@ -65,7 +55,7 @@ class OverlapGrid:
 
     @property
     def _has_overlap(self) -> NDArray[np.bool_]:
-        return np.asarray(self._in_cell | (self._counts >= self._enough))
+        return np.asarray(self._in_cell | (self._counts >= self._footprints.enough))
 
     @property
     def share(self) -> float:

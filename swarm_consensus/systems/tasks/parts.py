@@ -41,6 +41,7 @@ class OpenTask(msgspec.Struct, array_like=True):
     content: bytes = b""  # the digest of the task as it was submitted
     gaps: list[SurveyGap] = []  # of a survey, that could not be flown
     taken: dict[str, list[tuple[int, int]]] = {}  # by robot, the progress whose pictures are on board
+    lost: list[str] = []  # drones that have fallen silent in the air, and have not answered since
 
     @property
     def state(self) -> Literal["waiting", "active", "stranded"]:

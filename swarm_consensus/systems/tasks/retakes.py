@@ -13,6 +13,7 @@ from swarm_consensus.systems.tasks.commands import SurveyGap, Update
 from swarm_consensus.systems.tasks.parts import ATTEMPTS, PARTS, OpenTask, Part
 
 LARGEST_GAPS = 0.1  # share of its lanes; a survey whose final gaps are longer fails
+OBSTRUCTION = 2  # attempts that a blocked stretch counts as
 _NAMED = 2  # gaps in the reason of an ending
 
 
@@ -22,7 +23,7 @@ def note_progress(entry: OpenTask, part: Part, update: Update) -> None:
     if gap is not None and max(gap.start, start) < min(gap.end, end):
         gap = replace(gap, start=max(gap.start, start), end=min(gap.end, end))
         _note_taken(entry, update.robot, start, gap.start)
-        start, retries = gap.end, part.retries + (2 if gap.is_blocked else 1)
+        start, retries = gap.end, part.retries + (OBSTRUCTION if gap.is_blocked else 1)
         if retries >= ATTEMPTS or not _reopen(entry, Part(gap.start, gap.end, retries=retries)):
             _note_gap(entry, gap)
     _note_taken(entry, update.robot, start, end)
@@ -38,6 +39,12 @@ def _note_taken(entry: OpenTask, robot: str, start: int, end: int) -> None:
 
 
 def _note_gap(entry: OpenTask, gap: SurveyGap) -> None:
+    """Add a final gap, and join it with those of the same cause that it touches."""
+    for other in [each for each in entry.gaps if each.start <= gap.end and gap.start <= each.end]:
+        if other.is_blocked == gap.is_blocked:
+            entry.gaps.remove(other)
+            first, last = sorted((gap, other), key=lambda each: each.start)
+            gap = replace(first, end=last.end, last=last.last)
     if len(entry.gaps) < PARTS:
         entry.gaps.append(gap)
     else:
@@ -56,20 +63,23 @@ def _reopen(entry: OpenTask, free: Part) -> bool:
     return True
 
 
-def reopen_pictures(entry: OpenTask, robot: str) -> None:
-    """Make all that a robot has photographed free again."""
+def note_loss(entry: OpenTask, robot: str) -> None:
+    """Make all that a lost drone has photographed free again."""
+    entry.lost = [*[each for each in entry.lost if each != robot], robot][-PARTS:]
     for start, end in entry.taken.pop(robot, ()):
         if not _reopen(entry, Part(start, end, taken_by=robot)):
             entry.why = f"{robot} is lost with pictures, and more than {PARTS} stretches would have to be flown again"
 
 
-def restore_pictures(entry: OpenTask, robot: str) -> bool:
-    """Take back what `reopen_pictures` has made free, as far as it still is; return whether there was any."""
-    found = [each for each in entry.parts if robot and each.taken_by == robot and not each.robot]
-    for part in found:
+def note_return(entry: OpenTask, robot: str) -> None:
+    """Count the pictures of a lost drone that answers again, unless they are being retaken. Retry the blocked gaps."""
+    entry.lost.remove(robot)
+    for part in [each for each in entry.parts if each.taken_by == robot and not each.robot]:
         entry.parts.remove(part)
         _note_taken(entry, robot, part.start, part.end)
-    return bool(found)
+    for gap in [each for each in entry.gaps if each.is_blocked]:
+        if _reopen(entry, Part(gap.start, gap.end, retries=OBSTRUCTION)):
+            entry.gaps.remove(gap)
 
 
 def named_gaps(gaps: Sequence[SurveyGap]) -> str:

@@ -82,7 +82,7 @@ class Rounds:
         elif self.due:
             is_urged = any(each.stage is ClaimStage.CLAIMED for each in entries)
             if part.due == self.due and (is_urged or tick >= self._planned + GATHER_S * self._rate):
-                self._request(context.reference, execution, part)
+                self._request(context.reference, execution)
         elif tick % self._rate == 0 or execution.token != self._begun[0]:
             self._begun, self.obstacle = (execution.token, execution.progress), ""
             self._consider(context, execution, home)
@@ -118,16 +118,11 @@ class Rounds:
             self.due = tick + round((2.0 * CLAIM_S + self._excursion.longest) * self._rate)
             self._planned, self.waits = tick, True
 
-    def _request(self, here: Array, execution: Execution, own: Part) -> None:
+    def _request(self, here: Array, execution: Execution) -> None:
         """Ask for the hull of the work that fits, with a corridor that leaves room for the others' lanes."""
-        others = [
-            shapely.MultiPoint(self._bidder.lanes(entry).between(part.start, part.end)).convex_hull
-            for entry, part in self._board.held.values()
-            if part is not own and entry.task.area is not None
-        ]
         if ways := self._ways(here, execution.ahead()[: self._count], execution.task.area is not None):
             area = shapely.MultiPoint(np.concatenate(ways)).convex_hull.buffer(_MARGIN, quad_segs=1)
-            self._excursion.request(area, partly=True, avoided=shapely.union_all(others) if others else None)
+            self._excursion.request(area, partly=True, avoided=self._bidder.lanes_of_others())
             self._plan = self._excursion.plan
 
     def _ways(self, here: Array, ahead: list[tuple[Array, float]], is_survey: bool) -> list[Array]:

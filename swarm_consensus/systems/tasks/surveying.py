@@ -2,12 +2,13 @@
 
 Progress is what the body has covered, on the lane and at the altitude. A robot that is pushed off its lane returns to
 where it left. If it gets no further for some seconds, it aims at points further along the lane, and so passes a small
-obstruction. The stretch that it has gone around is a gap, and so is each picture that the camera has missed.
+obstruction. `LanePass` decides what of the stretch that it has gone around is a gap.
 """
 
 from __future__ import annotations
 
 import math
+from functools import partial
 from itertools import pairwise
 
 import numpy as np
@@ -27,9 +28,11 @@ from swarm_consensus.systems.tasks.closed_space import ClosedSpace
 from swarm_consensus.systems.tasks.edge_flight import EdgeFlight
 from swarm_consensus.systems.tasks.gaps import Gaps
 from swarm_consensus.systems.tasks.heights import FlightHeight
+from swarm_consensus.systems.tasks.lane_pass import LanePass
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.parts import Part
-from swarm_consensus.systems.tasks.shutter import Shutter, picture_counts
+from swarm_consensus.systems.tasks.retakes import OBSTRUCTION
+from swarm_consensus.systems.tasks.shutter import Shutter
 from swarm_consensus.systems.tasks.steering import FACING, LaneSteering, LaneStretch
 from swarm_consensus.systems.tasks.task import SurveyArea
 from swarm_consensus.vehicles.pictures import Trigger as Trigger  # noqa: PLC0414 (its place up to 0.4.0)
@@ -44,6 +47,7 @@ _SMALL = 3.0  # m from where it left the lane, within which a robot without prog
 _WIDEST = 12.0  # m, the longest stretch that is left out for an obstacle
 _EDGE = 1.0  # m that a drone with inertia stays outside a lost robot's region
 _LOOKS = 4  # ticks between two looks for lost robots on the lane
+_PASSING = ("link", "territory")  # constraints that are waited out
 _WALLS = ("obstacle", "fence")
 
 
@@ -63,14 +67,16 @@ class LaneFollower:
     def __init__(
         self, area: SurveyArea, lanes: Lanes, robot: RobotContext, part: Part, shutter: Shutter, gaps: Gaps
     ) -> None:
-        self._lanes, self._robot, self._vehicle, self._rate = lanes, robot, robot.config.vehicle, robot.config.rate
-        self._shutter, self._gaps = shutter, gaps
+        self._lanes = lanes
+        self._robot = robot
+        self._vehicle = robot.config.vehicle
+        self._rate = robot.config.rate
+        self._new_pass = partial(LanePass, area, lanes, shutter=shutter, gaps=gaps)
         self._height = FlightHeight(area, robot)
-        self._swath, self._interval = area.swath_cm / 100.0, area.trigger_cm / 100.0
         least = 0.5 * self._vehicle.tracking + self._vehicle.offset
-        self._tolerance = max(min(self._swath / 8.0, 1.0), self._swath / 20.0, least)
+        self._tolerance = max(min(lanes.swath / 8.0, 1.0), lanes.swath / 20.0, least)
         # The shield keeps a robot further from a wall than the lanes are, if its position is uncertain.
-        self._at_wall = max(min(self._swath / 4.0, _SMALL), self._tolerance)
+        self._at_wall = max(min(lanes.swath / 4.0, _SMALL), self._tolerance)
         self._speed = robot.config.roster[robot.config.index].speed
         self._lane_speed = min(area.speed_cm_s / 100.0 or math.inf, self._speed)
         self._turn_ticks = round(math.pi / self._vehicle.yaw_rate * self._rate)
@@ -79,16 +85,20 @@ class LaneFollower:
         self._closed = ClosedSpace(robot, _EDGE if has_inertia else 2.0 * _STEP, _WIDEST + _MEETING_S * self._speed)
         if has_inertia:
             self._steering = LaneSteering(robot, lanes, self._height, self._closed, self._tolerance, self._lane_speed)
-        self._is_retake = part.retries > 0
-        self.progress, self.on_lane, self.blocked = part.start, False, ""
-        self._here, self._yaw = np.zeros(2), 0.0  # m, the setpoint; rad, the body's heading
+        self._was_blocked = part.retries >= OBSTRUCTION  # its edge has been photographed, as far as that is possible
+        self.progress = part.start
+        self.on_lane = False
+        self.blocked = ""
+        self._here = np.zeros(2)  # m, the setpoint
+        self._yaw = 0.0  # rad, the body's heading
         self._following: LaneStretch | None = None  # of the next lane, if this robot goes on to it
         self._is_steering = self._waits = self._is_alone = self._is_met = False
         self._enter(lanes.lane_at(part.start))
 
     def _enter(self, lane: int) -> None:
         """Make a lane the current one. Distances along it count from its start, m."""
-        self._lane, self._has_begun, self.on_lane = lane, False, False
+        self._lane = lane
+        self._has_begun = self.on_lane = False
         self._done = self._stop = 0.0  # covered; the end of this robot's part
         self._watch = ProgressWatch(_STEP)  # of the way to the lane, less what is covered of it
         self._stalled = 0  # ticks without progress since it last met a robot or aimed further
@@ -98,41 +108,26 @@ class LaneFollower:
         self._edge: EdgeFlight | None = None  # around a lost robot
         self._beyond = -math.inf  # where the lane is open again after the last lost robot
         if lane < self._lanes.count:
-            self._origin, end = self._lanes.ends[lane]
-            self._length = float(self._lanes.lengths[lane])
-            self._along = (end - self._origin) / self._length
-            self._heading = math.atan2(self._along[1], self._along[0])
-            self._first, self._last = self._lanes.marks[lane].tolist()
-            self._done = self._distance_at(self.progress)
-            if self._interval:
-                counts = picture_counts(self._lanes.lengths[: lane + 1], self._interval)
-                self._numbered, self._count = int(counts[:-1].sum()), int(counts[-1])
-                self._next_trigger = min(math.ceil(self._done / self._interval), self._count - 1)
+            self._pass = self._new_pass(lane, self.progress)
+            self._done = self._pass.distance_at(self.progress)
             if self._steering is not None:
-                self._steering.begin(LaneStretch(self._origin + self._done * self._along, end, self._along))
-
-    def _distance_at(self, progress: int) -> float:
-        share: float = (progress - self._first) / max(self._last - self._first, 1)
-        return self._length * min(max(share, 0.0), 1.0)
-
-    def _progress_at(self, distance: float) -> int:
-        share = min(max(distance / self._length, 0.0), 1.0)
-        return int(self._first + int((self._last - self._first) * share))
+                end = self._lanes.ends[lane, 1]
+                self._steering.begin(LaneStretch(self._pass.point(self._done), end, self._pass.along))
 
     def _place(self, distance: float) -> Array:
         """Return the point of the current lane at a distance from its start, (d,) m."""
-        place = self._origin + min(distance, self._stop) * self._along
+        place = self._pass.point(min(distance, self._stop))
         return np.array((*place, self._height.at(place))) if self._vehicle.dims == 3 else place
 
     def update(self, context: TickContext, end: int, may_go_on: bool) -> None:
         """Measure the progress towards `end`. Unless it `may_go_on`, the robot begins no further lane."""
         was_steering, self._is_steering = self._is_steering, False
         self._here = context.reference[:2]
-        if self._lane >= self._lanes.count or self._first >= end:
+        if self._lane >= self._lanes.count or self._pass.first >= end:
             self.progress = max(self.progress, end)
         self._waits = self.progress >= end or not (may_go_on or self._has_begun)
         if not self._waits:
-            self._stop = self._distance_at(end)
+            self._stop = self._pass.distance_at(end)
         if self._waits or not was_steering or context.odometry is None:
             self._leave_lane()
             return
@@ -142,15 +137,15 @@ class LaneFollower:
             self._follow_edge(self._edge, context.odometry.position, context.reference)
         else:
             self._measure(context.odometry.position, tolerance)
-            self._pass_obstructions(context)
+            self._avoid_obstructions(context)
         if self._has_begun and self._done >= self._stop:
-            self.progress = min(self._last, end)
-            if self._last <= end:
+            self.progress = min(self._pass.last, end)
+            if self._pass.last <= end:
                 self._enter(self._lane + 1)
             self._waits = self._lane >= self._lanes.count or self.progress >= end or not may_go_on
-            self._stop = 0.0 if self._waits else self._distance_at(end)
+            self._stop = 0.0 if self._waits else self._pass.distance_at(end)
         elif self.on_lane:
-            self.progress = max(self.progress, min(self._progress_at(self._done), end - 1))
+            self.progress = max(self.progress, min(self._pass.progress_at(self._done), end - 1))
         goes_on = may_go_on and self._steering is not None and self._open_to > self._stop
         self._following = self._next_stretch(end) if goes_on else None
 
@@ -171,7 +166,7 @@ class LaneFollower:
 
     def _measure(self, body: Array, within: float) -> None:
         """Advance by what the body has covered, and take the picture that is due."""
-        (x, y), (u, v) = (body[:2] - self._origin).tolist(), self._along.tolist()
+        (x, y), (u, v) = (body[:2] - self._pass.origin).tolist(), self._pass.along.tolist()
         along, aside, is_drone = x * u + y * v, abs(y * u - x * v), self._vehicle.dims == 3
         is_continued = self.on_lane or (self._steering is not None and self._steering.is_continued)
         tolerance = max(2.0 * self._tolerance, within) if is_continued else within
@@ -185,7 +180,7 @@ class LaneFollower:
             is_there
             and is_drone
             and not is_continued
-            and abs(math.remainder(self._yaw - self._heading, math.tau)) > FACING
+            and abs(math.remainder(self._yaw - self._pass.heading, math.tau)) > FACING
         ):
             self._turning += 1  # bounded, since a drone with a scanner may have to face elsewhere
             is_there = self._turning > self._turn_ticks
@@ -198,36 +193,14 @@ class LaneFollower:
                 return
             self._steering.is_lined_up = True
         if self._skip:
-            self._leave_out(along)
+            self._pass.leave_out(self._done, min(along, self._stop))
         self.on_lane = self._has_begun = True
         self._skip = 0.0
         self._done = self._stop if along >= self._stop - within else max(self._done, along)
-        is_early = along < self._done - within  # a flying start begins the lane up to a tick before the body is there
-        if self._interval and not is_early and (due := self._due(self._done)) >= self._next_trigger:
-            self._shutter.fire(self._numbered + due, self._span(due, due), body, self._yaw)
-            self._next_trigger = due + 1
+        if along >= self._done - within:  # a flying start begins the lane up to a tick before the body is there
+            self._pass.photograph(self._done, body, self._yaw)
 
-    def _due(self, distance: float) -> int:
-        """Return the index in this lane of the last picture up to a distance along it, m."""
-        return self._count - 1 if distance >= self._length else int(distance // self._interval)
-
-    def _span(self, first: int, last: int) -> tuple[int, int]:
-        """Return the progress that these pictures of the lane stand for."""
-        end = self._length if last == self._count - 1 else (last + 0.5) * self._interval
-        return self._progress_at(min((first - 0.5) * self._interval, end - 0.5 * self._interval)), self._progress_at(
-            end
-        )
-
-    def _leave_out(self, distance: float) -> None:
-        """Note that the robot has gone around the lane up to a distance, m. Less than a picture's worth is no gap."""
-        if not self._interval:
-            if distance - self._done > 0.5 * self._swath:
-                self._gaps.add(self._progress_at(self._done), self._progress_at(distance), True)
-        elif (last := self._due(min(distance, self._stop))) >= self._next_trigger:
-            self._gaps.add(*self._span(self._next_trigger, last), True)
-            self._next_trigger = last + 1
-
-    def _pass_obstructions(self, context: TickContext) -> None:
+    def _avoid_obstructions(self, context: TickContext) -> None:
         """Count the ticks in which the robot neither advances on the lane nor approaches it, and pass obstructions."""
         here, patience = context.reference[: self._vehicle.dims], round(PASS_S * self._rate) + self._turn_ticks
         watch, self.blocked = self._watch, ""
@@ -248,21 +221,21 @@ class LaneFollower:
             if math.hypot(*context.velocity[:2].tolist()) < _STEP:  # else it is on its way to the entry
                 self._steering.start_from_rest()
                 self._stalled = 0
-        elif self._stalled >= patience and all(limit.kind != "link" for limit in context.active):
+        elif self._stalled >= patience and all(limit.kind not in _PASSING for limit in context.active):
             is_near = math.dist(here, self._place(self._done)) < _SMALL + self._skip
             if is_near and self._skip < _WIDEST:
                 self._aim(self._skip + _SMALL / 3.0, here)
         if (context.neighbours.lost or not self._closed.shape.is_empty) and context.tick % _LOOKS == 0:
-            self._pass_lost(context, here)
+            self._avoid_lost(context, here)
 
-    def _pass_lost(self, context: TickContext, here: Array) -> None:
+    def _avoid_lost(self, context: TickContext, here: Array) -> None:
         """Note where lost robots close the lane. If this robot would join it there, aim past them."""
         self._closed.look(context, here)
         self._open_to = math.inf
-        for first, last in self._closed.stretches(self._origin, self._along, self._length):
+        for first, last in self._closed.stretches(self._pass.origin, self._pass.along, self._pass.length):
             needed = self._done + self._skip  # from where the lane is to be flown, m
-            if self._interval and not self.on_lane:
-                needed = max(needed, min(self._next_trigger * self._interval, self._stop))
+            if self._pass.interval and not self.on_lane:
+                needed = max(needed, min(self._pass.next_picture, self._stop))
             if first - self._tolerance >= needed:
                 self._open_to = min(self._open_to, first)
             elif self._done + self._skip < last:
@@ -275,21 +248,19 @@ class LaneFollower:
 
     def _edge_flight(self, first: float, last: float) -> EdgeFlight | None:
         """Return the flight that replaces the pictures of a closed stretch of the lane, m, if there are any."""
-        if self._steering is None or not self._interval or self._is_retake:
+        if self._steering is None or self._was_blocked:
             return None
-        if first < self._beyond or self._due(min(last, self._stop)) < self._next_trigger:
+        if first < self._beyond or not self._pass.is_due(min(last, self._stop)):
             return None
-        way = self._closed.way_around(*(self._origin + np.outer((first, last), self._along)))
+        way = self._closed.way_around(self._pass.point(first), self._pass.point(last))
         is_free = all(self._steering.is_mapped_free(*leg) for leg in pairwise(way))
-        return EdgeFlight(way, self._interval, self._lane_speed) if is_free else None
+        return EdgeFlight(way, self._pass.interval, self._lane_speed) if is_free else None
 
     def _follow_edge(self, edge: EdgeFlight, body: Array, here: Array) -> None:
-        """Its pictures have the number of the first that is left out."""
         is_level = abs(body[2] - self._height.at(body)) <= self._height.tolerance
         if edge.advance(body[:2], 1.0 / self._rate) and is_level:
             edge.note_picture(body[:2])
-            first = self._next_trigger
-            self._shutter.fire(self._numbered + first, self._span(first, first), body, self._yaw)
+            self._pass.photograph_beside(min(self._beyond, self._stop), body, self._yaw)
         if edge.is_over:
             self._edge = None
             self._watch.restart()
@@ -300,9 +271,10 @@ class LaneFollower:
         self._skip, self._stalled, self.on_lane = skip, 0, False
         if self._steering is not None:
             self._steering.start_from_rest()
-        has_pictures = not self._interval or self._due(self._done + skip) < self._due(self._stop)
+        lane = self._pass
+        has_pictures = not lane.interval or lane.picture_at(self._done + skip) < lane.picture_at(self._stop)
         if self._done + skip > self._stop + self._tolerance or not has_pictures:
-            self._leave_out(self._stop)
+            self._pass.leave_out(self._done, self._stop)
             self._done, self._has_begun = self._stop, True
         else:
             self._watch.retarget(self._way(here) - self._done)
@@ -328,18 +300,18 @@ class LaneFollower:
             velocity = self._steering.along_edge(situation, self._edge)
         elif self._steering is not None:
             start, end = self._place(self._done + self._skip), self._place(self._open_to)
-            stretch = LaneStretch(start[:2], end[:2], self._along)
+            stretch = LaneStretch(start[:2], end[:2], self._pass.along)
             velocity = self._steering.velocity(situation, self._yaw, stretch, self._following)
         elif self.on_lane:
             speed = min(situation.speed, self._lane_speed)
-            ahead = self._place(float((here[:2] - self._origin) @ self._along) + max(0.7 * speed, self._tolerance))
+            ahead = self._place(self._pass.distance_to(here) + max(0.7 * speed, self._tolerance))
             velocity = attraction(here, ahead, goal, _GAIN, speed)
         else:
             ahead = situation.beside(self._robot.planner.ahead(here, goal), goal)
             velocity = attraction(here, ahead, goal, _GAIN, situation.speed)
         left = math.dist(here, goal)
         preferred = PreferredVelocity(velocity, arrived=False, pushing=True, left=left)
-        return Override(preferred, 1 + round(10.0 * left), heading=self._edge.heading if self._edge else self._heading)
+        return Override(preferred, 1 + round(10.0 * left), heading=(self._edge or self._pass).heading)
 
     def route(self) -> Array | None:
         """Return the rest of the lane, or only the robot's target, as `SystemComponent.route`."""
@@ -349,7 +321,7 @@ class LaneFollower:
         if self._edge is not None:
             return self._edge.target(here)[0][None]
         if self.on_lane:  # a whole path costs right of way more time
-            beside = self._place(float((here - self._origin) @ self._along))[:2]
+            beside = self._place(self._pass.distance_to(here))[:2]
             return end[None] if self._is_alone else np.array([here, beside, end])
         # The way back is part of the same trip. On its own it would outrank the robot that this one makes way for.
         joins = self._place(self._done + self._skip)[:2]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
 
 from msgspec.structs import replace
 
@@ -87,7 +86,7 @@ class TaskWorker:
         if self._robot.config.apart:
             rounds.update(context, execution if self.is_working else None, part, self.parking.home)
         else:
-            self._alone.update(execution if self.is_working else None)
+            self._alone.update(execution if self.is_working else None, self._idle > IDLE_S * self._rate)
         if execution is not None and part is not None and self.is_working and not rounds.waits:
             execution.is_reserved = 0 < rounds.due == part.due
             has_lease = execution.is_reserved or self._client.has_lease(part) or self._alone.is_granted
@@ -101,7 +100,8 @@ class TaskWorker:
             is_docking = charging is not None and charging.is_docking
             self.activity = "paused" if not is_free else "charging" if is_docking else "idle"
         if not self._client.is_updating:
-            may_bid = is_together and not self.out_of_service and self._deck.state.action is None
+            is_ready = not self.out_of_service and self._deck.state.action is None
+            may_bid = is_ready and (is_together or self._alone.is_granted)
             self._report(context, is_available and not has_given_up, may_bid)
         self._idle = self._idle + 1 if execution is None and orders.cruises else 0
         self._rest(context)
@@ -201,11 +201,11 @@ class TaskWorker:
         """Send an update if the state has changed, the lease needs a renewal, or the robot has a bid."""
         execution, client, (x, y, _) = self.execution, self._client, context.here.numbers
         sender = self._name, max(context.tick, 1), (centimetres(x), centimetres(y))
-        load, lost = self._possible_load(), self._lost_with_pictures(context)
+        load, lost = self._possible_load(), self._lost_drone(context)
         if execution is None:
             is_due = context.tick >= self._next_bid or self._bidder.seen != self._board.submitted
             bids = self._bids(context) if is_available and may_bid and client.is_current and is_due else ()
-            is_back = any(part.taken_by == self._name and not part.robot for part in self._survey_parts())
+            is_back = any(self._name in entry.lost for entry in self._board.surveys.values())
             if bids or lost or is_back or not client.is_current or load != self._board.loads.get(self._name, ""):
                 client.update(Update(*sender, bids=bids[: 1 if lost else None], load=load, milestones=(), lost=lost))
             return
@@ -228,17 +228,15 @@ class TaskWorker:
             self._reported = state
             execution.milestones.sent(len(update.milestones or ()))
 
-    def _survey_parts(self) -> Iterator[Part]:
-        return (part for entry in self._board.surveys.values() for part in entry.parts)
-
-    def _lost_with_pictures(self, context: TickContext) -> tuple[str, ...]:
-        """Return a drone that has fallen silent in the air, unless the log knows that or it has no pictures."""
+    def _lost_drone(self, context: TickContext) -> tuple[str, ...]:
+        """Return a drone that has fallen silent in the air during a survey, unless the log knows that."""
         known, config = context.neighbours, self._robot.config
         for robot in known.lost if self._board.surveys and known.liveness.has_quorum else ():
             peer = config.roster[robot]
             is_in_the_air = peer.flies and known.newest(robot) >= 0 and not known.is_grounded(robot)
-            is_gone = is_in_the_air and known.is_stationary(robot) and robot not in known.silent.departed
-            if is_gone and any(peer.name in entry.taken for entry in self._board.surveys.values()):
+            is_gone = is_in_the_air or (peer.flies and robot in self._robot.planner.excursion.abandoned)
+            is_gone = is_gone and known.is_stationary(robot) and robot not in known.silent.departed
+            if is_gone and any(peer.name not in entry.lost for entry in self._board.surveys.values()):
                 return (peer.name,)
         return ()
 

@@ -54,7 +54,7 @@ def followers(monkeypatch):
 
     def recorded(follower, *arguments):
         update(follower, *arguments)
-        seen.append((follower, follower._shutter.triggers))
+        seen.append((follower, follower._pass._shutter.triggers))
 
     monkeypatch.setattr(LaneFollower, "update", recorded)
     return seen

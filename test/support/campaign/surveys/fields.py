@@ -7,6 +7,7 @@ from random import Random
 from typing import Any
 
 FAULTS_S = (25.0, 60.0)  # in which faults begin; the drones reach their lanes after about 25 s
+OUTAGES_S = (30.0, 120.0)  # in which a radio fails, so also during battery changes
 _AROUND = 45.0  # m from the field to the geofence
 _CELL = 10.0  # m, of the terrain
 
@@ -52,7 +53,15 @@ def draw_field(seed: int) -> dict[str, Any]:
         world["vehicles"]["mapper"] |= {"silence_s": 0.6, "lag_s": 0.6}
     if count > 2 and rng.random() < 0.4:  # of two drones, the second alone has no quorum
         world["faults"] = [{"robot": rng.choice(names), "crash_s": round(rng.uniform(*FAULTS_S), 1)}]
+    world["radio"]["partitions"] = _outages(Random(f"{seed} radio"), names)
     return world | ({"terrain": _grid(ground, bounds)} if ground else {})
+
+
+def _outages(rng: Random, names: list[str]) -> list[dict[str, Any]]:
+    """Return a period in which one drone is cut off, too short to make it land; or none."""
+    start = round(rng.uniform(*OUTAGES_S), 1)
+    outage = {"from_s": start, "until_s": start + rng.choice([3, 10, 30]), "groups": [[rng.choice(names)]]}
+    return [outage] if rng.random() < 0.25 else []
 
 
 def _faults(rng: Random, names: list[str]) -> list[dict[str, Any]]:

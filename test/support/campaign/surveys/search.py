@@ -63,16 +63,18 @@ class Witness:
 
     def __init__(self, pads: Sequence[Array]) -> None:
         self.pictures: list[tuple[int, float, float, float]] = []  # robot, x, y and heading
-        self.in_the_field: set[int] = set()
-        self._pads = pads
+        self.in_the_field: list[tuple[int, Array]] = []  # the drones that have just landed there, each with its pad
+        self._pads = list(pads)  # where each last stood
 
     def record(self, record: TickRecord) -> None:
         truth = record.truth
         for robot in [each.robot for each in record.observed(TruePicture)]:
             self.pictures.append((robot, *truth.position[robot, :2].tolist(), heading_of(truth.orientation[robot])))
         for robot, autopilot in enumerate(record.autopilots):
-            if not autopilot.airborne and math.dist(truth.position[robot, :2], self._pads[robot][:2]) > HOME:
-                self.in_the_field.add(robot)
+            if not autopilot.airborne:
+                if math.dist(truth.position[robot, :2], self._pads[robot][:2]) > HOME:
+                    self.in_the_field.append((robot, self._pads[robot]))
+                self._pads[robot] = truth.position[robot].copy()
 
     def observe(self, path: Array) -> None:
         pass
@@ -86,40 +88,43 @@ def run(seed: int) -> list[Finding]:
     engine.observers.append(witness)
     crew, names = Crew(loop, seed), [robot.name for robot in engine.robots]
     crashes = {names.index(fault.robot): fault.crash_s for fault in scenario.faults}
-    outcome, lost = None, set[int]()
+    outcome, lost, has_silence = None, set[int](), False
     with infrequent_collection():
         while not engine.done:
             statuses = [output and output.status for output in loop.step()]
             if engine.world.contacts:
                 return [Finding("contact", str(engine.world.contacts[0]))]
-            for robot in sorted(witness.in_the_field - crashes.keys()):
-                if not any(_closes_pad(engine, other, robot) for other in crashes):
+            while witness.in_the_field:
+                robot, pad = witness.in_the_field.pop()
+                if engine.alive[robot] and not any(_closes_pad(engine, other, robot, pad) for other in crashes):
                     return [Finding("field_landing", f"{names[robot]} at {engine.time:.0f} s")]
             reports = [status.report_of(TaskStatus) for status in statuses if status]
             if outcome is None and (outcome := next((each.outcomes[0] for each in reports if each.outcomes), None)):
                 flying = [robot for robot in crashes if engine.autopilots[robot].airborne]
                 lost = {robot for robot in flying if crashes[robot] < engine.time - _UNNOTICED_S}
+                outages = [(each.from_s, each.until_s + _UNNOTICED_S) for each in scenario.radio.partitions]
+                has_silence = bool(crashes) or any(start < engine.time < end for start, end in outages)
             if outcome and not any(each.airborne for i, each in enumerate(engine.autopilots) if i not in crashes):
-                return _judged(outcome, witness, lost, bool(crashes), engine.scenario)
+                return _judged(outcome, witness, lost, has_silence, engine.scenario)
             crew.work(statuses, outcome is None)
     return [Finding(JAM, "; ".join([status.text if status else "off" for status in statuses]))]
 
 
-def _closes_pad(engine: Engine, lost: int, robot: int) -> bool:
+def _closes_pad(engine: Engine, lost: int, robot: int, pad: Array) -> bool:
     """Return whether a robot's pad may be in the space that a lost drone closes, and it has landed beside it."""
     model, position = engine.robots[lost].model, engine.world.truth().position[:, :2]
     travel = model.speed * (2.0 * engine.scenario.control.max_age_s + model.silence) + model.stopping(model.speed)
     closed = 2.0 * (model.radius + model.reach + model.localisation[0]) + travel
-    is_closed = math.dist(position[lost], engine.robots[robot].position[:2]) < closed
+    is_closed = not engine.alive[lost] and math.dist(position[lost], pad[:2]) < closed
     return is_closed and math.dist(position[lost], position[robot]) < closed + 2.0 * HOME
 
 
-def _judged(outcome: TaskOutcome, witness: Witness, lost: set[int], has_crash: bool, scenario) -> list[Finding]:
-    """Only a lost drone can keep the others from a lane."""
+def _judged(outcome: TaskOutcome, witness: Witness, lost: set[int], has_silence: bool, scenario) -> list[Finding]:
+    """Only a drone that is silent at the ending can keep the others from a lane."""
     grid = OverlapGrid(TaskValidator(scenario).parse(scenario.tasks[0]).area, scenario)
     grid.replace([(x, y, heading) for robot, x, y, heading in witness.pictures if robot not in lost])
     if "gap" in outcome.why:
-        return [] if has_crash else [Finding("needless_gap", outcome.why)]
+        return [] if has_silence else [Finding("needless_gap", outcome.why)]
     if outcome.ending != "done":
         return [Finding(JAM, outcome.why)]
     return [] if grid.share >= COVERED else [Finding("falsely_done", f"{grid.share:.1%} has the overlap")]
