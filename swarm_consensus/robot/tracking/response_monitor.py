@@ -3,7 +3,8 @@
 The vehicle model predicts the velocity from the commands. The vehicle is late if its changes of velocity are not those
 predicted, but repeat earlier ones. Wind, a slope or a stall causes changes that no delay explains. Constant commands
 reveal no delay, but a delay makes the tracking controller oscillate. Where that is too weak to be sure, a multirotor
-adds a short vertical motion to its commands.
+adds a short vertical motion to its commands. A multirotor is also in time if its stopping point moves as commanded,
+as under the PX4 driver, although its velocity then changes more slowly the faster it flies.
 
 A late vehicle is commanded zero, except for a short probe that takes it nowhere: a rover turns on the spot, and a
 multirotor climbs or sinks a little. The robot resumes when the vehicle has answered two probes in time, or on
@@ -21,6 +22,7 @@ from swarm_consensus.arrays import Vector, norm, spatial
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.safety.vehicle import VehicleModel
 
 _WINDOW_S: Final = 0.2  # velocities are averaged over this time
 _COMPARED: Final = 20  # windows
@@ -30,7 +32,7 @@ _UNEXPLAINED: Final = 0.5  # share of the squared changes that a delay may leave
 _SUSPECT: Final = 0.97  # likewise, for a suspicion
 _LEAST: Final = 0.15  # m/s, or that share of a top speed below 1 m/s; smaller errors of the prediction are noise
 _PROBE_S: Final = 0.4
-_FASTEST_PROBE: Final = 1.5  # m/s; autopilots limit their vertical motion, and would seem late for more
+_VERTICAL: Final = 1.4  # m/s, most that is probed or compared; an autopilot at its vertical limit would seem late
 _CYCLE_S: Final = 3.0  # s from one probe to the next, without the vehicle's lag
 
 
@@ -56,6 +58,8 @@ class ResponseMonitor:
         self._asked: Vector = (0.0, 0.0, 0.0)  # m/s, the last command
         self._model: Vector = (0.0, 0.0, 0.0)  # m/s, the predicted velocity
         self._predicted = _Changes()
+        self._alternative = _StoppingPointModel(vehicle, (0.0, 0.0, 0.0))
+        self._vehicle = vehicle
         self._measured = _Changes()
         self._quiet: int = _COMPARED * self._window  # ticks from one vertical motion to the next
         self._excites = 0  # ticks until then
@@ -93,6 +97,7 @@ class ResponseMonitor:
         if self.delay or math.isnan(before):
             self._model = seen
             self._predicted = _Changes()
+            self._alternative = _StoppingPointModel(self._vehicle, seen)
             self._measured = _Changes()
             self._fits = 0
             return
@@ -100,6 +105,8 @@ class ResponseMonitor:
         share = self._period / (self._period + self._lag + norm(x - u, y - v, z - w) / self._braking)
         self._model = (u + share * (x - u), v + share * (y - v), w + share * (z - w))
         self._predicted.add(self._model, self._window)
+        if self._flies:
+            self._alternative.advance(self._asked, self._period, self._window)
         if self._measured.add(seen, self._window):
             delay = self._fit()
             self._fits = self._fits + 1 if delay else 0
@@ -121,6 +128,8 @@ class ResponseMonitor:
         otherwise = min(timely, measured.misfit(predicted, 1), measured.misfit(_Changes(), 0))  # the last: no response
         if delay <= self._tolerated:
             return 0
+        for each in range(self._tolerated if self._flies else 0):
+            otherwise = min(otherwise, measured.misfit(self._alternative.changes, each))
         if misfit < _SUSPECT * otherwise and self._flies and not self._excites:
             self._excites = self._quiet
         return delay if misfit < _UNEXPLAINED * otherwise else 0
@@ -142,6 +151,27 @@ class ResponseMonitor:
         return VelocityCommand(np.array((0.0, 0.0, rate)), 0.0) if self._flies else VelocityCommand(STOP.linear, rate)
 
 
+class _StoppingPointModel:
+    """Predicts the `changes` of a vehicle whose stopping point moves as commanded, from a velocity, m/s."""
+
+    def __init__(self, vehicle: VehicleModel, velocity: Vector) -> None:
+        self._lag: float = vehicle.lag
+        self._braking: float = vehicle.braking
+        u, v, w = velocity
+        ahead = self._lag + 0.5 * norm(u, v, w) / self._braking  # s
+        self._gap: Vector = (ahead * u, ahead * v, ahead * w)  # m, from the body to its stopping point
+        self.changes = _Changes()
+
+    def advance(self, command: Vector, period: float, window: int) -> None:
+        (x, y, z), (u, v, w) = self._gap, command
+        x, y, z = x + u * period, y + v * period, z + w * period
+        lag = self._lag + period
+        rate = 2.0 / (lag + math.sqrt(lag * lag + 2.0 * norm(x, y, z) / self._braking))  # 1/s
+        left = 1.0 - rate * period
+        self._gap = (left * x, left * y, left * z)
+        self.changes.add((rate * x, rate * y, rate * z), window)
+
+
 class _Probes:
     """The probes of a late vehicle. They alternate in direction, and the first waits for it to stop."""
 
@@ -151,7 +181,7 @@ class _Probes:
         self.pulse: int = max(round(_PROBE_S * config.rate), 1)  # ticks, like the next two
         self._due: int = self.pulse + round((vehicle.lag + 0.5 * _WINDOW_S) * config.rate)
         self._cycle: int = round((_CYCLE_S + 3.0 * vehicle.lag) * config.rate)
-        climb = min(0.5 * vehicle.tracking / _PROBE_S, _FASTEST_PROBE)
+        climb = min(0.5 * vehicle.tracking / _PROBE_S, _VERTICAL)
         self.size: float = climb if vehicle.dims == 3 else 0.5 * min(vehicle.yaw_rate, 1.0)
         self._ticks = 0  # since the vehicle was found to be late
         self._moved = 0.0  # m or rad, since this probe began
@@ -195,7 +225,8 @@ class _Changes:
 
     def add(self, velocity: Vector, window: int) -> bool:
         """Add one tick's velocity, and return whether that has completed a `window` of ticks."""
-        x, y, z = self._x + velocity[0] / window, self._y + velocity[1] / window, self._z + velocity[2] / window
+        up = min(max(velocity[2], -_VERTICAL), _VERTICAL)
+        x, y, z = self._x + velocity[0] / window, self._y + velocity[1] / window, self._z + up / window
         self._x = x
         self._y = y
         self._z = z

@@ -63,19 +63,17 @@ class Guidance:
     def approach(self, target: Vector, velocity: Vector = ZERO, acceleration: Vector = ZERO) -> Vector:
         """Return the command towards a target, m, that has a velocity, m/s, and an acceleration, m/s^2.
 
-        The loop acts on stopping points, because the body's lag contains the real autopilot's own position loop.
+        The loop acts on stopping points, because the body's lag contains the real autopilot's own position loop. They
+        are relative to the moving target, since the gains of a real autopilot do not grow with its speed.
         """
         self.release()
-        x, y, z = self.stopping_point()
-        (u, v, w), (a, b, c) = velocity, acceleration
-        speed = math.sqrt(u * u + v * v + w * w)
-        ahead = self._model.lag + 0.5 * speed / self._model.braking  # s, from the target to its stopping point
-        scale = 1.0 + (0.5 * (u * a + v * b + w * c) / (speed * self._model.braking) if speed else 0.0)
-        return (
-            scale * u + ahead * a + GAIN * (target[0] + ahead * u - x),
-            scale * v + ahead * b + GAIN * (target[1] + ahead * v - y),
-            scale * w + ahead * c + GAIN * (target[2] + ahead * w - z),
-        )
+        lag, braking = self._model.lag, self._model.braking
+        ahead = lag + 0.5 * math.dist(velocity, self.velocity) / braking  # s
+        spare = max(1.0 - math.hypot(*acceleration) / braking, 1e-3)
+        lead = min(lag / spare, lag + math.hypot(*velocity) / braking)  # s, inverts the body's response
+        axes = zip(target, velocity, acceleration, self._estimator.position, self.velocity, strict=True)
+        x, y, z = [v + lead * a + GAIN * (p - at + ahead * (v - own)) for p, v, a, at, own in axes]
+        return x, y, z
 
 
 def limited(velocity: Vector, horizontal: float, up: float, down: float) -> Vector:

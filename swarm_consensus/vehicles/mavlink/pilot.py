@@ -40,7 +40,7 @@ from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
 from swarm_consensus.vehicles.mavlink.interlocks import Interlocks
 from swarm_consensus.vehicles.mavlink.parameters import Rule, Stated
 from swarm_consensus.vehicles.mavlink.place import Accuracy, Seen, WorldTransform
-from swarm_consensus.vehicles.mavlink.px4 import Trajectory
+from swarm_consensus.vehicles.mavlink.px4 import Trajectory, within_limits
 from swarm_consensus.vehicles.mavlink.requests import (
     ARM,
     SET_MODE,
@@ -441,6 +441,8 @@ class Pilot:
             if measured is None:
                 return []
             self._trajectory = Trajectory(self._task.model, *measured, now)
+        if self._tuning is not None:
+            velocity = within_limits(velocity, self._tuning.limit)
         return [self._trajectory.follow(velocity, turn, measured, telemetry.resets.offset, now)]
 
     def _standby(self, autopilot: Autopilot) -> list[Request]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from swarm_consensus.arrays import Vector
@@ -97,6 +97,19 @@ _CAUSES = {
 SHORTEST_LAG = 0.3  # s, and
 HARDEST_BRAKING = 8.0  # m/s^2: a multirotor cannot follow a more agile model
 LONGEST_STEP = 0.2  # s, integrated at once; time beyond that is dropped
+CATCH_UP = 0.03  # share of PX4's speed limits that is left for its own corrections
+
+
+def within_limits(command: Vector, limit: Callable[[str], float]) -> Vector:
+    """Cut a velocity, north, east and down in m/s, to PX4's speed limits, which `limit` gives by parameter name.
+
+    A faster `Trajectory` would run ahead of the vehicle, which would then fly that distance after a command to stop.
+    """
+    names = "MPC_XY_VEL_MAX", "MPC_Z_VEL_MAX_UP", "MPC_Z_VEL_MAX_DN"
+    level, climb, sink = [(1.0 - CATCH_UP) * limit(name) for name in names]
+    north, east, down = command
+    share = min(level / max(math.hypot(north, east), 1e-9), 1.0)
+    return share * north, share * east, min(max(down, -climb), sink)
 
 
 class Trajectory:
