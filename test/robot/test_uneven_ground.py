@@ -107,3 +107,19 @@ def test_ground_hit_is_a_contact():
     assert not verdict
     assert any("ground" in event.what for event in verdict.events)
     assert verdict.metrics["above_ground_min_m"] == pytest.approx(0.15)
+
+
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("autopilot", ["px4", "ardupilot"])
+def test_pictures_keep_their_height_up_and_down_a_slope_that_exceeds_the_autopilots_rate_of_descent(autopilot):
+    area = {"polygon_m": [[0, 0], [160, 0], [160, 36], [0, 36]], "swath_m": 20, "trigger_m": 10, "above_ground_m": 25}
+    work = {"mission": {"behaviour": "tasks"}, "agreement": {}, "tasks": [{"name": "field", "survey": area}]}
+    copter = {"kind": "multirotor", "radius_m": 0.36, "speed_m_s": 12, "lag_s": 0.6, "silence_s": 0.6}
+    work |= {"vehicles": {"copter": copter}, "sortie": QUICK | {"autopilot": autopilot}, "duration_s": 200}
+    states, _ = flown(hilly_world(slope, [[-70, -40], [230, 70]], [-40, 9, 17], expect=HOME, **work), are_landed)
+    pictures = {picture for state in states for picture in state.status[0].reports[-1].pictures}
+    assert sorted(each.number for each in pictures) == list(range(34))
+    assert [each.z - slope(each.x, each.y) for each in pictures] == pytest.approx([25] * 34, rel=0.1)
+    downhill = sorted(each.time_s for each in pictures if each.number >= 17)
+    assert all(state.velocities[0, 0] < 0.0 for state in states if downhill[0] < state.time < downhill[-1])
+    assert not [state.time for state in states if state.status[0].strays or "responds" in state.status[0].text]

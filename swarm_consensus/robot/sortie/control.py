@@ -180,8 +180,9 @@ class SortieControl:
         inputs, active_orders, tick, vehicle = self._inputs, self._active_orders, context.tick, self.vehicle.state
         self.stops = self.orders.halts(tick)
         self.halted = _HALTED if self.stops else None if active_orders.halt_yields else active_orders.halted
-        has_charge = context.charge is not None and not self._endurance.must_return
-        self.faults.note_contact(cut_off is not None, has_charge)
+        charge, reserve = context.charge, self._config.battery_reserve
+        inputs.drained = charge is not None and reserve is not None and charge <= reserve
+        self.faults.note_contact(cut_off is not None, charge is not None and not inputs.drained)
         is_cut_off = (cut_off is not None and not self.faults.awaits_grounded) or active_orders.uncertain
         self.faults.update(is_cut_off, vehicle is LifeState.FAILSAFE)
         inputs.vehicle, inputs.located, inputs.unfit, inputs.halted = vehicle, True, unfit, self.halted is not None
@@ -299,9 +300,8 @@ class SortieControl:
             self._endurance.update(tick * config.period, charge, way, height)
         returns = self._endurance.must_return or self._active_orders.is_finished or self.is_left_behind
         inputs.forced = Descent.HOME if returns else Descent.NONE
-        drained = charge is not None and config.battery_reserve is not None and charge <= config.battery_reserve
         must_land = inputs.unfit is not None and inputs.unfit.reason in (Reason.MISPLACED, Reason.LEFT)
-        if must_land or self.faults.expired is not None or (drained and self.halted is not None):
+        if must_land or self.faults.expired is not None or (inputs.drained and self.halted is not None):
             inputs.forced = Descent.HERE
 
     def _land(self, context: TickContext, cut_off: bool) -> None:
@@ -319,7 +319,7 @@ class SortieControl:
         elif not life.released and life.state not in _NOT_LANDING:
             if landing is None or (landing.descent is not life.descent and landing.phase is LandingPhase.APPROACH):
                 landing = self._landing = self._begin_landing(context)
-            landing.advance(context, inputs, cut_off, self.awaits_territory or self.faults.awaits_grounded)
+            landing.advance(context, inputs, cut_off, self.awaits_territory)
             self.is_forced, inputs.arrived = landing.is_forced, not landing.returns
             inputs.released = landing.gives_up or landing.phase is LandingPhase.DOWN
 

@@ -26,7 +26,7 @@ from swarm_consensus.robot.sortie.life_cycle import LifeCycleInputs
 from swarm_consensus.robot.tick_context import TickContext
 
 # Seconds without progress after which a drone does the following:
-RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as long with a low battery
+RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as long at the battery reserve
 SIDESTEP_S: Final = 5  # move away from a robot or an obstacle below; while cut off, as far as the shield allows
 LANDING_PATIENCE_S: Final = 15  # land without a reserved column, if nothing is known below or it is cut off
 LAST_RESORT_S: Final = 60  # land regardless of what is below
@@ -76,9 +76,13 @@ class Landing:
         site.aim(place[0], place[1])
 
     def advance(self, context: TickContext, inputs: LifeCycleInputs, cut_off: bool, awaits: bool = False) -> None:
-        """Advance by one tick. While a return `awaits` a territory, its timeouts do not run."""
+        """Advance by one tick.
+
+        The timeouts of a return do not run while it `awaits` a territory, or has the charge to wait for its radio or
+        its vehicle. `FaultTimers` bounds those two waits.
+        """
         here, in_control = context.neighbours.here, inputs.vehicle is None or inputs.vehicle is LifeState.IN_SWARM
-        waits = self.returns and (awaits or (inputs.forced is Descent.NONE and (cut_off or not in_control)))
+        waits = self.returns and (awaits or (not inputs.drained and (cut_off or not in_control)))
         if context.tick % self._config.rate == 0 and not (
             waits or (inputs.halted and inputs.forced is not Descent.HERE)
         ):
@@ -96,7 +100,7 @@ class Landing:
         site, here = self._site, context.neighbours.here
         site.review(context.neighbours, context.reference, self.phase is not LandingPhase.APPROACH, self.returns)
         if self.returns:
-            patience = RETURN_PATIENCE_S if inputs.forced is Descent.NONE else RETURN_PATIENCE_S // 2
+            patience = RETURN_PATIENCE_S // 2 if inputs.drained else RETURN_PATIENCE_S
             if self._config.vehicle.dims == 3 and site.stalled >= patience:
                 self.returns = False
                 site.aim(here.x, here.y)

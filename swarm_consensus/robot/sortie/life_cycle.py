@@ -42,6 +42,7 @@ class LifeCycleInputs:
         self.blocked: Hold | None = None  # why the robot may not take off now
         self.halted = False
         self.forced: Descent = Descent.NONE  # required by a low battery or by lost contact
+        self.drained = False  # the battery is at its reserve, or below
         self.low = False  # without a driver: the robot is below the altitude band
         self.climbed = False  # the robot has reached its start altitude
         self.arrived = False  # the robot is above its landing spot

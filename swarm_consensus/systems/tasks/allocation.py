@@ -63,7 +63,7 @@ class Bidder:
     def lanes_of_others(self) -> shapely.Geometry | None:
         """Return the convex hulls of the lanes that other robots hold, m; None if there are none."""
         hulls = [
-            shapely.MultiPoint(self.lanes(entry).between(part.start, part.end)).convex_hull
+            self.lanes(entry).hull(part.start, part.end)
             for entry, part in self._board.held.values()
             if part.robot != self._name and entry.task.area is not None
         ]

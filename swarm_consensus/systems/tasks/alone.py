@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-import numpy as np
 import shapely
 
 from swarm_consensus.motion.excursion import ExcursionPhase, ExcursionPlan
@@ -49,16 +48,14 @@ class WorkAlone:
             return
         if self._plan is not None and execution.token != self._token:
             self._token = execution.token
-            if execution.task.area is None or not self._plan.area.covers(self._lanes(execution, alone=False)):
+            if execution.task.area is None or not self._plan.area.covers(self._lanes(execution)):
                 excursion.finish()
         elif self._plan is None and execution.task.area is not None and excursion.needs_grounded:
-            area = self._lanes(execution, alone=len(self._board.held) == 1).buffer(self._margin, quad_segs=1)
+            area = self._lanes(execution).buffer(self._margin, quad_segs=1)
             excursion.request(area, partly=True, is_urgent=True, avoided=self._bidder.lanes_of_others())
             self._plan, self._token = excursion.plan, execution.token
 
-    def _lanes(self, execution: Execution, alone: bool) -> shapely.Geometry:
-        """Return the convex hull of the robot's lanes, m; of all that are left if it is `alone` with the survey."""
-        entry = self._board.open[execution.number]
-        lanes = self._bidder.lanes(entry)
-        spans = [(each.start, each.end) for each in entry.parts if alone or each.token == execution.token]
-        return shapely.MultiPoint(np.concatenate([lanes.between(*each) for each in spans])).convex_hull
+    def _lanes(self, execution: Execution) -> shapely.Geometry:
+        """Return the convex hull of the robot's lanes, m. It claims no others, since they stay closed if it is lost."""
+        lanes = self._bidder.lanes(self._board.open[execution.number])
+        return lanes.hull(min(execution.progress, execution.end - 1), execution.end)

@@ -86,6 +86,11 @@ class LanePass:
             self._shutter.fire(self._numbered + due, self._span(due, due), body, heading)
             self._next = due + 1
 
+    def is_worth_pictures(self, detour: Array) -> bool:
+        """Return whether a detour, (n, 2) m, stays within a picture's diagonal of the lane."""
+        aside = (detour - self.origin) @ (-self.along[1], self.along[0])
+        return bool(np.abs(aside).max() <= 2.0 * Footprints(self._area).reach)
+
     def photograph_beside(self, distance: float, body: Array, heading: float) -> None:
         """Take a picture on a detour up to a distance. If the camera misses it, that whole stretch is flown again."""
         last = max(self.picture_at(distance), self._next)

@@ -132,6 +132,10 @@ class Lanes:
         inner = self.ends[(start < self.marks) & (self.marks < end)]
         return np.array([self.point(start), *inner, *[self.point(end - 1)] * (end not in self.marks[:, 0])])
 
+    def hull(self, start: int, end: int) -> shapely.Geometry:
+        """Return the convex hull of the lanes between two values of the progress, m."""
+        return shapely.MultiPoint(self.between(start, end)).convex_hull
+
     def cut(self, progress: int, is_whole: bool = False) -> int:
         """Return a progress near this one at which to divide the work: a lane's start, if near or if `is_whole`."""
         starts, within = self.marks[:, 0], np.inf if is_whole else min(2.0 * self.swath, 0.01 * self.length)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
+from itertools import pairwise
 
 import numpy as np
 
@@ -19,6 +20,8 @@ from swarm_consensus.systems.tasks.turns import LaneEntry, Turns
 
 FACING = 0.2  # rad from the lane's direction, within which a drone begins it
 _YAW = 0.5  # share of its yaw rate with which a drone turns to face a lane
+_CLIMB, _SINK = 2.3, 1.3  # m/s, a little below the default limits of ArduPilot and PX4
+_AHEAD_S = (0.0, 1.0, 2.0)  # of travel, between which the slope of a lane is measured
 _TOUCHES = 0.05  # m between two lanes that are parts of one line
 
 
@@ -165,8 +168,13 @@ class LaneSteering:
 
     def _follow(self, situation: Situation, stretch: LaneStretch, run_out: float) -> Array:
         offset = stretch.end + run_out * stretch.along - situation.position[:2]
-        speed = min(self._speed, situation.speed)
+        speed = self._speed_on_slope(situation.position[:2], stretch.along, min(self._speed, situation.speed))
         return self._with_climb(situation, self._turns.along(offset, stretch.along, situation.velocity[:2], speed), 0.0)
+
+    def _speed_on_slope(self, here: Array, along: Array, speed: float) -> float:
+        """Reduce a speed, m/s, until the drone can climb and sink as fast as the ground ahead."""
+        heights = [self._height.at(here + time * speed * along) for time in _AHEAD_S]
+        return speed / max(1.0, *[max((b - a) / _CLIMB, (a - b) / _SINK) for a, b in pairwise(heights)])
 
     def _with_climb(self, situation: Situation, level: Array, above: float) -> Array:
         """Add the climb to the lanes' height, and `above` it, m, where the path leads over an obstacle."""
@@ -174,4 +182,4 @@ class LaneSteering:
         rise = height + above - float(here[2])
         climb = math.copysign(min(self._turns.stopping_speed(abs(rise)), situation.speed), rise)
         slope = self._height.at(here[:2] + level) - height  # m/s, of the ground over the next second
-        return saturate(np.array((*level, climb + slope)), situation.speed)
+        return saturate(np.array((*level, min(max(climb + slope, -_SINK), _CLIMB))), situation.speed)

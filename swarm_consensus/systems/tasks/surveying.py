@@ -253,6 +253,8 @@ class LaneFollower:
         if first < self._beyond or not self._pass.is_due(min(last, self._stop)):
             return None
         way = self._closed.way_around(self._pass.point(first), self._pass.point(last))
+        if not self._pass.is_worth_pictures(way):
+            return None
         is_free = all(self._steering.is_mapped_free(*leg) for leg in pairwise(way))
         return EdgeFlight(way, self._pass.interval, self._lane_speed) if is_free else None
 

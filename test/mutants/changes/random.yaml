@@ -262,9 +262,9 @@ random 1.37:
 random 1.38:
   file: systems/tasks/surveying.py
   old: |2
-            (x, y), (u, v) = (body[:2] - self._origin).tolist(), self._along.tolist()
+            (x, y), (u, v) = (body[:2] - self._pass.origin).tolist(), self._pass.along.tolist()
   new: |2
-            (x, y), (u, v) = (body[:3] - self._origin).tolist(), self._along.tolist()
+            (x, y), (u, v) = (body[:3] - self._pass.origin).tolist(), self._pass.along.tolist()
   origin: drawn with seed 1
 random 1.39:
   file: systems/tasks/task.py

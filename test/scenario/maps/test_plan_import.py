@@ -281,3 +281,12 @@ def test_a_level_survey_beside_a_slope_follows_the_terrain_too(tmp_path: Path) -
 def test_a_plan_with_unknown_ground_is_refused(tmp_path: Path, content: Any, problem: str) -> None:
     with pytest.raises(InputError, match=problem):
         written(tmp_path, content)
+
+
+@pytest.mark.release
+def test_an_imported_survey_on_a_slope_is_flown_at_its_height_above_the_true_ground(tmp_path: Path) -> None:
+    sim, pictures = Simulation(written(tmp_path, plan(SLOPE))[0]), set()
+    while not sim.done and not any(row.state in ("done", "failed") for row in sim.tasks()):
+        pictures.update([each for status in sim.step().status for each in status.reports[-1].pictures])
+    assert sim.verdict().metrics["photographed_share"] > 0.99
+    assert [each.z - hill(each.x, each.y) for each in pictures] == pytest.approx([40] * len(pictures), rel=0.1)

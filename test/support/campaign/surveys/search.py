@@ -5,6 +5,9 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from random import Random
+from typing import Any
+
+import numpy as np
 
 from campaign.cases import Case
 from campaign.judge import JAM, Finding
@@ -18,11 +21,12 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.systems.tasks.board import TaskOutcome
 from swarm_consensus.systems.tasks.component import TasksComponent
 from swarm_consensus.systems.tasks.overlap import OverlapGrid
+from swarm_consensus.systems.tasks.parts import OpenTask
+from swarm_consensus.systems.tasks.retakes import named_gaps
 from swarm_consensus.systems.tasks.simulated_cameras import TruePicture
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.task import EXTENT
 from swarm_consensus.systems.tasks.validation import TaskValidator
 
 COVERED = 0.99
@@ -81,14 +85,19 @@ class Witness:
 
 
 def run(seed: int) -> list[Finding]:
+    return fly(draw_field(seed), seed)
+
+
+def fly(world: dict[str, Any], seed: int = 0) -> list[Finding]:
     """Return the first violation, or else a jam if the survey has not ended. A ground hit is a contact."""
-    scenario = Case(draw_field(seed), seed).scenario
+    scenario = Case(world, seed).scenario
     engine = make_engine(Options(scenario, seed=seed), scenario)
     loop, witness = TickLoop(engine), Witness([robot.position for robot in engine.robots])
     engine.observers.append(witness)
     crew, names = Crew(loop, seed), [robot.name for robot in engine.robots]
     crashes = {names.index(fault.robot): fault.crash_s for fault in scenario.faults}
-    outcome, lost, has_silence = None, set[int](), False
+    entries: dict[int, OpenTask] = {}  # by robot: the survey on its board, which keeps its gaps when it ends
+    findings = None
     with infrequent_collection():
         while not engine.done:
             statuses = [output and output.status for output in loop.step()]
@@ -98,16 +107,17 @@ def run(seed: int) -> list[Finding]:
                 robot, pad = witness.in_the_field.pop()
                 if engine.alive[robot] and not any(_closes_pad(engine, other, robot, pad) for other in crashes):
                     return [Finding("field_landing", f"{names[robot]} at {engine.time:.0f} s")]
-            reports = [status.report_of(TaskStatus) for status in statuses if status]
-            if outcome is None and (outcome := next((each.outcomes[0] for each in reports if each.outcomes), None)):
-                flying = [robot for robot in crashes if engine.autopilots[robot].airborne]
-                lost = {robot for robot in flying if crashes[robot] < engine.time - _UNNOTICED_S}
-                outages = [(each.from_s, each.until_s + _UNNOTICED_S) for each in scenario.radio.partitions]
-                has_silence = bool(crashes) or any(start < engine.time < end for start, end in outages)
-            if outcome and not any(each.airborne for i, each in enumerate(engine.autopilots) if i not in crashes):
-                return _judged(outcome, witness, lost, has_silence, engine.scenario)
-            crew.work(statuses, outcome is None)
-    return [Finding(JAM, "; ".join([status.text if status else "off" for status in statuses]))]
+            for robot, agent in enumerate(loop.agents):
+                board = agent.part(TasksComponent).board
+                if board.open:
+                    (entries[robot],) = board.open.values()
+                elif board.outcomes and findings is None:
+                    findings = _judged(entries[robot], witness, engine, crashes)
+            is_flying = any(each.airborne and engine.alive[robot] for robot, each in enumerate(engine.autopilots))
+            if findings is not None and not is_flying:
+                return findings
+            crew.work(statuses, findings is None)
+    return findings or [Finding(JAM, "; ".join([status.text if status else "off" for status in statuses]))]
 
 
 def _closes_pad(engine: Engine, lost: int, robot: int, pad: Array) -> bool:
@@ -119,12 +129,20 @@ def _closes_pad(engine: Engine, lost: int, robot: int, pad: Array) -> bool:
     return is_closed and math.dist(position[lost], position[robot]) < closed + 2.0 * HOME
 
 
-def _judged(outcome: TaskOutcome, witness: Witness, lost: set[int], has_silence: bool, scenario) -> list[Finding]:
-    """Only a drone that is silent at the ending can keep the others from a lane."""
-    grid = OverlapGrid(TaskValidator(scenario).parse(scenario.tasks[0]).area, scenario)
+def _judged(entry: OpenTask, witness: Witness, engine: Engine, crashes: dict[int, float]) -> list[Finding]:
+    """Judge an ending. Only a silent drone explains a gap, and the area outside the gaps must have the overlap."""
+    scenario, now = engine.scenario, engine.time
+    if entry.why:
+        return [Finding(JAM, entry.why)]
+    is_cut_off = any(each.from_s < now < each.until_s + _UNNOTICED_S for each in scenario.radio.partitions)
+    if entry.gaps and not (crashes or is_cut_off):
+        return [Finding("needless_gap", named_gaps(entry.gaps))]
+    lost = {robot for robot, time in crashes.items() if engine.autopilots[robot].airborne and time < now - _UNNOTICED_S}
+    grid, lanes = OverlapGrid(entry.task.area, scenario), TaskValidator(scenario).lanes(entry.task)
     grid.replace([(x, y, heading) for robot, x, y, heading in witness.pictures if robot not in lost])
-    if "gap" in outcome.why:
-        return [] if has_silence else [Finding("needless_gap", outcome.why)]
-    if outcome.ending != "done":
-        return [Finding(JAM, outcome.why)]
+    step = entry.task.area.trigger_cm / 100.0 * EXTENT / lanes.length
+    for gap in entry.gaps:  # add the pictures that it stands for
+        for progress in np.linspace(gap.start, gap.end - 1, math.ceil((gap.end - gap.start) / step) + 1):
+            east, north = np.diff(lanes.ends[lanes.lane_at(progress)], axis=0)[0]
+            grid.add(*lanes.point(progress), math.atan2(north, east))
     return [] if grid.share >= COVERED else [Finding("falsely_done", f"{grid.share:.1%} has the overlap")]
