@@ -2,11 +2,12 @@
 
 ``python bench/campaigns/surveys.py [RUNS] [--first SEED]`` runs 30 seeds by default. Two to four drones with simulated
 autopilots fly a field or a corridor at 4 to 12 m/s, half of the time over terrain. Cameras fail for a while, batteries
-run low, and one computer may fail for good. A crew unplugs each drone that lands with a low battery, and arms it again.
+run low, one radio may fail for up to 30 s, and one computer for good. A crew unplugs each drone that lands with a low
+battery, and arms it again.
 
-A run fails on a contact or a ground hit, on a working drone that lands away from its pad, on a gap that no lost drone
-explains, and on a survey that is done without a named gap although less than 99 % has the requested overlap. One that
-has not ended after 600 s counts as a *jam*. A drone whose pad a lost one closes must land beside the closed space.
+A run fails on a contact or a ground hit, on a working drone that lands away from its pad, on a gap that no silent drone
+explains, and if over 1 % of the area is in no named gap and lacks the requested overlap. One that has not ended after
+600 s counts as a *jam*. A drone whose pad a lost one closes must land beside the closed space.
 """
 
 from __future__ import annotations

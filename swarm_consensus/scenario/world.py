@@ -276,7 +276,8 @@ class Control(Strict, frozen=True):
     redundancy: Literal[0, 1, 2] = 1  # 2: the network stays connected if any one robot fails; 0: no links are kept
     gain_1_s: Positive = 3.0  # gain of the control barrier functions, at most rate_hz; lower is gentler
     battery_reserve: Share = 0.2  # charge that a drone must have left after returning and landing
-    land_after_s: Positive = 60.0  # a drone that is cut off from the majority for this long lands where it is
+    # a drone that is cut off from the majority for this long lands where it is, unless it awaits a battery change
+    land_after_s: Positive = 60.0
     drift_m_s: Positive = 5.0  # fastest drift of a drone without a position estimate: the strongest wind
     apart_s: NotNegative = 0.0  # robots may work out of radio range for this long; 0: only on their way home
     stacked_flight: bool | None = None  # drones with autopilots may be above robots; default: if the file needs it

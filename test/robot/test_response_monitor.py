@@ -88,3 +88,12 @@ def test_punctual_vehicle_is_not_late_in_turns_or_gusts(like: str, physics: str)
     assert not rig.run(30.0, until=is_late)
     assert not rig.replaced
     rig.engine.world.close()
+
+
+@pytest.mark.slow
+def test_delay_is_noticed_at_the_speed_of_a_survey() -> None:
+    fast = {"speed_m_s": 12, "tracking_m": 2.8}
+    rig = FaultRig(towards_wall("copter_450", 400, fast, control={"margin_m": 1.0}))
+    assert not rig.run(15.0, until=is_late)
+    rig.delay = lambda _: 1.0
+    assert rig.run(10.0, until=is_late)

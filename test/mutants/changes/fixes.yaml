@@ -107,3 +107,28 @@ a drone does not plan around one lost robot:
   old: 0 if revisits or (self._dims == 3 and self._config.vehicle.trails) else 1
   new: 0 if revisits else 1
   origin: a flight of three ArduCopters with one lost
+any picture beside a lane replaces its own:
+  file: systems/tasks/footprints.py
+  old: '>= self.enough)).all())'
+  new: '>= self.enough)).any())'
+  origin: the rule for the edge of a closed space
+a drone does not wait for a battery change:
+  file: robot/sortie/fault_timers.py
+  old: self.expects_battery_change and may_hover
+  new: 'False'
+  origin: the survey search, seed 24
+a return times out during a radio outage:
+  file: robot/sortie/landing.py
+  old: not inputs.drained and (cut_off
+  new: inputs.forced is Descent.NONE and (cut_off
+  origin: the survey search, seed 102
+a holder of a territory bids for nothing:
+  file: systems/tasks/worker.py
+  old: (is_together or self._alone.is_granted)
+  new: is_together
+  origin: the survey search, seed 57
+the trajectory of PX4 ignores its speed limits:
+  file: vehicles/mavlink/pilot.py
+  old: velocity = within_limits(velocity, self._tuning.limit)
+  new: pass
+  origin: the survey search, seed 108

@@ -207,3 +207,21 @@ def test_a_find_is_listed_and_marked(in_browser: Any) -> None:
             await browser.shows("#queue", "foundkeysone at 1.0, -2.0")
             assert "find: keys" in await browser.value(LABELS)
             assert not await is_visible(browser, "#queue button")
+
+
+def test_history_shows_the_overlap_of_a_survey(in_browser: Any) -> None:
+    survey = {"polygon_m": [[-2, -4], [1, -4], [1, -2], [-2, -2]], "swath_m": 1.5, "trigger_m": 1}
+    session = Session(Options(task_world(tasks=[{"name": "<i>bed", "survey": survey}]), physics="kinematic"))
+
+    @in_browser
+    async def _(browser: Browser) -> None:
+        with closing(session):
+            async with visit(browser, ConsoleServer(session.station.picture.map, session.station, CODE)):
+                await browser.click("#show-history")
+                while "1 done" not in await browser.text("#task-counts"):
+                    assert session.engine.time < 120
+                    await asyncio.to_thread(session.advance, 1.0)
+                    await browser.until(f"(async () => {MAP}.moment.time >= {session.engine.time - 0.01})()")
+                await browser.shows("#task-history", "survey: <i>bed · pictures: 8")
+                shown = (await browser.text("#task-history")).partition("requested overlap: ")[2]
+                assert float(shown.partition("%")[0]) >= 99.0

@@ -1,12 +1,15 @@
 """The board flies gaps and the pictures of a lost drone again, and names the gaps that remain."""
 
+import numpy as np
 from hypothesis import given
 from hypothesis import strategies as st
 
 from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.commands import Bid, Submit, SurveyGap, Update, pack
 from swarm_consensus.systems.tasks.gaps import Gaps
+from swarm_consensus.systems.tasks.lane_pass import LanePass
 from swarm_consensus.systems.tasks.lanes import Lanes
+from swarm_consensus.systems.tasks.shutter import Shutter
 from swarm_consensus.systems.tasks.task import EXTENT, StoredTask, SurveyArea
 
 AREA = SurveyArea(((0, 0, 10_000, 0, 0, 10_000, -10_000, 0),), 2000, 0, trigger_cm=1000)
@@ -73,6 +76,46 @@ def test_drone_that_comes_back_has_its_pictures_unless_they_are_being_flown():
     update(board, "a")
     assert free(board) == [(20_000, EXTENT)]
     assert board.open[1].taken == {"a": [(5000, 20_000)]}
+
+
+def test_final_gaps_that_touch_are_named_as_one():
+    board = surveyed()
+    fly(board, "a", 0, EXTENT, SurveyGap(100, 300, (1200, 500), (3400, 500), is_blocked=True))
+    fly(board, "a", 200, 300, SurveyGap(200, 300, (2300, 500), (3400, 500), is_blocked=True))
+    fly(board, "a", 100, 200, SurveyGap(100, 200, (1200, 500), (2300, 500), is_blocked=True))
+    assert board.outcomes[0].why == "a gap from [12, 5] to [34, 5] is blocked"
+
+
+def test_final_gap_is_flown_again_when_a_lost_drone_answers():
+    board, gap = surveyed(), SurveyGap(100, 300, (0, 0), (0, 0), is_blocked=True)
+    update(board, "a", lost=("b",))
+    fly(board, "a", 0, 20_000, gap)
+    fly(board, "a", 100, 300, gap)
+    assert free(board) == [(20_000, EXTENT)]
+    update(board, "b")
+    assert (free(board), board.open[1].gaps) == ([(100, 300), (20_000, EXTENT)], [])
+
+
+def detour(aside, is_confirmed=True):
+    """Return the gap of a pass that takes its pictures from 25 to 65 m beside the lane, at a distance in m."""
+    gaps, shutter = Gaps(LANES), Shutter("field", None, needs_confirmation=not is_confirmed)
+    lane = LanePass(AREA, LANES, 0, 0, shutter, gaps)
+    lane.leave_out(0.0, 25.0)
+    for distance in range(25, 66, 5):
+        x, y = lane.point(distance)
+        lane.photograph_beside(65.0, np.array([x, y + aside, 30.0]), lane.heading)
+    lane.leave_out(25.0, 65.0)
+    for start, end in shutter.begin(60.0):
+        gaps.add(start, end, False)
+    _, gap = gaps.report(lane.progress_at(25.0), EXTENT, EXTENT)
+    return gap and (round(lane.distance_at(gap.start)), round(lane.distance_at(gap.end)))
+
+
+def test_pictures_beside_a_lane_replace_its_own_only_if_they_exist_and_show_its_whole_strip():
+    # The strip reaches 8.3 m to each side of the lane, and a picture's cell 12 m with its tolerance.
+    assert detour(3.0) is None
+    assert detour(6.0) == (25, 65)
+    assert detour(3.0, is_confirmed=False) == (25, 65)
 
 
 @given(st.lists(st.tuples(st.integers(0, EXTENT - 1000), st.integers(1, 900)), max_size=12))
