@@ -33,6 +33,7 @@ from sitl.programs import CONTACT, LOW, crossing, isolate, site
 from sitl.px4 import Px4
 from sitl.real_time import two_sorties
 from sitl.steps import Start, airborne, arrive, boot, land, sortie
+from sitl.sudden_stops import sudden_stops
 from sitl.survey import survey
 
 from swarm_consensus.robot.messages import LifeState
@@ -277,6 +278,8 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "survey": partial(survey, kind=ArduCopter),
     "pictures": partial(photograph, kind=ArduCopter),
     "pictures_against_auto": against_auto,
+    **{f"stops_{speed}": partial(sudden_stops, kind=ArduCopter, speed=speed) for speed in (3, 8, 12)},
+    **{f"px4_stops_{speed}": partial(sudden_stops, kind=Px4, speed=speed) for speed in (3, 8, 12)},
     "px4_pictures": partial(photograph, kind=Px4),
     "px4_survey": partial(survey, kind=Px4),
     "px4_survey_rtk": partial(survey, kind=Px4, rtk=True),

@@ -30,6 +30,7 @@ from swarm_consensus.robot.messages import (
 )
 from swarm_consensus.ros.drivers.mavlink_node import load_task
 from swarm_consensus.run.disks import Disks
+from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
@@ -247,6 +248,10 @@ class Field:
     def say(self, words: str) -> None:
         """Write a line to the log."""
         print(f"{self.now:7.2f} {words}", file=self._log)
+
+    def shield(self, drone: int) -> Shield:
+        """Return the shield of a drone's running node."""
+        return self._agents[drone].parts.shield
 
     def _tick(self) -> None:
         tick, inputs = self._simulation.tick, self._simulation.begin()

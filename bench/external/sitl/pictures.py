@@ -15,6 +15,7 @@ from sitl.programs import LOW, site
 from sitl.steps import Start, boot, take_off
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.robot.presets import presets
+from swarm_consensus.scenario.models import tracking_for
 from swarm_consensus.systems.tasks.overlap import OverlapGrid
 from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.validation import TaskValidator
@@ -35,15 +36,20 @@ COVERED = 0.99
 HOME = 4.0  # m
 
 
-def world(kind: Kind) -> dict[str, Any]:
+def vehicle(kind: Kind, speed: float) -> dict[str, Any]:
+    """Return the autopilot's preset for a speed, m/s, with the tracking error bound that `swarm check` asks for."""
     preset = presets()[kind.preset]
-    vehicle = {"radius_m": preset.radius, "speed_m_s": SPEED, "lag_s": preset.lag, "silence_s": preset.silence}
+    bounds = {"tracking_m": tracking_for(preset, preset, speed), "localisation_m": [2.5, 1.5]}
+    return {"kind": "multirotor", "like": kind.preset, "speed_m_s": speed, **bounds}
+
+
+def world(kind: Kind) -> dict[str, Any]:
     return site(PADS) | {
         "bounds_m": [[-50, -70], [266, 250]],
         "altitude_m": [2, 55],
         "radio": {"range_m": 1000},
         "control": {"margin_m": 0.5},
-        "vehicles": {"copter": {"kind": "multirotor", "localisation_m": [2.5, 1.5], **vehicle}},
+        "vehicles": {"copter": vehicle(kind, SPEED)},
         "mission": {"behaviour": "tasks"},
         "tasks": [{"name": "field", "survey": AREA}],
         "duration_s": 1200,
@@ -55,10 +61,13 @@ def photograph(start: Start, kind: Kind, has_faults: bool = True) -> Field:
     field = start(kind, world(kind), [{**kind.with_battery, **kind.with_camera, **kind.with_wind(WIND)}] * len(PADS))
     judge, programs, speeds = field.judge, field.programs, list[float]()
 
+    excesses = [0.0]  # m, of the tracking error over its bound
+
     def reports() -> list[TaskStatus]:
         return [report for status in field.status if status and (report := status.report_of(TaskStatus))]
 
     def watch() -> None:
+        excesses.extend([status.strays for status in field.status if status])
         for drone, status in enumerate(field.status):
             if status and (report := status.report_of(TaskStatus)) and report.activity == "surveying":
                 speeds.append(field.flown(drone, 1.0) / 0.5)
@@ -90,6 +99,8 @@ def photograph(start: Start, kind: Kind, has_faults: bool = True) -> Field:
     judge.note("overlap_percent", 100.0 * grid.share)
     judge.note("lane_speed_m_s", np.mean(speeds))
     judge.note("from_pad_m", farthest)
+    judge.note("beyond_tracking_m", max(excesses))
+    judge.expect(not any(excesses), "a drone has exceeded its tracking error bound")
     judge.expect(grid.share >= COVERED, "too little has the requested overlap")
     judge.expect(farthest < HOME, "not all survivors are at home")
     return field

@@ -122,14 +122,23 @@ def eased(traits: Traits, asked: Vector, before: Vector, period: float) -> Vecto
     """Limit the change from the velocity `before` to `asked`, m/s, to what the body can follow.
 
     A setpoint can turn and stop instantly, and does so when a constraint requires it. An accelerating body then
-    overshoots, so preferred velocities alone do not ask for it.
+    overshoots, so preferred velocities alone do not ask for it. With an acceleration a at a speed v, a multirotor
+    overshoots by up to a v lag / braking. It gains speed only so fast that this fits into its tracking error bound.
     """
     if not traits.trails:
         return asked
     x, y, z = asked[0] - before[0], asked[1] - before[1], asked[2] - before[2]
     most, change = EASE * traits.braking * period, math.sqrt(x * x + y * y + z * z)
     share = most / change if change > most else 1.0
-    return before[0] + share * x, before[1] + share * y, before[2] + share * z
+    u, v, w = before
+    x, y, z = u + share * x, v + share * y, w + share * z
+    if traits.flies and traits.lag > 0.0:
+        speed2 = x * x + y * y + z * z
+        most2 = u * u + v * v + w * w + 2.0 * period * traits.tracking * traits.braking / traits.lag
+        if speed2 > most2:
+            share = math.sqrt(most2 / speed2)
+            return share * x, share * y, share * z
+    return x, y, z
 
 
 def heading_of(orientation: Array) -> float:

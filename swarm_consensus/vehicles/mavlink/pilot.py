@@ -51,6 +51,7 @@ from swarm_consensus.vehicles.mavlink.requests import (
     Request,
     Stay,
 )
+from swarm_consensus.vehicles.mavlink.shaping import VelocityShaper
 from swarm_consensus.vehicles.mavlink.streams import StreamPacer
 from swarm_consensus.vehicles.mavlink.telemetry import CRITICAL, IN_AIR, MULTIROTORS, ON_GROUND, TAKING_OFF, Telemetry
 from swarm_consensus.vehicles.mavlink.tuning import MOST_DELAY_S, Throttle, Traffic, Tuning, telemetry_requests
@@ -128,6 +129,7 @@ class Pilot:
         self._piloted = False  # a person has had control since the vehicle last followed setpoints
         self._spot: Vector | None = None  # m, where the take-off began
         self._trajectory: Trajectory | None = None
+        self._shaper: VelocityShaper | None = None
         self._command = (_STILL, 0.0)  # the last velocity, north, east, down, and yaw rate
         self._sent = -math.inf  # when the last setpoint went out
 
@@ -204,7 +206,7 @@ class Pilot:
         if autopilot is not None and not autopilot.streamed:
             requests = self._pacer.pace(requests, telemetry, self._traffic, now)
         if autopilot is None or telemetry.kind not in MULTIROTORS or telemetry.silent(now):
-            self._trajectory = None
+            self._trajectory = self._shaper = None
             self._watch(now)
             return requests
         if self._tuning is None:
@@ -333,7 +335,7 @@ class Pilot:
         """Return the requests to send in a state."""
         telemetry = self.heard
         if not (telemetry.follows_setpoints and telemetry.airborne):
-            self._trajectory = None
+            self._trajectory = self._shaper = None
         if not telemetry.armed:
             is_ordered = state is LifeState.READY and self._orders.is_armed(now)
             # PX4 arms only with setpoints. They start early, because it gets no second request after a refusal.
@@ -433,9 +435,11 @@ class Pilot:
         """Return the setpoint for the last command. ArduPilot integrates a velocity to a position by itself."""
         telemetry, (velocity, turn) = self.heard, self._command
         self._sent = now
-        if not autopilot.streamed:
-            return [Fly(*velocity, turn)]
         position, motion = telemetry.position, telemetry.motion
+        if not autopilot.streamed:
+            if self._shaper is None:
+                self._shaper = VelocityShaper(self._task.model, _STILL if motion is None else motion.velocity, now)
+            return [Fly(*self._shaper.shaped(velocity, now), turn)]
         measured = None if position is None or motion is None else (position, motion.velocity)
         if self._trajectory is None:
             if measured is None:

@@ -132,3 +132,8 @@ the trajectory of PX4 ignores its speed limits:
   old: velocity = within_limits(velocity, self._tuning.limit)
   new: pass
   origin: the survey search, seed 108
+a multirotor speeds up at any speed alike:
+  file: robot/tracking/following.py
+  old: 'if speed2 > most2:'
+  new: 'if False:'
+  origin: sudden stops of ArduCopter
