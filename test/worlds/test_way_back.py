@@ -91,8 +91,10 @@ class Flight:
         self.engine.carry(robot, self.at[robot, :2].tolist())
 
 
-def pilot(east, north, up=0.0):
-    return [{"robot": "c_1", "kind": "pilot_takeover", "at_s": 14, "until_s": 19, "velocity_m_s": [east, north, up]}]
+def pilot(east, north, up=0.0, at=14):
+    return [
+        {"robot": "c_1", "kind": "pilot_takeover", "at_s": at, "until_s": at + 5, "velocity_m_s": [east, north, up]}
+    ]
 
 
 WALL = {"obstacles": [{"polygon_m": [[-6, 8], [6, 8], [6, 10], [-6, 10]], "height_m": 20}]}
@@ -117,7 +119,9 @@ def test_a_drone_returns_although_it_has_lost_its_last_link_outside():
 
 @pytest.mark.slow
 def test_home_leads_in_from_outside_the_fence_and_around_a_wall():
-    flight = Flight([[4, 4]], [[9, 4]], pilot(0, 5), **WALL).run(18).order("home", 0).run(1.5)
+    flight = Flight([[4, 4]], [[9, 4]], pilot(0, 5, at=20), **WALL)
+    flight.reach(0, [9, 4], within=20)  # beside the wall, since the pilot bypasses the shield
+    flight.run(24 - flight.engine.time).order("home", 0).run(1.5)
     assert flight.at[0, 1] > 22.0
     assert flight.land(0)[0] == pytest.approx([4, 4], abs=ON_PAD)
     assert "outside the fence: returning home, as ordered" in flight.errands

@@ -1,4 +1,4 @@
-"""The tracking error of one drone whose setpoint stops while it speeds up or turns, as when a neighbour falls silent."""
+"""The tracking error of one drone whose setpoint stops while it speeds up or turns, as after a lost link."""
 
 from __future__ import annotations
 

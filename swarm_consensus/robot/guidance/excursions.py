@@ -71,7 +71,6 @@ class ExcursionControl:
         self._rate = config.rate
         self._speed = config.roster[config.index].speed
         self._lands: bool = config.roster[config.index].lands
-        self._half_second: int = max(config.rate // 2, 1)  # ticks
         self.hold: Hold | None = None
         self.goal: Array | None = None
         self._automatic: ExcursionPlan | None = None  # the last plan that nobody has requested
@@ -87,7 +86,7 @@ class ExcursionControl:
 
     def observe(self, now: TickContext) -> None:
         excursion, territories = self._excursion, self._territories
-        if self._lands and now.tick % self._half_second == 0:
+        if self._lands and now.tick % max(self._rate // 2, 1) == 0:
             self._count_voters(now.tick)
         if not (
             territories.is_used or excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery

@@ -48,10 +48,8 @@ from swarm_consensus.vehicles.pictures import CONFIRM_S, PictureTaken, Trigger
 AGAIN_S = 0.2  # between two requests for one action
 SUSPENDED = "suspended"
 SHOWN = 3  # outcomes, and stranded loads, in the status
-PICTURES, PICTURES_S = (
-    32,
-    CONFIRM_S + 1.5,
-)  # most pictures in the status, and their greatest age; nodes send it twice a second
+PICTURES = 32  # most pictures in the status
+PICTURES_S = CONFIRM_S + 1.5  # their greatest age; nodes send it twice a second
 _COUNTS = 90  # bytes of a page of events, besides those
 _RENEWAL, LEASE = 2, 6  # election timeouts between two renewals, and in a lease
 

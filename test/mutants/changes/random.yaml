@@ -163,10 +163,12 @@ random 1.23:
   origin: drawn with seed 1
 random 1.24:
   file: robot/tracking/response_monitor.py
-  old: |2
+  old: |2-
             if self._flies:
-  new: |2
+                cosine,
+  new: |2-
             if False:
+                cosine,
   origin: drawn with seed 1
 random 1.25:
   file: agreement/raft/election.py
