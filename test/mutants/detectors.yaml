@@ -23,6 +23,8 @@ a dock holder resumes after a crash: test/agreement/test_docks.py::test_a_permit
 a dock is given away before its title ends: test/systems/squads/test_parts.py::test_absent_squad_keeps_ownership_for_one_term
 a drone arms at its boot: test/robot/test_arm_orders.py::test_a_drone_without_a_position_stays_disarmed
 a drone below the floor flies on: test/safety/test_terrain.py::test_drone_stops_before_a_cliff_and_goes_on_once_it_has_climbed
+a drone does not plan around one lost robot: test/systems/tasks/test_photographing.py::test_drone_with_a_low_battery_flies_home_around_a_lost_one
+a drone does not wait for a battery change: test/systems/tasks/test_survey_days.py::test_drone_without_a_territory_hovers_through_a_battery_change_that_outlasts_land_after_s
 a drone in failsafe hovers for ever: test/worlds/test_landings.py::test_a_drone_that_its_link_keeps_stopped_lands[False]
 a drone keeps no column: test/safety/test_columns.py::test_drone_passes_above_a_rover_only_with_stacked_flight[False]
 a drone leaves its column unheard: test/safety/test_shield_rules.py::test_a_drone_leaves_its_column_only_after_a_quorum_has_heard_a_later_state
@@ -38,7 +40,9 @@ a former task holder keeps its execution: test/systems/tasks/test_task_actions.p
 a frame can be replayed: test/network/test_seal.py::test_what_was_sealed_comes_out_once[identity]
 a global change applies where it is asked for: test/systems/squads/test_ownership.py::test_a_global_change_applies_only_once_a_barrier_has_ordered_it
 a holder moves before its release is known: test/safety/test_territory_rules.py::test_a_former_holder_moves_only_once_its_release_is_known
+a holder of a territory bids for nothing: test/systems/tasks/test_survey_days.py::test_holder_of_a_territory_takes_over_the_lanes_of_the_drones_that_have_landed
 a job takes effect twice: test/agreement/test_trigger.py::test_executor_rejects_stale_tokens_and_done_occurrences
+a lagging vehicle is slowed down: test/systems/tasks/test_photographing.py::test_drone_keeps_its_speed_on_a_straight_leg_and_stops_at_its_goal[3-10]
 a late advertisement replaces a newer one: test/safety/test_shield_rules.py::test_a_link_is_released_only_on_the_report_of_this_epoch[False]
 a learner repeats a lost acknowledgement late: test/agreement/test_learner_turns.py::test_a_learner_whose_acknowledgement_was_lost_repeats_it_within_a_short_cycle
 a lease ignores clock drift: test/agreement/test_lease.py::test_inconsistent_lease_settings_are_rejected
@@ -54,6 +58,7 @@ a loaded task is given to another robot: test/systems/tasks/test_task_board.py::
 a member commits without a prepare quorum: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[certificate_first]
 a member votes for every proposal: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[one_vote]
 a minority is a quorum: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
+a multirotor speeds up at any speed alike: test/robot/test_sudden_stops.py::test_vehicle_stays_near_its_segment[copter_450-8]
 a new disk forgets the load: test/systems/tasks/test_loads.py::test_a_load_outlasts_its_task_and_a_restart_and_a_task_can_unload_it[True]
 a newcomer gets no advertisement of a lost robot: test/worlds/test_returners.py::test_restarted_robot_goes_around_a_failed_robot
 a newcomer shrinks the region of a lost robot: test/safety/test_base_case.py::test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_travel
@@ -78,6 +83,7 @@ a report with doubt locates a robot: test/safety/test_restarted_witness.py::test
 a restart presumes the near zone free: test/robot/test_near_zone_store.py::test_restarted_robot_stays_before_what_it_cannot_see_until_a_person_confirms_that_it_is_gone
 a restarted robot has no doubt: test/safety/test_restarted_witness.py::test_sign_of_life_from_before_the_stored_one_is_doubted
 a return place constrains nothing: test/safety/test_territory_rules.py::test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns
+a return times out during a radio outage: test/systems/tasks/test_survey_days.py::test_returning_drone_waits_out_a_radio_outage_unless_its_battery_is_at_the_reserve[0.26-True]
 a returned fix is trusted at once: test/vehicles/test_error_bound.py::test_report_between_a_returned_fix_and_the_next_tick_keeps_the_drone_stopped
 a returning voter campaigns: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
 a robot admits itself: test/robot/test_membership_ledger.py::test_a_robot_that_returns_is_a_member_only_once_it_is_admitted
@@ -122,11 +128,13 @@ an old scan stays current: test/safety/test_shield_rules.py::test_a_robot_moves_
 an old state outlasts a shutdown: test/safety/test_restarted_witness.py::test_place_of_a_clean_shutdown_replaces_an_older_state
 an order from before the landing arms a drone: test/robot/test_arm_orders.py::test_an_order_counts_only_if_it_is_newer_than_the_last_landing
 an order to arm lasts for two minutes: test/robot/test_arm_orders.py::test_an_order_is_valid_for_ten_seconds
+an unconfirmed picture counts: test/systems/tasks/test_retakes.py::test_pictures_beside_a_lane_replace_its_own_only_if_they_exist_and_show_its_whole_strip
 an unstored release hides its territory: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
 another log is reported at once: test/agreement/test_log_identity.py::test_no_member_reports_another_log_that_is_set_aside_promptly
 any chunk of a bundle is accepted: test/network/test_gossip.py::test_a_wrong_length_index_or_proof_is_reported_as_forgery[change2]
 any copy is recovered: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
 any link with a witness is released: test/safety/test_topology_control.py::test_ends_that_disagree_about_walls_stay_connected_only_if_they_advertise_their_marks[True]
+any picture beside a lane replaces its own: test/systems/tasks/test_retakes.py::test_pictures_beside_a_lane_replace_its_own_only_if_they_exist_and_show_its_whole_strip
 any resume confirms the near zone: test/robot/test_near_zone_store.py::test_resume_that_ends_a_halt_confirms_nothing
 both robots of a pair win the tie: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_is_named_and_refused[UPDATE log SET data = x'93010161' WHERE place = 2-entry 2]
@@ -143,6 +151,7 @@ line of sight ignores the tails: test/safety/test_shield_rules.py::test_a_robot_
 line of sight trusts old data: test/safety/test_shield_rules.py::test_a_robot_does_not_move_towards_a_wall_that_a_possible_link_touches[2.0-0.0-False]
 links constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_at_the_end_of_its_link
 missing joiners are ignored: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it
+no pictures from the edge of a closed space: test/systems/tasks/test_photographing.py::test_space_around_a_lost_drone_is_photographed_from_its_edge
 one clock sets the time of the log: test/agreement/test_clocks.py::test_time_reports_are_not_journalled_and_change_nothing_else
 one grant counts as that of a quorum: test/safety/test_restarted_witness.py::test_robot_counts_its_travel_from_a_grant_of_the_neighbour_or_of_a_quorum
 one liar too few is trimmed: test/consensus/test_resilient.py::test_extremes_are_discarded_on_each_side_of_the_own_value
@@ -257,6 +266,7 @@ the shield ignores a stop: test/safety/test_shield.py::test_a_stop_overrules_the
 the shield ignores an announced stop: test/safety/test_shield.py::test_an_announced_stop_is_kept_and_cannot_be_shortened
 the shield ignores stale neighbours: test/safety/test_shield.py::test_stale_data_stops_the_setpoint_although_the_caller_names_no_stop
 the tokens of a new owner begin anew: test/systems/squads/test_parts.py::test_acquired_dock_starts_empty_with_higher_tokens_and_a_job_resumes
+the trajectory of PX4 ignores its speed limits: test/robot/test_sudden_stops.py::test_px4_does_not_sink_past_its_goal_after_a_descent_at_its_limit
 the upper drone does not wait for the lower: test/safety/test_columns.py::test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it
 the view of a teammate is not shrunk: test/robot/test_shared_views.py::test_an_old_view_frees_nothing
 the wall margin shrinks at once: test/safety/test_wall_margin.py::test_a_measured_error_widens_the_margin_until_it_has_decayed

@@ -1,8 +1,9 @@
-"""A vehicle keeps its tracking error bound if its setpoint stops while it is still speeding up."""
+"""A vehicle does not overshoot a setpoint that stops while it speeds up, or while it is at its autopilot's limit."""
 
 import pytest
 from robot.fault_rig import RATE, FaultRig, towards_wall
 
+from swarm_consensus import Simulation
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.scenario.models import tracking_for
@@ -28,3 +29,16 @@ def test_vehicle_stays_near_its_segment(like, speed):
         shield.announce_stop(shield.peers.liveness.tick + 7 * RATE)
         rig.run(7.0, until=measure)
     assert 0.0 < max(errors) <= shield.config.vehicle.reach
+
+
+@pytest.mark.slow
+def test_px4_does_not_sink_past_its_goal_after_a_descent_at_its_limit():
+    vehicle = {"speed_m_s": 8, "tracking_m": 2.2, "localisation_m": [0, 0]}
+    world = towards_wall("px4_quad", 20, vehicle, control={"rate_hz": 10, "margin_m": 1.0}, altitude_m=[1, 40])
+    world["robots"][0]["position_m"] = [0, 0, 25]
+    world["mission"]["goal_m"] = [0, 0, 10]
+    sim, heights = Simulation(world | {"sortie": {"autopilot": "px4", "boot_s": 0}, "duration_s": 45}), []
+    while not sim.done:
+        heights.append(sim.step().positions[0, 2])
+    assert max(heights) > 22.0
+    assert min(heights[heights.index(max(heights)) :]) == pytest.approx(10.0, abs=0.3)

@@ -87,7 +87,7 @@ class ExcursionControl:
     def observe(self, now: TickContext) -> None:
         excursion, territories = self._excursion, self._territories
         if self._lands and now.tick % max(self._rate // 2, 1) == 0:
-            self._count_voters(now.tick)
+            self._count_voters(now)
         if not (
             territories.is_used or excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery
         ):
@@ -117,13 +117,14 @@ class ExcursionControl:
             self.goal = None
         self._sortie.awaits_territory = self.hold is _CLAIMING or (self.goal is not None and not self._is_stuck)
 
-    def _count_voters(self, tick: int) -> None:
+    def _count_voters(self, now: TickContext) -> None:
         depends = len(self._config.roster) > 2 and self._sortie.lands_if_cut_off  # of two, the one in the air decides
         is_exposed = depends and self._voters.needs_grounded(counts_holders=False)
         self._excursion.needs_grounded = is_exposed and self._voters.needs_grounded(counts_holders=True)
-        if self._territories.is_ready:
+        if now.neighbours.liveness.has_quorum and now.neighbours.liveness.has_lease:
             self._sortie.faults.expects_battery_change = is_exposed
-            self._excursion.abandoned = {each.robot: each.shape for each in self._voters.lost_holders(tick)}
+        if self._territories.is_ready:
+            self._excursion.abandoned = {each.robot: each.shape for each in self._voters.lost_holders(now.tick)}
 
     def _enter(self, phase: ExcursionPhase, tick: int) -> None:
         if phase is not self._excursion.phase:
