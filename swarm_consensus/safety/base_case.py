@@ -115,13 +115,20 @@ class BaseCase:
         for robot, distance, offset in self._territories.held_borders():
             self._note(clearance - distance, offset, f"the border of {self._config.roster[robot].name}'s territory", "")
 
+    def uncertainty(self, robot: int) -> float:
+        """Return the distance, m, that a placement needs from a robot's last state beyond the separation.
+
+        A robot that knows of the placement has not come closer since that state, and an absent one has not moved.
+        """
+        peers = self._peers
+        is_latest = peers.newest(robot) >= peers.lease.last[robot]
+        is_bound = (peers.knows_place(robot) and is_latest) or robot in peers.silent.absent
+        return 0.0 if is_bound else peers.places.rho[robot]
+
     def _check_robots(self) -> None:
         peers = self._peers
         for robot in peers.placed:
-            # one that knows of the placement has not come closer since its last state, and an absent one has not moved
-            is_latest = peers.newest(robot) >= peers.lease.last[robot]
-            is_bound = (peers.knows_place(robot) and is_latest) or robot in peers.silent.absent
-            lack = (0.0 if is_bound else peers.places.rho[robot]) - peers.slack(robot)
+            lack = self.uncertainty(robot) - peers.slack(robot)
             if lack > _EXACT and self._counts(robot):
                 span, name = peers.places.span(robot), self._config.roster[robot].name
                 span.find_nearest_points()

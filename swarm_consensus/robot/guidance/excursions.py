@@ -120,8 +120,8 @@ class ExcursionControl:
     def _count_voters(self, now: TickContext) -> None:
         depends = len(self._config.roster) > 2 and self._sortie.lands_if_cut_off  # of two, the one in the air decides
         is_exposed = depends and self._voters.needs_grounded(counts_holders=False)
-        self._excursion.needs_grounded = is_exposed and self._voters.needs_grounded(counts_holders=True)
         if now.neighbours.liveness.has_quorum and now.neighbours.liveness.has_lease:
+            self._excursion.needs_grounded = is_exposed and self._voters.needs_grounded(counts_holders=True)
             self._sortie.faults.expects_battery_change = is_exposed
         if self._territories.is_ready:
             self._excursion.abandoned = {each.robot: each.shape for each in self._voters.lost_holders(now.tick)}

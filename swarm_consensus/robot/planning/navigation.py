@@ -37,6 +37,7 @@ if TYPE_CHECKING:
 
 GRAIN: Final = 0.05  # m; positions of lost robots are rounded to this, so that robots of one process share a map
 SLACK: Final = 0.1  # m of extra distance, for the rounding, and because a path along the constraint's edge is slow
+_RIM: Final = 1.0  # m outside such a wall, whose sides are chords of the true region
 
 
 class PathsAroundFailed:
@@ -62,6 +63,9 @@ class PathsAroundFailed:
         self._dead: tuple[tuple[float, ...], ...] = ()  # of each lost robot: x, y, z, the distance to keep, its tail; m
         self._past: Overflight | None = None  # the planner with lost robots as walls
         self.dead: tuple[Prism, ...] = ()  # these walls
+        self._fence = fence
+        self._columns: shapely.Geometry = shapely.Polygon()  # that lost robots close at all altitudes
+        self._rim: shapely.Geometry = shapely.LineString()  # a little outside those
 
     def mind(self, neighbours: Neighbours) -> None:
         """Update the positions of the lost robots."""
@@ -83,6 +87,11 @@ class PathsAroundFailed:
             self._dead = dead
             self.dead = tuple(map(self._wall, dead))
             self._past = self._among((*self._closed, *self.dead)) if dead else None
+            walls = shapely.union_all([shapely.Polygon(wall.polygon) for wall in self.dead if wall.height == math.inf])
+            columns = walls.buffer(self._clearance)
+            room = shapely.Polygon(self._fence).buffer(-self._clearance - SLACK)
+            self._rim = columns.buffer(_RIM).boundary.intersection(room)
+            self._columns = shapely.Polygon() if self._rim.is_empty else columns
 
     def _wall(self, dead: tuple[float, ...]) -> Prism:
         """Return a wall that keeps paths as far from a lost robot as the safety filter does."""
@@ -94,9 +103,18 @@ class PathsAroundFailed:
 
     def waypoint(self, position: Array, goal: Array, followers: Array = NOBODY) -> Array:
         """Return the next waypoint, as `Overflight.waypoint` does."""
-        past = self._past
-        paths = past if past is not None and past.leads(position, goal) else self._plain
-        return paths.waypoint(position, goal, followers)
+        if self._past is not None:
+            start, end = self._outside(position), self._outside(goal)
+            if self._past.leads(start, end):
+                return self._past.waypoint(start, end, followers)
+        return self._plain.waypoint(position, goal, followers)
+
+    def _outside(self, point: Array) -> Array:
+        """Move a drone's start or goal, m, to the nearest free point if it is in the column of a lost robot."""
+        if len(point) == 2 or not shapely.contains_xy(self._columns, point[0], point[1]):
+            return point
+        x, y = shapely.shortest_line(self._rim, shapely.Point(point[:2])).coords[0]
+        return np.array((x, y, point[2]))
 
     def past_walls(self, position: Array, goal: Array) -> Array:
         """Return the next waypoint, ignoring lost robots."""

@@ -280,10 +280,11 @@ class SortieControl:
     def _clearance(self, context: TickContext) -> Hold | None:
         neighbours = context.neighbours
         for robot in neighbours.placed:
-            lack = neighbours.margins.contact[robot] - neighbours.gap(robot).distance
+            unsure = self._shield.base_case.uncertainty(robot) if neighbours.is_stationary(robot) else 0.0
+            lack = neighbours.margins.contact[robot] + unsure - neighbours.gap(robot).distance
             if lack > NOISE:
-                name = self._config.roster[robot].name
-                text = f"too close to {name} for a take-off: must be {neighbours.margins.apart[robot]:.1f} m from it"
+                name, least = self._config.roster[robot].name, neighbours.margins.apart[robot] + unsure
+                text = f"too close to {name} for a take-off: must be {least:.1f} m from it"
                 return Hold(Reason.NO_CLEARANCE, text, name)
         if not self._site.is_open((context.neighbours.here.x, context.neighbours.here.y)):
             return Hold(Reason.NO_CLEARANCE, "too close to an obstacle or to the fence for a take-off: move it")

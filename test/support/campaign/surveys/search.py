@@ -103,6 +103,8 @@ def fly(world: dict[str, Any], seed: int = 0) -> list[Finding]:
             statuses = [output and output.status for output in loop.step()]
             if engine.world.contacts:
                 return [Finding("contact", str(engine.world.contacts[0]))]
+            if any(status and status.strays for status in statuses):
+                return [Finding("tracking_error", f"a drone exceeds its bound at {engine.time:.0f} s")]
             while witness.in_the_field:
                 robot, pad = witness.in_the_field.pop()
                 if engine.alive[robot] and not any(_closes_pad(engine, other, robot, pad) for other in crashes):
@@ -121,12 +123,12 @@ def fly(world: dict[str, Any], seed: int = 0) -> list[Finding]:
 
 
 def _closes_pad(engine: Engine, lost: int, robot: int, pad: Array) -> bool:
-    """Return whether a robot's pad may be in the space that a lost drone closes, and it has landed beside it."""
+    """Return whether a robot's pad may be in the space that a lost drone closes, and it has landed at the near edge."""
     model, position = engine.robots[lost].model, engine.world.truth().position[:, :2]
     travel = model.speed * (2.0 * engine.scenario.control.max_age_s + model.silence) + model.stopping(model.speed)
     closed = 2.0 * (model.radius + model.reach + model.localisation[0]) + travel
-    is_closed = not engine.alive[lost] and math.dist(position[lost], pad[:2]) < closed
-    return is_closed and math.dist(position[lost], position[robot]) < closed + 2.0 * HOME
+    depth = closed - math.dist(position[lost], pad[:2])
+    return not engine.alive[lost] and depth > 0.0 and math.dist(position[robot], pad[:2]) < depth + 2.0 * HOME
 
 
 def _judged(entry: OpenTask, witness: Witness, engine: Engine, crashes: dict[int, float]) -> list[Finding]:
