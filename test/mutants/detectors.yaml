@@ -43,6 +43,7 @@ a holder moves before its release is known: test/safety/test_territory_rules.py:
 a holder of a territory bids for nothing: test/systems/tasks/test_survey_days.py::test_holder_of_a_territory_takes_over_the_lanes_of_the_drones_that_have_landed
 a job takes effect twice: test/agreement/test_trigger.py::test_executor_rejects_stale_tokens_and_done_occurrences
 a lagging vehicle is slowed down: test/systems/tasks/test_photographing.py::test_drone_keeps_its_speed_on_a_straight_leg_and_stops_at_its_goal[3-10]
+a landing ends with its cause: test/systems/tasks/test_survey_days.py::test_drone_that_lands_after_its_work_keeps_its_column_until_it_is_down
 a late advertisement replaces a newer one: test/safety/test_shield_rules.py::test_a_link_is_released_only_on_the_report_of_this_epoch[False]
 a learner repeats a lost acknowledgement late: test/agreement/test_learner_turns.py::test_a_learner_whose_acknowledgement_was_lost_repeats_it_within_a_short_cycle
 a lease ignores clock drift: test/agreement/test_lease.py::test_inconsistent_lease_settings_are_rejected
@@ -109,6 +110,7 @@ a silent robot counts as stationary at once: test/safety/test_motion_lease.py::t
 a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
 a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
 a system gets the live parts: test/robot/test_read_only.py::test_system_reaches_no_writable_part_of_the_shield
+a take-off ignores where a lost drone may be: test/systems/tasks/test_survey_days.py::test_drone_with_a_new_battery_does_not_take_off_where_a_lost_one_may_be
 a task holder acts without a lease: test/systems/tasks/test_task_actions.py::test_the_lease_of_a_task_ends_by_the_holders_own_clock
 a task update needs no token: test/systems/tasks/test_task_board.py::test_former_holder_cannot_finish_a_task_even_if_it_holds_it_again
 a territory dates from its claim: test/safety/test_territory_rules.py::test_a_claim_is_held_only_once_it_is_granted_and_dates_from_then

@@ -71,7 +71,7 @@ def test_two_drones_survey_a_slope_from_pads_at_different_heights():
     [("ardupilot", []), pytest.param("px4", [{"kind": "driver_restart", "at_s": 20}], marks=pytest.mark.release)],
 )
 def test_drone_returns_over_a_ridge(autopilot, faults):
-    faults = [each | {"robot": "drone_1"} for each in (*faults, {"kind": "low_battery", "at_s": 36, "charge": 0.22})]
+    faults = [each | {"robot": "drone_1"} for each in (*faults, {"kind": "low_battery", "at_s": 42, "charge": 0.22})]
     changes = {"sortie": QUICK | {"autopilot": autopilot, "faults": faults}, "expect": HOME}
     changes["vehicles"] = {"copter": COPTER | ({"lag_s": 0.6, "silence_s": 0.6} if autopilot == "px4" else {})}
     mission = {"behaviour": "go_to", "goal_m": [48, 0]}

@@ -166,7 +166,8 @@ def test_the_column_below_a_failsafe_landing_is_cleared(mutant, failures):
 @pytest.mark.parametrize(("mutant", "failures"), [("", set()), ("stays_alone", {"airborne"})])
 def test_the_last_drone_lands_although_it_has_no_link(mutant, failures):
     flight = Flight(world([[0, 0], [8, 0]], duration_s=70), mutant).arm().arrive().drain(1)
-    assert flight.until(lambda: not flight.firmware(1).armed).order("disarm").finish() == failures
+    flight.until(lambda: not flight.firmware(1).armed).engine.switch_off(1)  # or else it would accept a link again
+    assert flight.order("disarm").finish() == failures
 
 
 @pytest.mark.release

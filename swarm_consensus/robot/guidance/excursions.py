@@ -41,6 +41,7 @@ _HOME: Final = 1.0  # m from its pad, within which a drone that is cut off lands
 _NEAR: Final = 0.9  # share of a link's maximum length, at which it certainly forms
 _CLAIMING: Final = Hold(Reason.PARTING, "waiting for the others to grant its territory")
 _REJOINING: Final = Hold(Reason.PARTING, "waiting for a majority, to release its territory")
+_NO_WAY_HOME: Final = Hold(Reason.PARTING, "waiting for a majority, because its territory lacks the way home")
 RETURNING: Final = Hold(Reason.PARTING, "returning to the others")
 
 
@@ -115,7 +116,8 @@ class ExcursionControl:
             territories.release()
         if self._orders.descends and self._sortie.homeward is None:  # a landing ranks above the way back
             self.goal = None
-        self._sortie.awaits_territory = self.hold is _CLAIMING or (self.goal is not None and not self._is_stuck)
+        is_waiting = self.hold is _CLAIMING or self.hold is _NO_WAY_HOME
+        self._sortie.awaits_territory = is_waiting or (self.goal is not None and not self._is_stuck)
 
     def _count_voters(self, now: TickContext) -> None:
         depends = len(self._config.roster) > 2 and self._sortie.lands_if_cut_off  # of two, the one in the air decides
@@ -274,6 +276,9 @@ class ExcursionControl:
             excursion.plan = plan if excursion.needs_grounded or not self._territories.release() else None
             if plan is not None and plan.area.is_empty and (pad := self._sortie.pad) is not None:
                 self._narrow(now, own, pad)
+        elif self._works_on(plan) and home is not None and self._waits_for_way(now, home):
+            self.hold = _NO_WAY_HOME
+            self._territories.release()
         elif is_down or goes_home or not own.due:
             self._leave_for_good(now, own, home if goes_home else None, is_down)
         elif not self._sortie.has_goal or home is not None:
@@ -282,6 +287,12 @@ class ExcursionControl:
     def _works_on(self, plan: ExcursionPlan | None) -> bool:
         """Return whether a plan is a system's request to go on with its work while the others may be switched off."""
         return plan is not None and plan is not self._automatic and plan.is_urgent and math.isinf(plan.duration)
+
+    def _waits_for_way(self, now: TickContext, home: tuple[float, float]) -> bool:
+        """Return whether the territory lacks the way home, and the drone has the charge to wait for its release."""
+        reserve, place = self._config.battery_reserve, shapely.Point(self._beside_lost(home))
+        has_charge = reserve is not None and now.charge is not None and now.charge > reserve
+        return has_charge and self._excursion.area.distance(place) > _THERE
 
     def _lingers(self, now: TickContext, own: Territory) -> bool:
         """Return whether the robots near it still need it: to learn that it leaves, or as voters for their claims."""

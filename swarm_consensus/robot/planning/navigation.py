@@ -67,8 +67,8 @@ class PathsAroundFailed:
         self._columns: shapely.Geometry = shapely.Polygon()  # that lost robots close at all altitudes
         self._rim: shapely.Geometry = shapely.LineString()  # a little outside those
 
-    def mind(self, neighbours: Neighbours) -> None:
-        """Update the positions of the lost robots."""
+    def mind(self, neighbours: Neighbours, leeway: float) -> None:
+        """Update the positions of the lost robots. Passing a running drone needs `leeway` beyond the separation, m."""
         # one that is away has no position, and none is in this robot's territory
         lost = [robot for robot in neighbours.lost if robot in neighbours.placed and not neighbours.is_apart]
         if not lost and not self._dead:
@@ -77,12 +77,13 @@ class PathsAroundFailed:
         points = np.round(np.hstack((neighbours.positions(lost), distance)) / GRAIN) * GRAIN
         places = neighbours.places
         tails = np.round(np.array([(places.u[robot], places.v[robot]) for robot in lost]) / GRAIN) * GRAIN
-        dead = tuple(
+        dead: tuple[tuple[float, ...], ...] = tuple(
             [
                 (x, y, math.inf if neighbours.keeps_column(robot) else z, kept, u, v)
                 for robot, (x, y, z, kept), (u, v) in zip(lost, points.tolist(), tails.tolist(), strict=True)
             ]
         )
+        dead += _narrows(neighbours, dead, leeway)
         if dead != self._dead:
             self._dead = dead
             self.dead = tuple(map(self._wall, dead))
@@ -104,12 +105,12 @@ class PathsAroundFailed:
     def waypoint(self, position: Array, goal: Array, followers: Array = NOBODY) -> Array:
         """Return the next waypoint, as `Overflight.waypoint` does."""
         if self._past is not None:
-            start, end = self._outside(position), self._outside(goal)
+            start, end = self.outside(position), self.outside(goal)
             if self._past.leads(start, end):
                 return self._past.waypoint(start, end, followers)
         return self._plain.waypoint(position, goal, followers)
 
-    def _outside(self, point: Array) -> Array:
+    def outside(self, point: Array) -> Array:
         """Move a drone's start or goal, m, to the nearest free point if it is in the column of a lost robot."""
         if len(point) == 2 or not shapely.contains_xy(self._columns, point[0], point[1]):
             return point
@@ -134,6 +135,22 @@ class PathsAroundFailed:
         if past is None or past.leads(position, goal):
             return False
         return past.leads(position, position) and past.leads(goal, goal) and self._plain.leads(position, goal)
+
+
+def _narrows(
+    neighbours: Neighbours, dead: tuple[tuple[float, ...], ...], leeway: float
+) -> tuple[tuple[float, ...], ...]:
+    """Return a wall, in the form of `dead`, from each landed drone to a lost robot that leaves no way between them."""
+    found: list[tuple[float, ...]] = []
+    for robot in neighbours.census.running:
+        if neighbours.is_grounded(robot) and neighbours.keeps_column(robot):
+            east, north = round(neighbours.places.x[robot], 1), round(neighbours.places.y[robot], 1)
+            apart = round(neighbours.margins.apart[robot], 1)
+            for x, y, z, kept, u, v in dead:
+                distance = shapely.LineString([(x, y), (u, v)]).distance(shapely.Point(east, north))
+                if z == math.inf and distance < kept + apart + leeway:
+                    found.append((east, north, z, apart, x, y))
+    return tuple(found)
 
 
 class PathPlanner:
@@ -297,7 +314,8 @@ class PathPlanner:
         if self._paths is None and len(context.neighbours.lost) > tolerated and len(self._config.fence):
             self._paths = self._among_dead()
         if self._paths is not None:
-            self._paths.mind(context.neighbours)
+            me = self._config.roster[self._config.index]
+            self._paths.mind(context.neighbours, me.speed * (me.silence + 2.0 * self._config.period))
 
     @property
     def dead(self) -> tuple[Prism, ...]:
@@ -313,6 +331,13 @@ class PathPlanner:
         """Return the next waypoint towards any point, (d,) m."""
         self.asked = goal
         return self._waypoint(position, goal)
+
+    def beside_lost(self, place: tuple[float, float]) -> tuple[float, float]:
+        """Return a drone's landing place, m, or the nearest point to it that no lost robot closes."""
+        if self._paths is None or self._dims == 2:
+            return place
+        x, y, _ = self._paths.outside(np.array((place[0], place[1], 0.0))).tolist()
+        return x, y
 
     def past_known(self, position: Array, goal: Array) -> Array:
         """Return `ahead` for a setpoint that moves without its vehicle, which sensed obstacles do not concern."""

@@ -306,14 +306,14 @@ class SortieControl:
             inputs.forced = Descent.HERE
 
     def _land(self, context: TickContext, cut_off: bool) -> None:
-        """Begin, advance or end the landing."""
+        """Begin, advance or end the landing. Once the autopilot has it, it outlasts its cause and keeps its column."""
         life, inputs, landing, vehicle = self.life, self._inputs, self._landing, self.vehicle.state
         # without a driver, `BehaviourArbiter` lowers the robot to the bottom of the altitude band
         if vehicle is None and life.descent is Descent.HERE:
             self._landing = None
             self.cause = None
             self.is_forced = self._flies and self.faults.cut_off_ticks >= LANDING_PATIENCE_S * self._config.rate
-        elif life.descent is Descent.NONE or (self._flies and life.state in _NOT_LANDING):
+        elif (life.descent is Descent.NONE and not life.released) or (self._flies and life.state in _NOT_LANDING):
             self._landing = None
             self.cause = None
             self.is_forced = inputs.arrived = inputs.released = False

@@ -27,6 +27,7 @@ from swarm_consensus.robot.tick_context import TickContext
 
 # Seconds without progress after which a drone does the following:
 RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as long at the battery reserve
+TRAFFIC_PATIENCE_S: Final = 60  # the same if drones in flight are near, and it knows that it has the charge
 SIDESTEP_S: Final = 5  # move away from a robot or an obstacle below; while cut off, as far as the shield allows
 LANDING_PATIENCE_S: Final = 15  # land without a reserved column, if nothing is known below or it is cut off
 LAST_RESORT_S: Final = 60  # land regardless of what is below
@@ -100,7 +101,9 @@ class Landing:
         site, here = self._site, context.neighbours.here
         site.review(context.neighbours, context.reference, self.phase is not LandingPhase.APPROACH, self.returns)
         if self.returns:
-            patience = RETURN_PATIENCE_S // 2 if inputs.drained else RETURN_PATIENCE_S
+            is_passing = context.charge is not None and site.has_traffic(context.neighbours)
+            patience = TRAFFIC_PATIENCE_S if is_passing else RETURN_PATIENCE_S
+            patience = RETURN_PATIENCE_S // 2 if inputs.drained else patience
             if self._config.vehicle.dims == 3 and site.stalled >= patience:
                 self.returns = False
                 site.aim(here.x, here.y)

@@ -33,7 +33,8 @@ class LandingSite:
         self._clearance: float = planner.clearance  # m, from walls and the fence
         self._step = me.radius + me.reach + me.localisation[0]  # m
         self._walls = shapely.STRtree([shapely.Polygon(wall.polygon) for wall in config.obstacles])
-        self._preferred = (0.0, 0.0)  # m
+        self._aimed = (0.0, 0.0)  # m
+        self._preferred = (0.0, 0.0)  # that point, or on a return the nearest one outside the regions of lost robots
         self.spot = (0.0, 0.0)
         self._watch = ProgressWatch(_PROGRESS, 2.0 * self._step)
         self._changes = 0
@@ -46,6 +47,7 @@ class LandingSite:
 
     def aim(self, x: float, y: float) -> None:
         """Begin a landing with a preferred spot, m."""
+        self._aimed = (x, y)
         self._preferred = (x, y)
         self.spot = (x, y)
         self._watch.restart()
@@ -58,6 +60,8 @@ class LandingSite:
         `here` is the setpoint, (3,) m. `settled` is true once the descent has begun. The robot then keeps its spot even
         if the preferred one becomes free. A robot that `returns` to its pad lets drones in flight pass first.
         """
+        if returns and neighbours.liveness.has_quorum:
+            self._preferred = self._planner.beside_lost(self._aimed)
         kept = (self.spot,) if settled else (self._preferred, self.spot)
         near = math.dist(here[:2], self._preferred) < 6.0 * self._step
         others = [robot for robot in neighbours.placed if self._is_in_the_way(neighbours, robot, near)]
@@ -68,7 +72,7 @@ class LandingSite:
         excursion = self._planner.excursion  # a holder that returns first can reach its home once it has released
         if math.isfinite(excursion.time_left) and excursion.area.distance(shapely.Point(self._preferred)) > self._step:
             spot = self._preferred
-        spot = spot or self._nearest_free(neighbours, others, here) or self.spot
+        spot = spot or self._nearest_free(neighbours, others, here, returns) or self.spot
         if spot != self.spot and self._changes < _CHANGES:
             self._watch.restart()
             self._changes = self._changes + 1
@@ -111,6 +115,15 @@ class LandingSite:
                 found.append(robot)
         return found
 
+    def has_traffic(self, neighbours: Neighbours) -> bool:
+        """Return whether a drone in flight, which may soon be gone, is near enough to be in the way."""
+        return any(
+            self._config.roster[robot].flies
+            and not neighbours.is_grounded(robot)
+            and neighbours.places.gap[robot] < 2.0 * neighbours.closed_radius(robot)
+            for robot in neighbours.census.running
+        )
+
     def is_open(self, place: tuple[float, float], ordered: bool = False) -> bool:
         """Return whether a point, m, is clear of obstacles and closed areas, and inside the fence or `ordered` one."""
         point, least = shapely.Point(place), self._clearance - NOISE
@@ -152,7 +165,9 @@ class LandingSite:
                 return False
         return self.is_open(place, ordered=True)
 
-    def _nearest_free(self, neighbours: Neighbours, others: list[int], here: Array) -> tuple[float, float] | None:
+    def _nearest_free(
+        self, neighbours: Neighbours, others: list[int], here: Array, returns: bool
+    ) -> tuple[float, float] | None:
         """Return the free spot nearest to the preferred one; ties go to the spot nearest to the robot."""
         spare = 0.3 + max([min(neighbours.places.rho[robot], self._step + 1.0) for robot in others], default=0.0)
         x, y = self._preferred
@@ -161,6 +176,7 @@ class LandingSite:
             turns = [2.0 * math.pi * index / count for index in range(count)]
             spots = [(x + radius * math.cos(turn), y + radius * math.sin(turn)) for turn in turns]
             for spot in sorted(spots, key=lambda each: math.dist(each, here[:2])):
-                if self._is_free(neighbours, others, spot, spare):
+                is_closed = returns and self._planner.beside_lost(spot) != spot
+                if not is_closed and self._is_free(neighbours, others, spot, spare):
                     return spot
         return None

@@ -23,11 +23,13 @@ class WorkAlone:
 
     def __init__(self, robot: RobotContext, board: TaskBoard, bidder: Bidder) -> None:
         self._excursion = robot.planner.excursion
+        self._territories = robot.territories
         self._board = board
         self._bidder = bidder
         self._margin = robot.config.vehicle.stopping(bidder.speed)  # m around the lanes, for the turns
         self._plan: ExcursionPlan | None = None
         self._token = 0  # of the last part that is known to be within the plan
+        self._is_cut_short = False  # another territory has kept some of the lanes out of this one
 
     @property
     def is_claiming(self) -> bool:
@@ -50,10 +52,16 @@ class WorkAlone:
             self._token = execution.token
             if execution.task.area is None or not self._plan.area.covers(self._lanes(execution)):
                 excursion.finish()
+        elif self._plan is not None and execution.task.area is not None and self._territories.is_ready:
+            is_taken = shapely.dwithin(excursion.closed, self._lanes(execution), excursion.clearance)
+            if self._is_cut_short and not is_taken:
+                excursion.finish()  # in order to claim anew
+            self._is_cut_short = bool(is_taken)
         elif self._plan is None and execution.task.area is not None and excursion.needs_grounded:
             area = self._lanes(execution).buffer(self._margin, quad_segs=1)
             excursion.request(area, partly=True, is_urgent=True, avoided=self._bidder.lanes_of_others())
             self._plan, self._token = excursion.plan, execution.token
+            self._is_cut_short = False
 
     def _lanes(self, execution: Execution) -> shapely.Geometry:
         """Return the convex hull of the robot's lanes, m. It claims no others, since they stay closed if it is lost."""

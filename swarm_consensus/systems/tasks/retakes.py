@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.systems.tasks.commands import SurveyGap, Update
 from swarm_consensus.systems.tasks.parts import ATTEMPTS, PARTS, OpenTask, Part
+from swarm_consensus.systems.tasks.task import EXTENT
 
 LARGEST_GAPS = 0.1  # share of its lanes; a survey whose final gaps are longer fails
 OBSTRUCTION = 2  # attempts that a blocked stretch counts as
@@ -80,6 +81,12 @@ def note_return(entry: OpenTask, robot: str) -> None:
     for gap in [each for each in entry.gaps if each.is_blocked]:
         if _reopen(entry, Part(gap.start, gap.end, retries=OBSTRUCTION)):
             entry.gaps.remove(gap)
+
+
+def lacks_pictures(entry: OpenTask) -> bool:
+    """Return whether the final gaps make a survey fail. Without triggers, a detour covers much of the same ground."""
+    has_triggers = entry.task.area is not None and entry.task.area.trigger_cm > 0
+    return has_triggers and sum([each.end - each.start for each in entry.gaps]) > LARGEST_GAPS * EXTENT
 
 
 def named_gaps(gaps: Sequence[SurveyGap]) -> str:

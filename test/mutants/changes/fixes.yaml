@@ -137,3 +137,18 @@ a multirotor speeds up at any speed alike:
   old: 'if speed2 > most2:'
   new: 'if False:'
   origin: sudden stops of ArduCopter
+a landing ends with its cause:
+  file: robot/sortie/control.py
+  old: (life.descent is Descent.NONE and not life.released)
+  new: life.descent is Descent.NONE
+  origin: the survey search, seed 523
+a path cannot end in the region of a lost drone:
+  file: robot/planning/navigation.py
+  old: if len(point) == 2 or not
+  new: if len(point) > 1 or not
+  origin: the survey search, seed 256
+a take-off ignores where a lost drone may be:
+  file: robot/sortie/control.py
+  old: contact[robot] + unsure -
+  new: contact[robot] -
+  origin: the survey search, seed 313

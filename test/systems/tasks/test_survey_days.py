@@ -149,3 +149,37 @@ def test_survey_goes_on_from_other_pads_after_all_drones_were_switched_off():
     assert grid.share > 0.99
     assert len(day.witness.pictures) <= 60 + 6  # six lanes of ten; each hand-over may repeat one
     assert day.engine.world.truth().position[:, :2] == pytest.approx(np.array([(-25, 0), (-25, 20), (-25, 40)]), abs=1)
+
+
+def test_drone_whose_pad_a_lost_one_closes_lands_at_the_edge_that_is_nearest_to_the_pad():
+    goals = {"a": [0, 30], "b": [2, -14], "c": [40, -25]}
+    site = world(3, mission={"behaviour": "go_to", "goals_m": goals}, faults=[{"robot": "b", "crash_s": 34}])
+    del site["tasks"], site["agreement"]
+    site["sortie"]["faults"] = [{"robot": "a", "kind": "low_battery", "at_s": 40, "charge": 0.26}]
+    day = Day(site)
+    day.until(lambda: day.engine.time > 40 and day.is_down(0))
+    assert -36 < day.engine.truth.position[0, 1] < -25  # beyond the pad, which is 11 m from b; the radius is about 18 m
+
+
+def test_drone_with_a_new_battery_does_not_take_off_where_a_lost_one_may_be():
+    goals = {"a": [0, -25], "b": [8, -15], "c": [40, -25]}
+    site = world(3, "a", mission={"behaviour": "go_to", "goals_m": goals}, faults=[{"robot": "b", "crash_s": 30}])
+    del site["tasks"], site["agreement"]
+    day = Day(site)
+    day.until(lambda: day.engine.time > 40 and day.is_down(0))
+    day.engine.switch_off(0)
+    day.engine.change_battery(0)
+    day.engine.switch_on(0)
+    day.wait(15)
+    day.loop.agents[0].order("arm")
+    day.wait(8)
+    assert day.is_down(0)
+    assert "too close to b for a take-off" in day.loop.step()[0].status.text
+
+
+def test_drone_that_lands_after_its_work_keeps_its_column_until_it_is_down():
+    day = Day(world(2, tasks=[{"name": "look", "stops": [{"at_m": [0, -20]}]}]))
+    known = day.loop.agents[1].neighbours
+    day.until(lambda: day.board(1).outcomes and known.is_grounded(0))
+    day.until(lambda: day.is_down(0) or known.adrift or not known.is_grounded(0))
+    assert day.is_down(0)

@@ -40,10 +40,10 @@ def simulation(vehicle, starts, area, kind="survey", robots=(), **changes):
     return Simulation(small_world(**site | changes))
 
 
-def finished(sim):
+def finished(sim, ending="done"):
     while not sim.done and not boards(sim)[0].outcomes:
         sim.step()
-    assert [each.ending for each in boards(sim)[0].outcomes] == ["done"]
+    assert [each.ending for each in boards(sim)[0].outcomes] == [ending]
     return sim.verdict().metrics
 
 
@@ -97,7 +97,8 @@ def test_rovers_too_wide_to_pass_on_their_lanes_make_way_and_resume_where_they_l
 def test_failed_robot_on_a_lane_is_passed_without_waiting(followers):
     area, faults = {"polygon_m": box(0, 0, 30, 4), "swath_m": 5, "trigger_m": 1}, [{"robot": "bot_1", "crash_s": 1}]
     sim = simulation("jackal", [[0, -2], [15, 2], [0, 9]], area, robots=["bot_0"], faults=faults)
-    finished(sim)
+    finished(sim, "failed")  # over a tenth of this one lane has no pictures
+    assert boards(sim)[0].outcomes[0].why.startswith("a gap from [1")
     assert sim.state.time < 60  # 34 m and a detour of 4 m at 1 m/s, after the failure is noticed
     missed = set(range(31)) - {each.number for _, some in followers for each in some}
     # the shield keeps 3 m from the failed robot at x = 15, and the lane is left and joined 1 m further out

@@ -58,7 +58,7 @@ def draw_field(seed: int) -> dict[str, Any]:
 
 
 def _outages(rng: Random, names: list[str]) -> list[dict[str, Any]]:
-    """Return a period in which one drone is cut off, too short to make it land; or none."""
+    """Return a period in which one drone is cut off, shorter than land_after_s; or none."""
     start = round(rng.uniform(*OUTAGES_S), 1)
     outage = {"from_s": start, "until_s": start + rng.choice([3, 10, 30]), "groups": [[rng.choice(names)]]}
     return [outage] if rng.random() < 0.25 else []

@@ -8,6 +8,7 @@ from random import Random
 from typing import Any
 
 import numpy as np
+import shapely
 
 from campaign.cases import Case
 from campaign.judge import JAM, Finding
@@ -32,6 +33,7 @@ from swarm_consensus.systems.tasks.validation import TaskValidator
 COVERED = 0.99
 HOME = 4.0  # m from its pad
 _UNNOTICED_S = 7.0  # for which the others may not know that a drone is lost: lost_after_s, and their confirmation
+_ROUNDED_S = 0.3  # three ticks, by which the others overestimate the travel of a lost drone
 _PATIENCE_S = 15.0  # before the crew repeats an order
 _ON_THE_GROUND = (LifeState.PREFLIGHT, LifeState.READY, LifeState.LANDED)
 
@@ -68,6 +70,7 @@ class Witness:
     def __init__(self, pads: Sequence[Array]) -> None:
         self.pictures: list[tuple[int, float, float, float]] = []  # robot, x, y and heading
         self.in_the_field: list[tuple[int, Array]] = []  # the drones that have just landed there, each with its pad
+        self.last_seen: dict[int, Array] = {}  # by robot, where it was when its computer last ran
         self._pads = list(pads)  # where each last stood
 
     def record(self, record: TickRecord) -> None:
@@ -75,6 +78,8 @@ class Witness:
         for robot in [each.robot for each in record.observed(TruePicture)]:
             self.pictures.append((robot, *truth.position[robot, :2].tolist(), heading_of(truth.orientation[robot])))
         for robot, autopilot in enumerate(record.autopilots):
+            if record.alive[robot]:
+                self.last_seen[robot] = truth.position[robot, :2].copy()
             if not autopilot.airborne:
                 if math.dist(truth.position[robot, :2], self._pads[robot][:2]) > HOME:
                     self.in_the_field.append((robot, self._pads[robot]))
@@ -82,6 +87,27 @@ class Witness:
 
     def observe(self, path: Array) -> None:
         pass
+
+
+class Isolation:
+    """Times how long each drone has truly been without a majority, if a radio outage was the first cause."""
+
+    def __init__(self, engine: Engine) -> None:
+        self._engine = engine
+        self._since: dict[int, float] = {}  # s
+        self.overdue: set[int] = set()  # for land_after_s: without a territory, no way home is proved
+
+    def observe(self) -> None:
+        engine, scenario = self._engine, self._engine.scenario
+        outages = [each for each in scenario.radio.partitions if each.from_s <= engine.time < each.until_s]
+        sides = np.array([any(robot.name in each.groups[0] for each in outages) for robot in engine.robots])
+        for robot, side in enumerate(sides):
+            if 2 * np.count_nonzero(engine.alive & (sides == side)) > len(sides):
+                self._since.pop(robot, None)
+            elif outages:
+                self._since.setdefault(robot, engine.time)
+            elif engine.time > self._since.get(robot, math.inf) + scenario.control.land_after_s:
+                self.overdue.add(robot)
 
 
 def run(seed: int) -> list[Finding]:
@@ -97,7 +123,7 @@ def fly(world: dict[str, Any], seed: int = 0) -> list[Finding]:
     crew, names = Crew(loop, seed), [robot.name for robot in engine.robots]
     crashes = {names.index(fault.robot): fault.crash_s for fault in scenario.faults}
     entries: dict[int, OpenTask] = {}  # by robot: the survey on its board, which keeps its gaps when it ends
-    findings = None
+    findings, isolation = None, Isolation(engine)
     with infrequent_collection():
         while not engine.done:
             statuses = [output and output.status for output in loop.step()]
@@ -105,9 +131,13 @@ def fly(world: dict[str, Any], seed: int = 0) -> list[Finding]:
                 return [Finding("contact", str(engine.world.contacts[0]))]
             if any(status and status.strays for status in statuses):
                 return [Finding("tracking_error", f"a drone exceeds its bound at {engine.time:.0f} s")]
+            isolation.observe()
             while witness.in_the_field:
                 robot, pad = witness.in_the_field.pop()
-                if engine.alive[robot] and not any(_closes_pad(engine, other, robot, pad) for other in crashes):
+                if engine.alive[robot] and robot in isolation.overdue and not _holds_territory(loop, robot):
+                    return [Finding(JAM, f"{names[robot]} was cut off for land_after_s, and has landed")]
+                is_closed = any(_closes_pad(engine, witness, other, robot, pad) for other in crashes)
+                if engine.alive[robot] and not is_closed and not _is_pad_taken(engine, robot, pad):
                     return [Finding("field_landing", f"{names[robot]} at {engine.time:.0f} s")]
             for robot, agent in enumerate(loop.agents):
                 board = agent.part(TasksComponent).board
@@ -122,12 +152,23 @@ def fly(world: dict[str, Any], seed: int = 0) -> list[Finding]:
     return findings or [Finding(JAM, "; ".join([status.text if status else "off" for status in statuses]))]
 
 
-def _closes_pad(engine: Engine, lost: int, robot: int, pad: Array) -> bool:
+def _holds_territory(loop: TickLoop, robot: int) -> bool:
+    return loop.agents[robot].parts.shield.territories.holds
+
+
+def _is_pad_taken(engine: Engine, robot: int, pad: Array) -> bool:
+    """Return whether another drone has had to land on or beside a robot's pad, and the robot has landed next to it."""
+    model, distances = engine.robots[robot].model, np.linalg.norm(engine.truth.position[:, :2] - pad[:2], axis=1)
+    apart = 2.0 * (model.radius + model.reach + model.localisation[0])
+    return np.delete(distances, robot).min() < apart + 1.0 and distances[robot] < 2.0 * apart + HOME
+
+
+def _closes_pad(engine: Engine, witness: Witness, lost: int, robot: int, pad: Array) -> bool:
     """Return whether a robot's pad may be in the space that a lost drone closes, and it has landed at the near edge."""
     model, position = engine.robots[lost].model, engine.world.truth().position[:, :2]
-    travel = model.speed * (2.0 * engine.scenario.control.max_age_s + model.silence) + model.stopping(model.speed)
-    closed = 2.0 * (model.radius + model.reach + model.localisation[0]) + travel
-    depth = closed - math.dist(position[lost], pad[:2])
+    travel = model.speed * (2.0 * engine.scenario.control.max_age_s + model.silence + _ROUNDED_S)
+    closed = 2.0 * (model.radius + model.reach + model.localisation[0]) + travel + HOME
+    depth = closed - shapely.LineString([witness.last_seen[lost], position[lost]]).distance(shapely.Point(pad[:2]))
     return not engine.alive[lost] and depth > 0.0 and math.dist(position[robot], pad[:2]) < depth + 2.0 * HOME
 
 
