@@ -64,6 +64,7 @@ a new disk forgets the load: test/systems/tasks/test_loads.py::test_a_load_outla
 a newcomer gets no advertisement of a lost robot: test/worlds/test_returners.py::test_restarted_robot_goes_around_a_failed_robot
 a newcomer shrinks the region of a lost robot: test/safety/test_base_case.py::test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_travel
 a parcel that many have relayed does not yield: test/network/test_mesh.py::test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped[8-new]
+a path cannot end in the region of a lost drone: test/systems/tasks/test_survey_days.py::test_drone_whose_pad_a_lost_one_closes_lands_at_the_edge_that_is_nearest_to_the_pad
 a patrol does not plan around one lost robot: test/worlds/test_dead_in_the_way.py::test_a_patrol_in_the_open_plans_around_a_single_failed_robot
 a placement ignores borders: test/safety/test_territory_rules.py::test_holder_that_is_placed_too_near_its_border_retreats_or_stands[0.02-True]
 a placement ignores misplaced robots: test/safety/test_base_case.py::test_misplaced_or_uncontrolled_vehicle_counts_for_a_placement_but_stops_no_running_robot[True-misplaced]

@@ -29,7 +29,7 @@ _COVERED = 0.9  # least share of a survey that must be within a swath of its fli
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class TerrainGrid:
+class EstimatedGround:
     """Heights of the ground above the home position."""
 
     south_west: Place
@@ -77,7 +77,7 @@ def tight_fence(fields: Sequence[FieldOutline], starts: Sequence[Place], margin:
     return shapely.Polygon(polygons_of(shapely.union_all(parts))[0].exterior)
 
 
-def estimated(fields: Sequence[FieldOutline], home: Place, fence: shapely.Polygon) -> TerrainGrid:
+def estimated(fields: Sequence[FieldOutline], home: Place, fence: shapely.Polygon) -> EstimatedGround:
     """Return a grid that covers the geofence."""
     from scipy.interpolate import LinearNDInterpolator, NearestNDInterpolator  # noqa: PLC0415 - slow to load
     from scipy.spatial import QhullError  # noqa: PLC0415
@@ -95,7 +95,7 @@ def estimated(fields: Sequence[FieldOutline], home: Place, fence: shapely.Polygo
     lanes = shapely.union_all([_surveyed(field).intersection(field.shape) for field in fields])
     is_between_lanes = shapely.intersects_xy(lanes, x, y) & np.isfinite(linear)
     heights = np.where(is_between_lanes, linear, np.fmax(linear, nearest))
-    return TerrainGrid((float(low[0]), float(low[1])), cell, np.ceil(np.round(10.0 * heights, 3)) / 10.0 + 0.0)
+    return EstimatedGround((float(low[0]), float(low[1])), cell, np.ceil(np.round(10.0 * heights, 3)) / 10.0 + 0.0)
 
 
 def _sampled(paths: Sequence[Array], step: float) -> Iterator[Array]:

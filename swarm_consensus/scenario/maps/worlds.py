@@ -136,7 +136,7 @@ def imported(
 
 
 def _flight(
-    site: Outline, free: shapely.Polygon, terrain: plan_terrain.TerrainGrid | None, path: Path, notes: list[str]
+    site: Outline, free: shapely.Polygon, terrain: plan_terrain.EstimatedGround | None, path: Path, notes: list[str]
 ) -> dict[str, Any]:
     """Return the sections of a world in which drones take off in a free area, and fly the site's surveys."""
     drones = Drones.of(site.fields).fitted(free, notes)

@@ -159,6 +159,7 @@ def test_drone_whose_pad_a_lost_one_closes_lands_at_the_edge_that_is_nearest_to_
     day = Day(site)
     day.until(lambda: day.engine.time > 40 and day.is_down(0))
     assert -36 < day.engine.truth.position[0, 1] < -25  # beyond the pad, which is 11 m from b; the radius is about 18 m
+    assert day.engine.time < 40 + 25 + 20  # 75 m at half its speed, and the landing; no timeout of 20 s
 
 
 def test_drone_with_a_new_battery_does_not_take_off_where_a_lost_one_may_be():
