@@ -6,9 +6,11 @@ import pytest
 from campaign.judge import JAM
 from campaign.surveys.search import run
 
+REPAIRED = (57, 102, 220, 257, 269, 417, 523, 1160)  # each has shown a fault of its own
+
 
 @pytest.mark.slow
 @pytest.mark.release_after(1)
-@pytest.mark.parametrize("seed", range(30))
+@pytest.mark.parametrize("seed", [*range(30), *REPAIRED])
 def test_surveys_come_home_with_their_pictures(seed: int) -> None:
     assert not [each for each in run(seed) if each.kind != JAM]

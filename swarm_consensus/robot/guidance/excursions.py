@@ -226,7 +226,8 @@ class ExcursionControl:
         avoided = shapely.union_all([plan.avoided, *docks]) if docks else plan.avoided
         shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad, avoided)
         due = now.tick + round(plan.duration * self._rate) if math.isfinite(plan.duration) else 0
-        if shape is None and plan is self._automatic and not self._voters.leave_a_quorum():  # better than being cut off
+        is_left = bool(self._voters.leavers()) and not self._voters.leave_a_quorum()
+        if shape is None and plan is self._automatic and is_left:  # better than being cut off
             shape = self._shapes.around(shapely.Point(now.here.numbers[:2]), False, excursion.closed)
         if shape is not None and self._territories.claim(shape, due, self._waits(plan)):
             return True
