@@ -31,7 +31,7 @@ from swarm_consensus.systems.tasks.commands import (
 )
 from swarm_consensus.systems.tasks.events import KINDS, EventKind, StoredEvent
 from swarm_consensus.systems.tasks.parts import ATTEMPTS, PARTS, OpenTask, Part
-from swarm_consensus.systems.tasks.retakes import lacks_pictures, named_gaps, note_loss, note_progress, note_return
+from swarm_consensus.systems.tasks.retakes import has_large_gaps, named_gaps, note_loss, note_progress, note_return
 from swarm_consensus.systems.tasks.task import StoredTask, TaskStop, content_of
 
 OPEN = 1000  # most open tasks
@@ -340,7 +340,7 @@ class TaskBoard:
     def _finish(self, entry: OpenTask, robot: str) -> None:
         """End a task of which no work is left."""
         causes = [entry.why or ("nothing was found" if entry.task.kind == "search" else ""), named_gaps(entry.gaps)]
-        has_failed = bool(entry.why) or lacks_pictures(entry)
+        has_failed = bool(entry.why) or has_large_gaps(entry)
         self._end(entry, "failed" if has_failed else "done", robot, None, "; ".join(filter(None, causes)))
 
     def _abandon(self, entry: OpenTask, ending: Ending, why: str, is_empty: bool = False) -> None:

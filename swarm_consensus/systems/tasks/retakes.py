@@ -83,10 +83,9 @@ def note_return(entry: OpenTask, robot: str) -> None:
             entry.gaps.remove(gap)
 
 
-def lacks_pictures(entry: OpenTask) -> bool:
-    """Return whether the final gaps make a survey fail. Without triggers, a detour covers much of the same ground."""
-    has_triggers = entry.task.area is not None and entry.task.area.trigger_cm > 0
-    return has_triggers and sum([each.end - each.start for each in entry.gaps]) > LARGEST_GAPS * EXTENT
+def has_large_gaps(entry: OpenTask) -> bool:
+    """Return whether the final gaps make a survey fail."""
+    return sum([each.end - each.start for each in entry.gaps]) > LARGEST_GAPS * EXTENT
 
 
 def named_gaps(gaps: Sequence[SurveyGap]) -> str:
