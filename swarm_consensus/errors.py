@@ -35,7 +35,9 @@ class InputError(SwarmError):
         return type(self), (self.problems,)
 
 
-def try_decode(decoder: msgspec.msgpack.Decoder[_Decoded], data: bytes | bytearray | msgspec.Raw) -> _Decoded | None:
+def try_decode(
+    decoder: msgspec.msgpack.Decoder[_Decoded] | msgspec.json.Decoder[_Decoded], data: bytes | bytearray | msgspec.Raw
+) -> _Decoded | None:
     """Decode untrusted bytes; return None if they are malformed."""
     try:
         return decoder.decode(data)

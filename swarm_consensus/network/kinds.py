@@ -12,6 +12,7 @@ ORDER = b"SO"  # an operator's signed order, from a ground station
 RULING = b"SJ"  # an executor's reply about a job
 TASK = b"SK"  # an executor's reply about the action of a task, or a detector's find
 DOCK = b"SD"  # a reply from a dock that arbitrates its own access
+DOOR = b"SG"  # an executor's reply about a door
 NOTICE = b"SF"  # a change of the fleet, signed by the fleet key
 REPORTS = b"SR"  # calls of ground stations, and the reports that answer them
 ASKED = b"SA"  # a question about the log, to one robot

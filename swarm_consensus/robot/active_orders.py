@@ -65,6 +65,8 @@ class ActiveOrders:
         self.suspended = ""  # the operator who has taken the robot out of service
         self.reinstated = Confirmation()  # the last `reinstate`
         self.emptied = Confirmation()  # the last `empty`
+        self.closed_zones: frozenset[str] = frozenset()  # by name
+        self.freed: dict[tuple[str, str], int] = {}  # by the names of a zone and a robot: tick of the last `free`
         self.acting: Hold | None = None  # an action of a task is running
         # written by the life cycle, for systems:
         self.cruises = False  # the robot neither is on the ground, nor takes off, returns or lands

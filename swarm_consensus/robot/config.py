@@ -18,6 +18,7 @@ from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.safety.zones import Zone
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +72,7 @@ class AgentConfig(SafetyConfig):
     places: Mapping[str, Destination] = field(default_factory=dict)  # those of the world file, by name
     corridors: tuple[ApproachCorridor, ...] = ()  # of those places; none for a multirotor
     terrain: Terrain | None = None  # None: the ground is level, at z = 0
+    zones: tuple[Zone, ...] = ()
 
     @property
     def dims(self) -> int:

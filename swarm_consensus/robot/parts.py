@@ -87,6 +87,7 @@ class Parts:
             progress,
             fleet,
             territories,
+            self.shield.zones,
         )
         systems.make(config.systems, shared)
 

@@ -9,6 +9,7 @@ from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.safety.zones import Zone
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,6 +92,7 @@ class SafetyConfig:
     stacked: bool
     land_after: int
     terrain: Terrain | None
+    zones: tuple[Zone, ...]
 
     @property
     def restarted(self) -> bool:

@@ -162,6 +162,11 @@ class SafetyFilter:
         corridor.update(own, not is_leaving or outline is None or outline.measure(own, 2.0 * room) >= room)
 
     @property
+    def excess_error(self) -> float:
+        """The tracking and position error beyond the stated bounds, m."""
+        return self._extra_error + self._error
+
+    @property
     def speed(self) -> float:
         """The speed limit, m/s."""
         return min(self._speed, self.corridor.speed)
@@ -254,7 +259,7 @@ class SafetyFilter:
         """Keep out of the places where robots may be whose positions are unknown or implausible."""
         own = peers.here
         if self._parking is not None and peers.parking_closed:
-            clearance = parking_clearance(self._config) + self._extra_error + self._error
+            clearance = parking_clearance(self._config) + self.excess_error
             self._parking.keep_clear(into, own, clearance, self.horizon, self._gain)
         for robot in peers.misplaced:  # it is at its start if its odometry is what is wrong
             home = self._config.roster[robot].home

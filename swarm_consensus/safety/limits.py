@@ -23,6 +23,7 @@ Kind: TypeAlias = Literal[
     "ceiling",
     "corridor",  # the sides or the end of a station's approach corridor
     "territory",  # the border of a robot's territory
+    "zone",  # a zone that is closed, or for which the robot has no lease or open door
     "dock",  # a dock that the robot may not enter at present
     "system",  # a constraint of a user's system
     "strayed",  # the tracking error exceeds the vehicle's stated bound

@@ -39,7 +39,7 @@ class Reason(str, Enum):
     ARRIVED = "arrived"  # the behaviour has reached its goal
     UNREACHABLE = "unreachable"  # it has done the rest, but finds no way to a part of its job, such as a room
     ACTING = "acting"  # an action of a task is running, or is being aborted
-    WAITING = "waiting"  # for a robot that has right of way
+    WAITING = "waiting"  # for a robot that has right of way, or for a zone
     NO_INPUT = "no_input"  # from the user's program, which drives this robot
     BLOCKED = "blocked"  # the safety filter allows no motion or no progress, or the vehicle does not move
     SYSTEM = "system"  # a system asks for the stop

@@ -31,6 +31,7 @@ from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.trail import pursue
 from swarm_consensus.safety.travel import Odometer
+from swarm_consensus.safety.zones import ZoneRule
 
 STILL: Vector = (0.0, 0.0, 0.0)  # not Final: mypyc miscompiles a final tuple of floats
 _REJOINING: Final = Hold(Reason.NO_QUORUM, "joining: waiting until the others know its position")
@@ -78,6 +79,8 @@ class Shield:
         Why the other robots rely on this one to stand; None if they do not.
     reserves
         The vehicle hovers while the setpoint descends, to reserve the column for a landing.
+    speed
+        The robot's speed limit, or that of the zones about it if that is lower, m/s.
     """
 
     def __init__(self, config: SafetyConfig, peers: PeerTable, territories: Territories | None = None) -> None:
@@ -90,7 +93,10 @@ class Shield:
         self.blind_landing = BlindLanding(config)
         self._odometer = Odometer(config)
         self._peer = config.roster[config.index]
-        self._speed: float = self._peer.speed
+        self.speed: float = self._peer.speed
+        self.zones = (
+            ZoneRule(config.zones, config.vehicle, self.speed, config.period, config.gain) if config.zones else None
+        )
         self._keeps_commands: bool = any(peer.silence for peer in config.roster)
         self._setpoint: Vector = (math.nan, math.nan, math.nan)
         self._tail: Vector | None = None
@@ -186,6 +192,9 @@ class Shield:
         self.peers.view_from(self._setpoint, tick, self._tail)
         if self.filter.corridor.corridors:
             self.filter.follow_corridors(self.peers.here)
+        if self.zones is not None:
+            self.zones.observe(self.peers.here, position, self.filter.excess_error)
+            self.speed = min(self._peer.speed, self.zones.speed)
 
     def _choose_casting(self, is_down: bool) -> None:
         """Of two robots, let the second break the tie while only the first is on the ground, or may be taken to be."""
@@ -258,7 +267,14 @@ class Shield:
             self._constraints = self.filter.limits(
                 self.peers, closed, self.territories if self.territories.is_used else None
             )
+            if self.zones is not None:
+                self.zones.keep(self._constraints, self.peers.here)
         return self._constraints
+
+    @property
+    def command_limit(self) -> float:
+        """The speed to which the zones limit a command, m/s."""
+        return math.inf if self.zones is None else self.zones.command_limit
 
     def travel_limit(self) -> float:
         """Return the speed at which the robot's unacknowledged `travel` stays within what the others assume, m/s."""
@@ -274,7 +290,7 @@ class Shield:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
         start, drift, tail = self._setpoint, self._drift, self._tail
         if self.admitted and self.base_case.hold is None and (stop is None or not stop.idle):
-            self.gate.open(self._tick, self.filter.corridor.speed)
+            self.gate.open(self._tick, min(self.filter.corridor.speed, self.command_limit))
         else:
             self.gate.close()
         request = self._permitted(request, stop)
@@ -321,7 +337,8 @@ class Shield:
         constraints, (x, y, z) = self.constraints(), request.velocity
         x, y, z = 0.0 if self.reserves else x, 0.0 if self.reserves else y, z if constraints.flies else 0.0
         z = min(z, 0.0) if self._is_blind else z
-        size, limit = norm(x, y, z), min(self.filter.perception.setpoint_limit(self.filter.speed), self.travel_limit())
+        limit = self.filter.perception.setpoint_limit(min(self.filter.speed, self.speed))
+        size, limit = norm(x, y, z), min(limit, self.travel_limit())
         is_valid = size < math.inf
         for row in constraints.rows:  # whoever added a row, zero velocity must satisfy it
             is_valid = is_valid and row.bound >= -TOLERANCE

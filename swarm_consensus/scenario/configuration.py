@@ -26,6 +26,7 @@ from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, 
 from swarm_consensus.scenario.stacking import is_stacked
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.scenario.terrain import band_of, terrain_of
+from swarm_consensus.scenario.zones import zones_of
 
 
 def agent_configs(
@@ -92,6 +93,7 @@ def agent_configs(
             parking=tuple(Prism(_points(corners), math.inf) for corners in scenario.parking_m),
             places=_destinations(scenario, robot),
             corridors=tuple(filter(None, [corridor_of(place, robot.model) for place in scenario.places])),
+            zones=zones_of(scenario, robot.speed),
         )
         for index, robot in enumerate(robots)
     )

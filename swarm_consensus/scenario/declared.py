@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from swarm_consensus.systems.shared_log import schema as shared_log
     from swarm_consensus.systems.squads import schema as squads
     from swarm_consensus.systems.tasks import schema as tasks
+    from swarm_consensus.systems.zones import schema as zones
 
     Agreement: TypeAlias = shared_log.Agreement | None
     Attacker: TypeAlias = operators.Attacker
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
     Command: TypeAlias = operators.CommandSpec
     Decision: TypeAlias = decisions.DecisionSpec
     Dock: TypeAlias = charging.Dock
+    Door: TypeAlias = zones.DoorSpec
     Lie: TypeAlias = estimates.Lie
     Operator: TypeAlias = operators.Operator
     Quantity: TypeAlias = estimates.Quantity
@@ -31,4 +33,4 @@ if TYPE_CHECKING:
     Task: TypeAlias = tasks.TaskSpec
 else:
     Agreement = Attacker = Bundle = Choice = Claims = Command = Any
-    Decision = Dock = Lie = Operator = Quantity = Squads = Task = Any
+    Decision = Dock = Door = Lie = Operator = Quantity = Squads = Task = Any

@@ -101,7 +101,8 @@ def devices_of(scenario: Scenario) -> list[str]:
     """Return the names of the executor of jobs and tasks, and of the docks that have a key."""
     has_jobs = scenario.agreement is not None and bool(scenario.agreement.jobs)
     docks = [dock_device(dock.name) for dock in scenario.docks] if scenario.claims is not None else []
-    return [EXECUTOR, *docks] if has_jobs or scenario.mission.behaviour == "tasks" else docks
+    has_doors = any(zone.door for zone in scenario.zones)
+    return [EXECUTOR, *docks] if has_jobs or has_doors or scenario.mission.behaviour == "tasks" else docks
 
 
 def voice_of(scenario: Scenario, name: str) -> Voice:

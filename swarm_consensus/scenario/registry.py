@@ -26,7 +26,8 @@ SHIPPED = {
     "choices": "choices mission.agreed_speed mission.agreed_goal expect.chosen_within expect.chosen_after_s "
     "expect.flown_within_m_s expect.overloaded expect.mapped_within",
     "routes": "mission.routes_m mission.stay_s mission.repeat expect.visited_at_least",
-    "right_of_way": "obstacles vehicles.*.scanner mission.routes_m mission.behaviour=external external "
+    "zones": "zones doors",  # before right of way, which leads a robot to where it waits
+    "right_of_way": "obstacles zones vehicles.*.scanner mission.routes_m mission.behaviour=external external "
     "mission.behaviour=tasks",
     "shared_map": "vehicles.*.scanner shared_map expect.map_known_share expect.map_wrong_share",
 }

@@ -57,6 +57,18 @@ class NamedPlace(Strict, frozen=True):
     parking: bool = False  # true: an idle robot may wait here
 
 
+class ZoneSpec(Strict, frozen=True):
+    """A named area with traffic rules. An operator can close any zone."""
+
+    name: str  # unique name of 1 to 64 printable characters, without `,` and `:`
+    polygon_m: list[Point]  # corners [x, y] in either direction; may be concave, and overlap walls and other zones
+    speed_m_s: Annotated[float, Meta(ge=0.05, le=FASTEST)] | None = None  # speed limit of a body that overlaps it
+    speed_share: Annotated[float, Meta(ge=0.01, le=1.0)] | None = None  # the same as a share of each robot's own limit
+    direction_rad: Number | None = None  # makes it a one-way lane in this direction, counter-clockwise from east
+    capacity: Annotated[int, Meta(ge=1, le=256)] | None = None  # most robots in it at once; needs `agreement`
+    door: bool = False  # true: a door moves in it, and a robot enters only while that is open; its capacity is 1
+
+
 class TerrainGrid(Strict, frozen=True):
     """The heights of the ground, bilinear between the points of a grid that covers the geofence."""
 
@@ -466,6 +478,8 @@ class Scenario(Strict, frozen=True):
     obstacles: list[Obstacle] = []  # walls, other obstacles and no-fly zones
     parking_m: list[list[Point]] = []  # polygons in which switched-off robots are put down; needs `starts: anywhere`
     places: list[NamedPlace] = []  # up to 1,000 named poses, such as stations and parking places
+    zones: list[ZoneSpec] = []  # up to 128 areas with a speed limit, a direction, a capacity or a door
+    doors: list[declared.Door] = []  # how simulated doors move; default: in 3 s, without faults
     people: People | None = None  # robots with a scanner slow down near people; default: they assume static obstacles
     pedestrians: list[Pedestrian] = []  # simulated people
     vehicles: dict[str, Vehicle] = {}  # your vehicle models by name, in addition to the presets
@@ -499,7 +513,7 @@ class Scenario(Strict, frozen=True):
     # Robots with different `security` cannot read each other's frames, and the node's parameter `seal` overrides it.
     uncompared = (
         "file_version name description duration_s expect pedestrians faults gusts sortie lies commands attackers "
-        "mission tasks external systems shared_map bundle battery security notices floor_plan included_map"
+        "mission tasks external systems shared_map bundle battery security notices floor_plan included_map doors"
     )
 
     def __post_init__(self) -> None:

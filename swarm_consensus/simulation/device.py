@@ -46,6 +46,10 @@ class Device:
         """Return each robot's sensor readings, (n, k), given the true positions, (n, 3) m; None if it is no sensor."""
         return None
 
+    def solids(self) -> Sequence[Sequence[Sequence[float]]]:
+        """Return the polygons of its parts that scanners see in this tick, each a list of corners [x, y], m."""
+        return ()
+
     def speak(self, now: Now, heard: list[list[bytes]]) -> None:
         """Modify or extend the list of packets that each robot receives."""
 

@@ -334,6 +334,7 @@ class Engine:
             self._drones.sense(self.tick, self._truth, self._sensor.numbers, inputs)
             self._odometry = tuple([each.odometry for each in inputs])
         if self.scanners is not None:
+            self.scanners.show([polygon for device in self.devices for polygon in device.solids()])
             self.scanners.sense(self.tick, self._truth, self.alive, inputs)
         return tuple([each if alive else None for each, alive in zip(inputs, self.alive.tolist(), strict=True)])
 

@@ -49,6 +49,13 @@ class Scene:
         self._crowd = Crowd(scenario.pedestrians) if scenario.pedestrians else None
         self._radii = np.array([robot.model.radius for robot in robots])
         self._centres, self._altitudes = np.zeros(0, dtype=complex), np.zeros(0)
+        self._parts: list[Any] = []  # polygons of devices
+        self._part_outlines: Outlines | None = None
+
+    def show(self, polygons: list[Any]) -> None:
+        if polygons != self._parts:
+            self._parts = polygons
+            self._part_outlines = Outlines(polygons) if polygons else None
 
     def update(self, time: float, position: Array) -> None:
         """Move to a time, s, at which the robots are at `position`, (n, 3) m."""
@@ -63,6 +70,8 @@ class Scene:
         altitude = self._altitudes[robot]
         if self._outlines is not None:
             self._outlines.add_to(fan, beam_range, self._tops >= altitude)
+        if self._part_outlines is not None:
+            self._part_outlines.add_to(fan, beam_range, np.ones(len(self._parts), dtype=bool))
         radii = np.sqrt(np.maximum(self._radii**2 - (self._altitudes - altitude) ** 2, 0.0))
         radii[robot] = 0.0
         if self._crowd is not None:
@@ -230,6 +239,10 @@ class Scanners:
     def set_scene(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         """Scan the obstacles and pedestrians of a changed scenario from now on."""
         self._scene = Scene(scenario, robots)
+
+    def show(self, polygons: list[Any]) -> None:
+        """Scan these parts of devices from now on, such as doors that are shut."""
+        self._scene.show(polygons)
 
     def sense(self, tick: int, truth: Truth, alive: NDArray[np.bool_], inputs: Sequence[TickInput]) -> None:
         """Take the scans that are due, and add those that arrive in this tick to the robots' inputs."""

@@ -21,7 +21,8 @@ from swarm_consensus.scenario.reading.loading import dump, parse
 
 COUNTED: dict[type, str] = {
     Scenario: "bounds_m radio robots altitude_m origin obstacles parking_m places people vehicles armed quantities "
-    "choices agreement squads decisions operators docks claims control map terrain",
+    "choices agreement squads decisions operators docks claims control map terrain zones",
+    schema.ZoneSpec: "name polygon_m speed_m_s speed_share direction_rad capacity door",
     schema.TerrainGrid: "south_west_m cell_m heights_m error_m",
     schema.Control: "starts rate_hz max_age_s lost_after_s absent_after_s margin_m redundancy gain_1_s battery_reserve "
     "land_after_s drift_m_s apart_s stacked_flight",

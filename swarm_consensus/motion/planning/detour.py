@@ -12,6 +12,7 @@ from swarm_consensus.motion.mapping.tiles import Points
 from swarm_consensus.motion.planning.budget import BudgetSpent
 from swarm_consensus.motion.planning.lattice import NOTHING, Lattice, distances
 from swarm_consensus.motion.planning.lattice_search import STEP, LatticeSearch
+from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 
 _AGAIN: Final = 2.0  # s between searches while the path stays good, since a better one may have opened
 _WATCHED: Final = 40  # nodes ahead whose clearance is checked in between
@@ -31,7 +32,10 @@ class Detour:
         detour, if the first search has not ended, or if it has `failed`.
     """
 
-    def __init__(self, lattice: Lattice, start: complex, goal: complex, is_own: bool) -> None:
+    def __init__(
+        self, lattice: Lattice, start: complex, goal: complex, is_own: bool, zones: ZoneTraffic | None = None
+    ) -> None:
+        self._zones = zones
         self._lattice = lattice
         self.start, self.goal = start, goal
         self.is_own = is_own  # it starts at this robot
@@ -69,7 +73,7 @@ class Detour:
             costs = dict(zip(starts, (2.0 * np.abs(lattice.positions(starts) - self.start)).tolist(), strict=True))
             end = ends[int(np.abs(lattice.positions(ends) - target).argmin())] if ends else 0
             self._search = LatticeSearch(
-                lattice.weights, lattice.weight, costs if ends else {}, end, set(self._nodes), self.since
+                lattice.weights, lattice.weight, costs if ends else {}, end, set(self._nodes), self.since, self._zones
             )
             self._began, self._version, self._target, self.rest = now, lattice.version, target, onward[:-1]
 
@@ -108,6 +112,8 @@ class Detour:
         points = self._lattice.near(places)
         room = np.minimum.accumulate(np.minimum(np.abs(places[:, None] - points), self._lattice.reach))[1:]
         cuts = np.asarray((distances(places[:1], places[1:], points) < room - _CUT).any(axis=1))
+        if self._zones is not None:
+            cuts |= self._zones.are_dearer(np.column_stack((places.real, places.imag)))
         cuts[:2] = False  # a nearer aim would make the direction jitter
         if not cuts.any() and len(self.path) <= _AHEAD and abs(self.path[-1] - self._target) < 1.5 * STEP:
             return None if not len(self.rest) else complex(self.path[-1])

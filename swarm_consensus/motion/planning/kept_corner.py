@@ -72,6 +72,8 @@ class WaypointCache:
         """Return the next waypoint like `ShortestPaths.waypoint`, on a path at most `NOTICED` longer."""
         if self._open:
             return goal
+        if self._planner.zoned is not None:  # a visible goal need not be the best waypoint
+            return self._planner.waypoint(position, goal)
         to = spatial(goal)
         key = (to[0], to[1])
         heading = self._headings.get(key)

@@ -8,6 +8,7 @@ from heapq import heappop, heappush
 from typing import Final
 
 from swarm_consensus.motion.planning.budget import Budget
+from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 
 STEP: Final = 0.2  # m between nodes
 ROW: Final = 2**26  # node (i, j) has the number i * ROW + j
@@ -32,6 +33,8 @@ class LatticeSearch:
         The nodes of the path that the robot follows.
     since
         A closed node that is trusted only until before this time, s, can be passed for a toll.
+    zones
+        They add to the costs, and forbid moves against a lane.
     """
 
     def __init__(
@@ -42,7 +45,9 @@ class LatticeSearch:
         goal: int,
         previous: set[int],
         since: float,
+        zones: ZoneTraffic | None = None,
     ) -> None:
+        self._zones = zones
         self._weights, self._weigh, self._goal, self._previous, self._since = weights, weigh, goal, previous, since
         self._costs = dict(starts)
         self._before: dict[int, int] = {}
@@ -67,7 +72,7 @@ class LatticeSearch:
                 self._current = node
                 self._expand(node)
                 self._current = None
-                budget.spent += _EXPANDING
+                budget.spent += _EXPANDING if self._zones is None else 3 * _EXPANDING
 
     def _expand(self, node: int) -> None:
         weights, costs, closed = self._weights, self._costs, self._closed
@@ -87,9 +92,17 @@ class LatticeSearch:
                 through = cost + toll * (_KEPT if other in self._previous else 1.0) + length * _DOUBTED
             else:
                 continue
+            if self._zones is not None and through < costs.get(other, math.inf):
+                (a, b), (c, d) = _centre(node), _centre(other)
+                through += self._zones.toll(a, b, c, d)
             if through < costs.get(other, math.inf):
                 costs[other], self._before[other] = through, node
                 x, y = abs(east + i), abs(north + j)
                 left = x + _DIAGONAL * y if x > y else y + _DIAGONAL * x
                 heappush(self._open, (through + _GREED * STEP * left, other))
         closed.add(node)
+
+
+def _centre(node: int) -> tuple[float, float]:
+    i = (node + ROW // 2) // ROW
+    return STEP * (i + 0.5), STEP * (node - i * ROW + 0.5)

@@ -5,7 +5,8 @@ at corners, so it lies in the visibility graph (`visibility`). The planner has n
 width, however large the site. A start or goal slightly inside the clearance is projected onto the free space.
 
 A robot gets its planners from `RobotPlanners`, which builds what it can before the first tick. On a map with more than
-`COMPLETE` corners, a robot searches within its budget instead (`routes`).
+`COMPLETE` corners, a robot searches within its budget instead (`routes`). Among zones, paths are the fastest that keep
+their rules (`zone_routes`).
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from collections.abc import Collection, Sequence
 from functools import lru_cache
 from heapq import heappop, heappush
 from importlib import import_module
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import numpy as np
 import shapely
@@ -27,6 +28,7 @@ from swarm_consensus.motion.planning.edge_grid import EdgeGrid
 from swarm_consensus.motion.planning.free_space import ROUND, free_space, walls_of
 from swarm_consensus.motion.planning.routes import MeshIndex, Routes, is_tangent
 from swarm_consensus.motion.planning.visibility_graph import VisibilityEdges, VisibilityGraph
+from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 
 KEPT: Final = 128  # cached goals; bounds the memory that a moving goal uses
 COMPLETE: Final = 8192  # most corners for which a robot builds the whole graph before its first tick
@@ -39,6 +41,7 @@ THIN: Final = 1e-8  # m, by which a closed region is shrunk so that rounding kee
 _HERE: Final = 1e-9  # m, minimum edge length, since a zero length means no edge
 _FAR: Final = 1e7  # m, the extent of a map without a geofence
 _ENDLESS: Final = 1e300  # m, more than any path length but less than that of no path
+_ZONE_ROUTES: Final = "swarm_consensus.motion.planning.zone_routes"  # imported on demand, since scipy is slow to load
 _NOTHING: Final = shapely.Polygon()
 FIRST: Final = 16  # size of the first batch of candidate corners
 LOOKING: Final = 16  # corners expanded per batch
@@ -85,9 +88,14 @@ class ShortestPaths:
         self._taken: tuple[shapely.Geometry, ...] = ()  # closed regions not yet subtracted from it
         self._index: MeshIndex | None = None  # of a large map, once a robot uses it
         self._routes: Routes | None = None  # replace the graph in one robot's copy of such a map
+        self.zoned: Any = None  # `ZoneRoutes`, likewise in one robot's copy of a map with zones
+        self._original: ShortestPaths | None = None  # of that copy
         self._is_prebuilt = self._open
-        if self._open:
-            return
+        if not self._open:
+            self._build(walls, inside)
+
+    def _build(self, walls: shapely.Geometry, inside: shapely.Geometry) -> None:
+        clearance = self._clearance
         self._graph = VisibilityGraph(self._free)
         around = shapely.box(*inside.buffer(1.0 + clearance).bounds)
         self._edges: tuple[EdgeGrid, ...] = (EdgeGrid(around.difference(self._free.buffer(HAIR, join_style="mitre"))),)
@@ -120,6 +128,15 @@ class ShortestPaths:
         return self._free
 
     @property
+    def zones(self) -> ZoneTraffic | None:
+        return None if self.zoned is None else self.zoned.traffic
+
+    @property
+    def shared(self) -> ShortestPaths:
+        """The planner of which this is one robot's copy for zones, or else this one."""
+        return self._original or self
+
+    @property
     def goal_cost(self) -> int:
         """The units of a `Budget` that the first query for a goal takes."""
         return 0 if self._open or self._routes is not None else len(self._xs) + len(self._graph.links.first) // 8
@@ -139,12 +156,33 @@ class ShortestPaths:
                 self._part_of(place), self._project(place), self.sees(place, place + HAIR), self.sees(place, place)
         if self._index is None:
             return self
+        other = self._copy()
+        other._routes = Routes(self._index, self._is_clear, budget)
+        return other
+
+    def _copy(self) -> ShortestPaths:
+        """Return a planner that shares this one's map, and has a graph even if there are no walls."""
         other = ShortestPaths(_NOTHING, self._fence, self._clearance)
-        other._open, other._free, other._graph, other._index = False, self._free, self._graph, self._index
+        other._open = False
+        if self._open:
+            other._build(_NOTHING, self._free.envelope)
+            return other
+        other._free, other._graph, other._index = self.free, self._graph, self._index
         other._edges, other._near = self._edges, self._near
         other._reset()
-        other._parts, other._routes = self._parts, Routes(self._index, self._is_clear, budget)
+        other._parts = self._parts
         return other
+
+    def among_zones(self, traffic: ZoneTraffic, before: ShortestPaths | None = None) -> ShortestPaths:
+        """Return the planner for one robot's zones. `before` is the one to which this one has added walls."""
+        other = self._copy()
+        graph = _zone_graph(self, traffic.layout, None if before is None or before.open else before)
+        other._original = self
+        other.zoned = import_module(_ZONE_ROUTES).ZoneRoutes(graph, traffic)
+        return other
+
+    def _zone_route(self, position: Array, goal: Array) -> Any:
+        return self.zoned.route(self._project(position[:2]), self.nearest_free_point(goal))
 
     def work(self) -> None:
         """Continue the searches of a robot's planner for a large map."""
@@ -200,6 +238,9 @@ class ShortestPaths:
 
     def way(self, position: Array, goal: Array) -> Array:
         """Return the points of the path, (k, 2) m; a straight line if the goal is unreachable."""
+        if self.zoned is not None:
+            points = self._zone_route(position, goal).points
+            return np.concatenate((position[None, :2], points[1:-1], goal[None, :2]))
         if self._routes is not None:
             way = self._routed(self._routes, self.nearest_free_point(position), self.nearest_free_point(goal))
             return np.concatenate((position[None, :2], way[1:-1], goal[None, :2]))
@@ -215,10 +256,16 @@ class ShortestPaths:
         return np.array((position[:2], goal[:2]))
 
     def distance(self, position: Array, goal: Array) -> float:
-        """Return the path length, m; infinite if there is no path or an end is inside an obstacle."""
+        """Return the path length, m; infinite if there is no path or an end is inside an obstacle.
+
+        Among zones it is the distance that the robot covers in the same time at full speed.
+        """
         if self._open:
             return math.dist(position[:2], goal[:2])
         start, end = self.nearest_free_point(position), self.nearest_free_point(goal)
+        if self.zoned is not None:
+            is_free = _near_by(start, position) and _near_by(end, goal)
+            return float(self._zone_route(start, end).cost) if is_free else math.inf
         if self._routes is not None:
             way = self._routed(self._routes, start, end)
             return float(length(np.diff(way, axis=0)).sum()) if self.leads(position, goal) else math.inf
@@ -228,6 +275,8 @@ class ShortestPaths:
         """Return whether a path exists, without computing it."""
         if self._open:
             return True
+        if self.zoned is not None:
+            return self.distance(position, goal) < math.inf
         start, end = self.nearest_free_point(position), self.nearest_free_point(goal)
         return _near_by(start, position) and _near_by(end, goal) and self._joined(start, end)
 
@@ -243,8 +292,10 @@ class ShortestPaths:
     def next_corners(self, position: Array, goal: Array) -> Array:
         """Return the first three points of the path, (3, 2) m; only the start if the goal is visible or unreachable."""
         start, end = self.nearest_free_point(position), self.nearest_free_point(goal)
-        if self._routes is not None:
-            way = self._routed(self._routes, start, end)
+        if self._routes is not None or self.zoned is not None:
+            way = (
+                self._zone_route(start, end).points if self._routes is None else self._routed(self._routes, start, end)
+            )
             return way[:3] if len(way) > 2 else start[None]
         corner, _ = self._ahead(start, end)
         if corner is None:
@@ -269,7 +320,7 @@ class ShortestPaths:
 
     def prepare(self, goal: Array) -> None:
         """Precompute the distance field of a goal, so that no tick has to."""
-        if not self._open and self._routes is None:
+        if not self._open and self._routes is None and self.zoned is None:
             self._field(self.nearest_free_point(goal))
 
     def nearest_free_point(self, place: Array) -> Array:
@@ -449,8 +500,10 @@ def planner_with_walls(planner: ShortestPaths, polygons: Collection[Array]) -> S
 class RobotPlanners:
     """The planners of one robot, whose searches spend `budget`."""
 
-    def __init__(self, budget: Budget) -> None:
+    def __init__(self, budget: Budget, zones: ZoneTraffic | None = None) -> None:
         self._budget = budget
+        self.zones = zones
+        self._zoned: dict[ShortestPaths, ShortestPaths] = {}  # by the shared planner
         self._own: dict[tuple[int, bytes], ShortestPaths] = {}  # by the fence and the number of walls at an altitude
 
     def among(
@@ -460,14 +513,30 @@ class RobotPlanners:
         shared = planner_for(walls, fence, clearance)
         key = len(walls), fence.tobytes()
         own = self._own.get(key) or shared.for_robot(self._budget)
+        if self.zones is not None:
+            return self._among_zones(self.zones, shared, planner_with_walls(shared, added))
         if own is shared or len(added):
             return planner_with_walls(shared, added)
         return self._own.setdefault(key, own)
+
+    def _among_zones(self, zones: ZoneTraffic, lasting: ShortestPaths, planner: ShortestPaths) -> ShortestPaths:
+        own = self._zoned.pop(planner, None) or planner.among_zones(zones, None if planner is lasting else lasting)
+        self._zoned = dict([*self._zoned.items(), (planner, own)][-MAPS:])
+        return own
 
     def work(self) -> None:
         """Continue the searches on large maps."""
         for planner in self._own.values():
             planner.work()
+
+
+@lru_cache(maxsize=2 * MAPS)
+def _zone_graph(planner: ShortestPaths, layout: ZoneLayout, before: ShortestPaths | None) -> Any:
+    walled = planner._copy()
+    if not walled._graph.whole:
+        walled._graph.expand_corners(np.flatnonzero(~walled._graph.looked))
+    earlier = None if before is None else _zone_graph(before, layout, None)
+    return import_module(_ZONE_ROUTES).ZoneGraph(layout, walled.free, walled._graph, walled._is_clear, earlier)
 
 
 @lru_cache(maxsize=MAPS)

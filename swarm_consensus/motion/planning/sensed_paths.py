@@ -192,7 +192,9 @@ class SensedPaths:
 
     def _detour(self, position: Array, goal: Array) -> Detour:
         start, end, now = _complex(position), _complex(goal), self._site.now
-        detour = self._find(start, end) or Detour(self._lattice, start, end, abs(start - self._here) < _OWN)
+        detour = self._find(start, end) or Detour(
+            self._lattice, start, end, abs(start - self._here) < _OWN, self.known.zones
+        )
         self._detours = [*[other for other in self._detours if other is not detour][1 - _DETOURS :], detour]
         detour.goal, detour.asked = end, now
         detour.move(start)

@@ -129,7 +129,8 @@ class MotionGuidance:
             self.decision = TickDecision(Hold(Reason.FAULT, text))
             return None
         # the shield would shorten it too, and the deadlock resolution would take that for an obstacle
-        decision.desired = shortened(x, y, z, self._speed) if norm(x, y, z) > self._speed + TOLERANCE else (x, y, z)
+        limit = self._shield.speed
+        decision.desired = shortened(x, y, z, limit) if norm(x, y, z) > limit + TOLERANCE else (x, y, z)
         decision.note = preferred.note
         if override is not None and override.command is not None and self._passes(override.command, now, pose):
             decision.pushing = preferred.pushing and bool(decision.active)

@@ -138,7 +138,7 @@ class Trip:
             self._plan(context)
         self._measure(context)
         positioning = self._positioning
-        if self.is_there and (positioning is None or positioning.is_done):
+        if (self.is_there and (positioning is None or positioning.is_done)) or self._robot.progress.awaited_zone:
             self.restart()
         elif is_trying and not self._is_closed:
             self._watch_progress(context, self.remaining if positioning is None else positioning.remaining)

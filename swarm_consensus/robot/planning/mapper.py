@@ -15,6 +15,7 @@ from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.passage import scan_margin
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.motion.planning.sensed_paths import SensedPaths
+from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.obstacles import Prism, blocking_walls
@@ -25,7 +26,8 @@ _MOST_UNCERTAIN: Final = 1.0  # m; a silent teammate may be farther off, but wou
 class Mapper:
     """The map of a robot that keeps `clearance`, m, from known walls."""
 
-    def __init__(self, config: AgentConfig, clearance: float, budget: Budget) -> None:
+    def __init__(self, config: AgentConfig, clearance: float, budget: Budget, zones: ZoneTraffic | None) -> None:
+        self._zones = zones
         self._config = config
         self._clearance = clearance
         self._budget = budget
@@ -57,6 +59,8 @@ class Mapper:
             # a teammate whose position is unknown would be mapped as a wall
             if site.own.is_due(scan) and not context.neighbours.awaits_states:
                 robots = _teammates(config, context, now - scan.time)
+                if self._zones is not None:
+                    robots = np.array([*robots, *self._zones.shut_doors()])
                 site.own.add(scan, config.vehicle.scanners[scan.scanner], robots)
         x, y, _ = context.here.numbers
         changed, active = site.advance(now, x, y), context.active

@@ -25,11 +25,13 @@ from swarm_consensus.motion.planning.guidance import PathGuide, forwarding
 from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
 from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_planner import RobotPlanners, ShortestPaths
+from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import parking_clearance
 from swarm_consensus.safety.obstacles import Prism, blocking_walls, convex_pieces
+from swarm_consensus.safety.zones import zone_clearance
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.site_map import SiteMap
@@ -160,7 +162,10 @@ class PathPlanner:
         self._config = config
         self.clearance = clearance
         self.budget = Budget(PER_TICK)  # of all searches of this robot
-        self._planners = RobotPlanners(self.budget)
+        speed, kept = config.roster[config.index].speed, zone_clearance(config.vehicle)
+        self._planners = RobotPlanners(
+            self.budget, ZoneTraffic(layout_of(config.zones, speed, kept)) if config.zones else None
+        )
         self._dims = config.vehicle.dims
         self._walls = planning_walls(config)
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
@@ -177,8 +182,13 @@ class PathPlanner:
         if any(peer.sees for peer in config.roster):
             from swarm_consensus.robot.planning import mapper  # noqa: PLC0415 - other worlds start faster without it
 
-            self._mapper = mapper.Mapper(config, clearance, self.budget)
+            self._mapper = mapper.Mapper(config, clearance, self.budget, self.zones)
             self.map = self._mapper.site
+
+    @property
+    def zones(self) -> ZoneTraffic | None:
+        """The state of the zones; None in a world without any."""
+        return self._planners.zones
 
     def reconfigure(self, task: Task, fence: Array, ceiling: float) -> None:
         """Reconfigure for a task, a fence (m, 2) m and a ceiling, m."""
@@ -250,7 +260,7 @@ class PathPlanner:
         self.reconfigure(task, fence, ceiling)
 
     def closed_at(self, x: float, y: float) -> str:
-        """Name the closed parking area or territory that keeps the robot from a point, m; '' if there is none."""
+        """Name the closed parking area, zone or territory that keeps the robot from a point, m; '' if none does."""
         if self._borders and shapely.intersects_xy(self._off_limits, x, y):
             return "a territory"
         if self._parking:
@@ -258,7 +268,8 @@ class PathPlanner:
             for number, area in enumerate(self._areas):
                 if area.distance(point) < self._parking_clearance - GRAIN:
                     return f"parking area {number + 1}"
-        return ""
+        zones = self.zones
+        return "" if zones is None else zones.closed_at(x, y)
 
     def floor_at(self, x: float, y: float) -> float:
         """Return the lowest altitude at which a setpoint above a point, m, clears the mapped walls, m."""

@@ -35,6 +35,7 @@ class ProgressMonitor:
         self.at_goal: bool | None = None  # whether it stands at an ordered goal; None: the behaviour tells
         self.queues_behind: int | None = None  # a robot that is ahead of it at a station; set it in each tick
         self._awaited: int | None = None  # that robot, once this one stands in the queue
+        self.awaited_zone = ""  # for whose lease, door or reopening it waits
         self.handover = "", -1  # the place and tick at which the robot last waited for the user's docking controller
 
     def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...]) -> None:
@@ -64,6 +65,8 @@ class ProgressMonitor:
 
     def report(self) -> tuple[Reason, str]:
         """Return the status keys ``reason`` and ``detail``."""
+        if self.awaited_zone:
+            return Reason.WAITING, f"zone {self.awaited_zone}"
         if self._waits_for is not None and 0 <= self._waits_for < len(self._config.roster):
             return Reason.WAITING, self._config.roster[self._waits_for].name
         if self._awaited is not None:

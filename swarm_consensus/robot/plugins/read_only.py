@@ -141,4 +141,4 @@ def context_for_user(robot: RobotContext) -> RobotContext:
     def situation(context: Any) -> Situation:
         return whole(robot.situation(context._target if isinstance(context, ReadOnly) else context))
 
-    return replace(robot, disk=SystemDisk(robot.disk), situation=situation, **views)
+    return replace(robot, disk=SystemDisk(robot.disk), situation=situation, zones=None, **views)

@@ -19,6 +19,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.territories import Territories
+from swarm_consensus.safety.zones import ZoneRule
 
 _UNSET: Any = None
 
@@ -40,6 +41,7 @@ class RobotContext:
     progress: ProgressMonitor
     fleet: Ledger  # read only; with ``starts: file`` every robot is a member
     territories: Territories = _UNSET  # to leave radio range, ask ``planner.excursion``
+    zones: ZoneRule | None = None  # None without zones, and for a user's system
 
     def __post_init__(self) -> None:
         if self.territories is _UNSET:  # a caller of version 0.3; it gets a table that stays empty

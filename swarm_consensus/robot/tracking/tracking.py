@@ -28,7 +28,7 @@ from swarm_consensus.safety.reasons import ALONE, ActiveStop, Hold, Reason
 from swarm_consensus.safety.sensing.outline import UNSEEN
 from swarm_consensus.safety.shield import STILL, SetpointFollower, Shield, ShieldStep
 from swarm_consensus.safety.span import RobotPlace
-from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 from swarm_consensus.safety.wall_margin import WallMargin
 
 STALLED: Final = Hold(Reason.BLOCKED, "blocked: the vehicle does not move when commanded; it retries slowly")
@@ -248,8 +248,8 @@ class VehicleTracking(SetpointFollower):
 
     @property
     def speed(self) -> float:
-        """The speed limit, which is lower for a stalled vehicle, m/s."""
-        return GENTLE * self._speed if self.stall.blocked else self._speed
+        """The speed limit, which is lower in a zone and for a stalled vehicle, m/s."""
+        return min(GENTLE * self._speed, self._shield.speed) if self.stall.blocked else self._shield.speed
 
     def admitted(self, setpoint: Vector, velocity: Vector) -> float:
         body, pose = self.body, self.pose
@@ -336,6 +336,7 @@ class VehicleTracking(SetpointFollower):
             (target[0] - rest_point[0], target[1] - rest_point[1], target[2] - rest_point[2]),
         )
         bound = traits.tracking if margin is None else margin.bound
+        speed = min(speed, self._shield.command_limit / RESERVE)  # the gate would slow its turn down too
         return tracking_command(traits, pose.heading, gap, velocity, share, bound, speed, self._period + traits.silence)
 
     def _recover(self, pose: VehiclePose) -> VelocityCommand:

@@ -176,6 +176,9 @@ class RightOfWay(SystemComponent):
             if self._planner.known.tiles.free.equals_exact(known.tiles.free, 0.0):  # only the task has changed
                 self._planner.known = known
         route, had_plan = self._robot.components.route(), self._has_plan
+        zones = self._robot.planner.zones
+        if zones is not None and zones.diversion is not None:
+            route = np.array([(*zones.diversion, context.reference[2])])[:, : self._robot.config.dims]
         self._has_plan = route is not None and len(route) > 1
         if preferred is None or (had_plan and not self._has_plan):
             return self._stand(context)
@@ -272,6 +275,9 @@ class RightOfWay(SystemComponent):
         u, v = planner.paths.nearest_free_point(target).tolist()
         trip, stay = self._trip, self._robot.active_orders.task.stay
         has_goal = self._robot.components.route() is not None  # from the user's program, which overrides a dock
+        zones = self._robot.planner.zones
+        if zones is not None and zones.diversion is not None:  # a robot that waits for a zone makes way for all
+            stay, has_goal = None, True
         is_new = trip is None or math.dist(trip.target, (u, v)) > (MOVED if stay is None else THERE)
         if is_new and not planner.paths.leads(situation.position, np.array((u, v))):
             planner.clear()  # a multirotor crosses above the walls

@@ -85,7 +85,9 @@ class PrioritisedPlanner:
         self._sensed: Any = None if isinstance(paths, ShortestPaths) else paths  # `SensedPaths`
         known: Any = getattr(paths, "known", paths)  # `ShortestPaths`
         self._goal_cost: int = known.goal_cost
-        self.known = Roadmap(tiles_of(known, self._cell), budget)  # the roadmap among the known walls
+        self.known = Roadmap(
+            tiles_of(known.shared, self._cell), budget, known.zones
+        )  # the roadmap among the known walls
         self._own_roadmap: Roadmap | None = None  # with the sensed obstacles
         self._mapped = (-math.inf, -1)  # when it was begun, s, and their version then
         self._found: Found | None = None
@@ -221,7 +223,8 @@ class PrioritisedPlanner:
         if self._plan_field is not None:
             return self._plan_field
         field, (_, x, y), (_, u, v) = self._field, direct[0], direct[-1]
-        if field is None or math.hypot(field.goal.x - u, field.goal.y - v) > 0.05:
+        avoided = None if self.known.zones is None else self.known.zones.avoided
+        if field is None or field.avoided != avoided or math.hypot(field.goal.x - u, field.goal.y - v) > 0.05:
             field = self._field = DistanceField(self._roadmap, self._roadmap.attach(u, v), Vertex(x, y))
         return field
 

@@ -22,6 +22,7 @@ import shapely
 from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.edge_grid import EdgeGrid
 from swarm_consensus.motion.planning.path_planner import MAPS, ShortestPaths
+from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 
 TILE: Final = 12  # cells along the side of a tile
 _RIM: Final = 4  # cells around a tile that its edges can cross
@@ -146,7 +147,8 @@ def tiles_of(paths: ShortestPaths, cell: float) -> RoadmapTiles:
 class Roadmap:
     """One robot's graph on `tiles`. Every query can raise `BudgetSpent`, and makes progress when it is repeated."""
 
-    def __init__(self, tiles: RoadmapTiles, budget: Budget) -> None:
+    def __init__(self, tiles: RoadmapTiles, budget: Budget, zones: ZoneTraffic | None = None) -> None:
+        self.zones = zones
         self.tiles, self.budget, self.cell = tiles, budget, tiles.cell
         self.longest = math.hypot(3.0, 2.0) * tiles.cell  # m, of any edge
         self._complete: dict[int, RoadmapTile] = {}  # the tiles that this robot has paid for
@@ -202,6 +204,13 @@ class Roadmap:
         seen = [other for other in near if not self.cuts(walls, x, y, other.x, other.y)]
         vertex.neighbours = seen or sorted(near, key=vertex.distance)[:1]
         return vertex
+
+    def toll(self, vertex: Vertex, other: Vertex) -> float:
+        """Return what zones add to the length of an edge, m. The step onto the lattice, or off it, is free."""
+        if self.zones is None or vertex.part is None or other.part is None:
+            return 0.0
+        self.budget.spent += 1
+        return self.zones.toll(vertex.x, vertex.y, other.x, other.y)
 
     def is_free(self, x: float, y: float) -> bool:
         """Return whether a position is in the free space."""
@@ -264,6 +273,7 @@ class DistanceField:
     def __init__(self, roadmap: Roadmap, goal: Vertex, towards: Vertex) -> None:
         self._roadmap, self._towards = roadmap, towards
         self.goal = goal
+        self.avoided = None if roadmap.zones is None else roadmap.zones.avoided  # the zones for which it holds
         self._known: dict[Vertex, float] = {self.goal: 0.0}
         self._closed: dict[Vertex, float] = {}
         self._next: dict[Vertex, Vertex] = {}
@@ -310,7 +320,7 @@ class DistanceField:
         heappop(self._open)
         length = self._closed[vertex] = self._known[vertex]
         for other in others:
-            through = length + vertex.distance(other)
+            through = length + vertex.distance(other) + self._roadmap.toll(other, vertex)
             if through < self._known.get(other, math.inf):
                 self._known[other], self._next[other] = through, vertex
                 self._pushed += 1

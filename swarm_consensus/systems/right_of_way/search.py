@@ -10,6 +10,8 @@ import math
 from heapq import heappop, heappush
 from typing import Final
 
+import numpy as np
+
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, hastened
@@ -115,7 +117,7 @@ class Search:
         """Cut the corners that only the lattice causes, and arrive earlier if that is free of conflicts."""
         if len(trajectory) < 3:
             return trajectory
-        found, first, reserved = [trajectory[0]], 0, self._reserved
+        found, first, reserved, zones = [trajectory[0]], 0, self._reserved, self._roadmap.zones
         for last in range(2, len(trajectory)):
             (_, x, y), (_, u, v) = found[-1], trajectory[last]
             (_, a, b), (_, c, d) = trajectory[last - 2], trajectory[last - 1]
@@ -126,6 +128,7 @@ class Search:
                 or (c == u and d == v)
                 or not self._field.may_skip(c, d)
                 or not self._roadmap.sees(x, y, u, v)
+                or (zones is not None and zones.are_dearer(np.array([(x, y), (c, d), (u, v)]))[-1])
                 or reserved.first_disc(shortcut) is not None
                 or reserved.first_conflict(shortcut, False, _CUT) != NOBODY
             ):
@@ -187,12 +190,15 @@ class Search:
         return found
 
     def _expand(self, state: _State, greed: float) -> None:
-        vertex, field = state.vertex, self._field
+        vertex, field, zones = state.vertex, self._field, self._roadmap.zones
         self._roadmap.budget.charge(_EXPANDING)
         discs = self._reserved.discs_near(vertex.x, vertex.y, self._roadmap.longest)
         for other in field.successors(vertex):
             length = vertex.distance(other)
             toll = field.toll(vertex, other, length / self._speed)
+            if zones is not None:
+                is_barred = zones.bars(vertex.x, vertex.y, other.x, other.y)
+                toll += math.inf if is_barred else self._roadmap.toll(vertex, other) / self._speed
             for disc in discs:
                 if disc.meets(vertex.x, vertex.y, other.x, other.y):
                     toll += disc.toll * (length + 1e-3)

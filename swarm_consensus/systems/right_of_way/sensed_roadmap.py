@@ -25,7 +25,7 @@ class SensedRoadmap(Roadmap):
     """Each tile leaves out the obstacles that were `sensed` when it was first used."""
 
     def __init__(self, known: Roadmap, sensed: SensedPaths) -> None:
-        super().__init__(known.tiles, known.budget)
+        super().__init__(known.tiles, known.budget, known.zones)
         self._known, self._sensed = known, sensed
         self._radius: float = sensed.clearance - _SCATTER - GRAZE  # m, that an edge keeps from a point
         self._by_tile: dict[int, list[Disc]] = {}

@@ -1,0 +1,187 @@
+"""What zones add to the cost of a path. A cost is the distance that the robot covers in that time at full speed, m."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from functools import lru_cache
+from typing import Final, NamedTuple
+
+import numpy as np
+import shapely
+from numpy.typing import NDArray
+
+from swarm_consensus.arrays import Array, length
+from swarm_consensus.safety.zones import CRUISE, Zone
+
+ACROSS: Final = 0.05  # m by which a path that crosses a one-way lane may run against it
+_SKEW: Final = 0.1  # the same for a move on a lattice, as a share of its length
+_AGAINST: Final = 10.0  # cost per metre against a lane, where that is allowed at all
+_LEASED: Final = 2.0  # extra cost per metre in a zone with a capacity, for the wait
+_AVOIDED: Final = 1000.0  # the same in a zone that is closed: a path enters it only if there is no other
+_ELEMENTS: Final = 2**18  # of the arrays of one batch
+
+
+class Regions:
+    """Polygonal `shapes`, which may be concave, have holes and overlap."""
+
+    def __init__(self, shapes: Sequence[shapely.Geometry]) -> None:
+        self.shapes = np.array(shapes, dtype=object)
+        shapely.prepare(self.shapes)
+        parts, shape = shapely.get_parts(shapely.orient_polygons(self.shapes), return_index=True)
+        rings, part = shapely.get_rings(parts, return_index=True)
+        self.points, ring = shapely.get_coordinates(rings, return_index=True)
+        self._is_side = ring[:-1] == ring[1:]
+        self._shape = shape[part[ring]]
+
+    def shares(self, starts: Array, steps: Array) -> Array:
+        """Return the share of each segment that is in each shape, (k, r). `starts` and `steps` are (k, 2) m.
+
+        The segment's line enters and leaves a shape in turn, so the share is a signed sum over the sides it crosses.
+        """
+        normals, count = steps[:, ::-1] * (-1.0, 1.0), len(self.shapes)
+        left = normals @ self.points.T - (normals * starts).sum(axis=1)[:, None]
+        is_left = left > 0.0
+        segment, side = ((is_left[:, :-1] != is_left[:, 1:]) & self._is_side).nonzero()
+        before, after, step = left[segment, side], left[segment, side + 1], steps[segment]
+        crossing = self.points[side] + (before / (before - after))[:, None] * (
+            self.points[side + 1] - self.points[side]
+        )
+        along = (((crossing - starts[segment]) * step).sum(axis=1) / (step * step).sum(axis=1)).clip(0.0, 1.0)
+        signed = np.where(before > 0.0, -along, along)
+        total = np.bincount(segment * count + self._shape[side], signed, len(steps) * count)
+        return np.maximum(total, 0.0).reshape(len(steps), count)
+
+
+class ZoneSpot(NamedTuple):
+    """What applies at one point."""
+
+    extra: float  # cost per metre, beyond 1
+    directions: tuple[tuple[float, float], ...]  # unit vectors of the one-way lanes
+    zones: frozenset[int]  # that the body may overlap
+
+
+class ZoneLayout:
+    """The zones for a robot with a `speed`, m/s, whose body may overlap one from within `clearance`, m.
+
+    Attributes
+    ----------
+    grown
+        By zone: where the robot's centre counts as inside.
+    regions
+        These, then the lanes themselves, and then the part of the site in which each speed limit is the lowest.
+    """
+
+    def __init__(self, zones: tuple[Zone, ...], speed: float, clearance: float) -> None:
+        self.zones = zones
+        self.clearance = clearance
+        self.polygons = [shapely.Polygon(zone.corners) for zone in zones]
+        self.grown = [each.buffer(clearance, join_style="mitre", mitre_limit=1.0) for each in self.polygons]
+        lanes = [(self.polygons[index], e.direction) for index, e in enumerate(zones) if e.direction is not None]
+        shapes = [*self.grown, *[polygon for polygon, _ in lanes]]
+        self.outlines = shapely.boundary(shapely.buffer(shapes, ACROSS, join_style="mitre"))  # where paths can bend
+        self._lanes = slice(len(zones), len(shapes))
+        self._directions = np.array([(math.cos(angle), math.sin(angle)) for _, angle in lanes]).reshape(-1, 2)
+        extras = [_LEASED * (zone.capacity > 0) for zone in zones] + [0.0] * len(lanes)
+        slower: shapely.Geometry = shapely.Polygon()
+        for limit in sorted({zone.speed for zone in zones if CRUISE * zone.speed < speed}):
+            area = shapely.union_all([self.grown[index] for index, zone in enumerate(zones) if zone.speed == limit])
+            shapes.append(area.difference(slower))
+            extras.append(speed / (CRUISE * limit) - 1.0)
+            slower = slower.union(area)
+        self.regions = Regions(shapes)
+        self._extras = np.array(extras)
+        self.spot = lru_cache(maxsize=2**16)(self._spot)
+
+    def _extra(self, avoided: frozenset[int]) -> Array:
+        extras = self._extras.copy()
+        extras[list(avoided)] += _AVOIDED
+        return extras
+
+    def costs(self, starts: Array, ends: Array, avoided: frozenset[int], against: float = ACROSS) -> Array:
+        """Return the costs of segments, (k,) m; infinite if one runs against lanes for more than `against`, m.
+
+        `starts` and `ends` are (k, 2) m, or one of them is (2,) m.
+        """
+        steps, extras = ends - starts, self._extra(avoided)
+        starts, costs = np.broadcast_to(starts, steps.shape), length(steps)
+        size = max(_ELEMENTS // len(self.regions.points), 1)
+        for first in range(0, len(steps), size):
+            batch = slice(first, first + size)
+            shares = self.regions.shares(starts[batch], steps[batch])
+            costs[batch] *= 1.0 + shares @ extras
+            if len(self._directions):
+                back = (np.maximum(-steps[batch] @ self._directions.T, 0.0) * shares[:, self._lanes]).sum(axis=1)
+                costs[batch] += np.where(back > against, math.inf, _AGAINST * back)
+        return costs
+
+    def _spot(self, x: float, y: float, avoided: frozenset[int]) -> ZoneSpot:
+        within = shapely.contains_xy(self.regions.shapes, x, y)
+        directions = tuple([(u, v) for u, v in self._directions[within[self._lanes]].tolist()])
+        zones = frozenset(within[: len(self.zones)].nonzero()[0].tolist())
+        return ZoneSpot(float(within @ self._extra(avoided)), directions, zones)
+
+
+layout_of = lru_cache(maxsize=16)(ZoneLayout)  # shared by the robots of a process
+
+
+class ZoneTraffic:
+    """The changing state of the zones, as one robot's planners need it. The system for zones writes it.
+
+    Attributes
+    ----------
+    avoided
+        The zones that are closed, or whose doors stay shut.
+    barred
+        Those that the robot cannot enter to pass or make way for another.
+    admitted
+        Those with a capacity that it may enter now.
+    diversion
+        Where it goes instead of to its goal, (2,) m: to wait for a zone, or to leave one. None if it goes on.
+    """
+
+    def __init__(self, layout: ZoneLayout) -> None:
+        self.layout = layout
+        self.avoided: frozenset[int] = frozenset()
+        self.barred: frozenset[int] = frozenset()
+        self.admitted: frozenset[int] = frozenset()
+        self.diversion: Array | None = None
+        self._doors = {index: _capsule(layout.polygons[index]) for index, e in enumerate(layout.zones) if e.door}
+
+    def toll(self, x: float, y: float, u: float, v: float) -> float:
+        """Return the cost of a short move from (x, y) to (u, v) beyond its length, m; infinite against a lane."""
+        start, end = self.layout.spot(x, y, self.avoided), self.layout.spot(u, v, self.avoided)
+        distance = math.hypot(u - x, v - y)
+        for east, north in start.directions + end.directions:
+            if east * (u - x) + north * (v - y) < -_SKEW * distance:
+                return math.inf
+        return 0.5 * (start.extra + end.extra) * distance
+
+    def bars(self, x: float, y: float, u: float, v: float) -> bool:
+        """Return whether a short move from (x, y) to (u, v) leads into a barred zone, or deeper into one."""
+        for zone in self.barred & self.layout.spot(u, v, self.avoided).zones:
+            before, after = shapely.distance(self.layout.polygons[zone], shapely.points([(x, y), (u, v)]))
+            if after < min(before, self.layout.clearance):
+                return True
+        return False
+
+    def are_dearer(self, points: Array) -> NDArray[np.bool_]:
+        """Return which shortcuts from the first point of a path, (k, 2) m, cost more than the path does, (k - 1,)."""
+        along = self.layout.costs(points[:-1], points[1:], self.avoided, math.inf).cumsum()
+        return np.asarray(self.layout.costs(points[0], points[1:], self.avoided, math.inf) > along + ACROSS)
+
+    def closed_at(self, x: float, y: float) -> str:
+        """Name the avoided zone at a point, m; '' if there is none."""
+        found = [index for index in self.avoided if shapely.contains_xy(self.layout.grown[index], x, y)]
+        return f"zone {self.layout.zones[min(found)].name}" if found else ""
+
+    def shut_doors(self) -> list[tuple[float, float, float, float, float]]:
+        """Return a segment and a radius about each door that may be shut, m. A door is no obstacle for the map."""
+        return [capsule for index, capsule in self._doors.items() if index not in self.admitted]
+
+
+def _capsule(polygon: shapely.Polygon) -> tuple[float, float, float, float, float]:
+    corners = shapely.get_coordinates(shapely.oriented_envelope(polygon))
+    sides = length(np.diff(corners, axis=0))
+    (x, y), (u, v) = (0.5 * (corners[:-1] + corners[1:]))[int(sides[:2].argmin()) :: 2].tolist()
+    return x, y, u, v, 0.5 * float(sides.min()) + 0.15

@@ -1,0 +1,178 @@
+"""The fastest paths among walls and zones, on a directed graph.
+
+A path bends at the corners of walls, and also on the outline of a zone: to pass it, to leave it sooner, or to cross a
+one-way lane. The graph is therefore the visibility graph with further vertices on these outlines.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from typing import Any, Final, NamedTuple, TypeAlias
+
+import numpy as np
+import shapely
+from scipy.sparse import csr_array
+from scipy.sparse.csgraph import dijkstra
+
+from swarm_consensus.arrays import Array, length
+from swarm_consensus.motion.planning.visibility import Places
+from swarm_consensus.motion.planning.visibility_graph import VisibilityGraph
+from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
+
+IsClear: TypeAlias = Callable[[float, float, float, float], bool]  # of the segment from (x, y) to (u, v)
+REVERSING: Final = 0.5  # m that a robot may move against a lane, as after it has overshot its goal
+_SPACING: Final = 2.0  # m, least distance between the vertices along the side of a zone
+_SAMPLES: Final = 300  # of those, at most
+_JOINED: Final = 150  # nearest vertices of outlines, to which each of them is joined
+_KEPT: Final = 128  # goals
+_WEIGHTS: Final = 4  # sets of avoided zones
+_MOVED: Final = 0.25  # m, after which a robot plans again
+_PASSED: Final = 0.15  # m from a vertex, within which a robot heads for the next
+_BATCH: Final = 12  # candidates for the first vertex
+_LEAST: Final = 1e-9  # m, since a cost of zero means no edge
+
+
+class ZoneRoute(NamedTuple):
+    points: Array  # (k, 2) m; without a path, the start twice and then the goal
+    cost: float  # m; infinite without a path
+
+
+class ZoneGraph:
+    """The graph of one map. Its vertices are those on outlines, and then the corners of `walls`.
+
+    `before` is the graph of the map from which `walls` was derived by closing a region.
+    """
+
+    def __init__(
+        self,
+        layout: ZoneLayout,
+        free: shapely.Geometry,
+        walls: VisibilityGraph,
+        is_clear: IsClear,
+        before: ZoneGraph | None = None,
+    ) -> None:
+        self._layout = layout
+        self._corners = walls.corners
+        self.is_clear = is_clear
+        self._bends: Array = _on_outlines(layout, free) if before is None else before._bends
+        count = len(self._bends)
+        self._at = np.concatenate((self._bends, walls.corners.at))
+        self._points: list[list[float]] = self._at.tolist()
+        known = count if before is None else len(before._at)
+        pairs = [self._among_bends() if before is None else before._pairs]
+        for bend, place in enumerate(self._bends):
+            corners = known + np.flatnonzero(walls.corners.bend(slice(known - count, None), place - self._at[known:]))
+            pairs.append(np.column_stack((np.full(len(corners), bend), corners)))
+        self._pairs: Places = self._visible(np.concatenate(pairs))
+        edges = np.concatenate((self._pairs, count + np.column_stack((walls.links.first, walls.links.second))))
+        self._from, self._to = np.concatenate((edges, edges[:, ::-1])).T
+        self._weights: dict[frozenset[int], Any] = {}  # by the avoided zones
+        self._fields: dict[tuple[bytes, frozenset[int]], tuple[Array, Places]] = {}
+        self._reversed(frozenset())
+
+    def _among_bends(self) -> Places:
+        nearest = length(self._bends[:, None] - self._bends).argsort(axis=1, kind="stable")[:, 1 : _JOINED + 1]
+        pairs = np.column_stack((np.arange(len(nearest)).repeat(nearest.shape[1]), nearest.ravel()))
+        return np.unique(np.sort(pairs, axis=1), axis=0)
+
+    def _visible(self, pairs: Places) -> Places:
+        ends = self._at[pairs].reshape(-1, 4).tolist()
+        return np.asarray(pairs[np.array([self.is_clear(*each) for each in ends], dtype=bool)])
+
+    def _reversed(self, avoided: frozenset[int]) -> Any:
+        """Return the matrix of the reversed edges, for searches from a goal."""
+        if avoided not in self._weights:
+            _make_room(self._weights, _WEIGHTS)
+            costs = self._layout.costs(self._at[self._from], self._at[self._to], avoided) + _LEAST
+            kept, count = np.isfinite(costs), len(self._at)
+            self._weights[avoided] = csr_array((costs[kept], (self._to[kept], self._from[kept])), (count, count))
+        return self._weights[avoided]
+
+    def _candidates(self, place: Array) -> Places:
+        """Return the vertices at which a path from or to a place can bend first."""
+        tangent = np.flatnonzero(self._corners.bend(slice(None), place - self._corners.at))
+        return np.concatenate((np.arange(len(self._bends)), len(self._bends) + tangent))
+
+    def _field(self, goal: Array, avoided: frozenset[int]) -> tuple[Array, Places]:
+        """Return each vertex's cost to the goal, m, and the next vertex. The goal is the one after the last."""
+        key = goal.tobytes(), avoided
+        if key not in self._fields:
+            _make_room(self._fields, _KEPT)
+            (x, y), points, edges, count = goal.tolist(), self._points, self._reversed(avoided), len(self._at)
+            seen = [each for each in self._candidates(goal).tolist() if self.is_clear(x, y, *points[each])]
+            last = np.array(seen, dtype=edges.indices.dtype)
+            costs = self._layout.costs(self._at[last], goal, avoided) + _LEAST
+            rows = np.append(edges.indptr, edges.nnz + len(last)).astype(last.dtype)
+            graph = csr_array((np.append(edges.data, costs), np.append(edges.indices, last), rows), (count + 1,) * 2)
+            remaining, following = dijkstra(graph, indices=[count], return_predecessors=True)
+            self._fields[key] = remaining[0], following[0].astype(np.intp)
+        return self._fields[key]
+
+    def route(self, start: Array, goal: Array, avoided: frozenset[int]) -> ZoneRoute:
+        """Return the cheapest path between two points of the free space, (2,) m."""
+        (x, y), (u, v), cost = start.tolist(), goal.tolist(), math.inf
+        if self.is_clear(x, y, u, v):
+            cost = float(self._layout.costs(start, goal[None], avoided, REVERSING)[0])
+            if cost < math.hypot(u - x, v - y) + _PASSED:
+                return ZoneRoute(np.array((start, goal)), cost)
+        remaining, following = self._field(goal, avoided)
+        vertex, cost = self._first(start, remaining, avoided, cost)
+        if math.isinf(cost):
+            return ZoneRoute(np.array((start, start, goal)), cost)
+        points = []
+        while vertex < len(self._at):
+            points.append(self._points[vertex])
+            vertex = int(following[vertex])
+        points.append([u, v])
+        while len(points) > 1 and math.dist(points[0], (x, y)) < _PASSED and self.is_clear(x, y, *points[1]):
+            del points[0]
+        return ZoneRoute(np.array([[x, y], *points]), cost)
+
+    def _first(self, start: Array, remaining: Array, avoided: frozenset[int], least: float) -> tuple[int, float]:
+        """Return the first vertex of a path that costs less than `least`, m, and its cost; else the goal and that."""
+        (x, y), best, candidates = start.tolist(), len(self._at), self._candidates(start)
+        bounds = remaining[candidates] + length(self._at[candidates] - start)
+        order, size = bounds.argsort(kind="stable"), _BATCH
+        while len(order := order[bounds[order] < least]):
+            seen = [each for each in candidates[order[:size]].tolist() if self.is_clear(x, y, *self._points[each])]
+            if seen:
+                costs = remaining[seen] + self._layout.costs(start, self._at[seen], avoided, REVERSING)
+                if costs.min() < least:
+                    best, least = seen[int(costs.argmin())], float(costs.min())
+            order, size = order[size:], 4 * size
+        return best, least
+
+
+class ZoneRoutes:
+    """One robot's paths on a graph. It keeps a path while it is near to where it planned that."""
+
+    def __init__(self, graph: ZoneGraph, traffic: ZoneTraffic) -> None:
+        self.graph = graph
+        self.traffic = traffic
+        self._routes: dict[tuple[bytes, frozenset[int]], ZoneRoute] = {}  # by the goal and the avoided zones
+
+    def route(self, start: Array, goal: Array) -> ZoneRoute:
+        """Return `ZoneGraph.route`, from a point near the `start`."""
+        key = goal.tobytes(), self.traffic.avoided
+        route = self._routes.get(key)
+        if route is not None:
+            (x, y), (origin, (u, v)) = start.tolist(), route.points[:2].tolist()
+            moved = math.dist(origin, (x, y))
+            if not moved or (moved < min(_MOVED, 0.5 * math.hypot(u - x, v - y)) and self.graph.is_clear(x, y, u, v)):
+                return route
+        _make_room(self._routes, _KEPT)
+        route = self._routes[key] = self.graph.route(start, goal, self.traffic.avoided)
+        return route
+
+
+def _on_outlines(layout: ZoneLayout, free: shapely.Geometry) -> Array:
+    """Return points on the outlines of the zones, (n, 2) m, including those where an outline meets a wall."""
+    spacing = max(_SPACING, float(shapely.length(layout.outlines).sum()) / _SAMPLES)
+    lines = shapely.intersection(shapely.segmentize(layout.outlines, spacing), free)
+    return np.unique(shapely.get_coordinates(lines), axis=0)
+
+
+def _make_room(cache: dict[Any, Any], size: int) -> None:
+    if len(cache) >= size:
+        del cache[next(iter(cache))]

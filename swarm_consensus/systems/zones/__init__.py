@@ -1,0 +1,1 @@
+"""Zones: speed limits, one-way lanes, capacities and doors."""

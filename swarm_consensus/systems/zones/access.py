@@ -1,0 +1,56 @@
+"""Which zones a robot asks for, and which it may enter: leases and doors together."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.zones.doors import DoorClient
+from swarm_consensus.systems.zones.leases import ZoneLeases
+
+AVOIDED_S: Final = 60.0  # for which paths lead around a door that has stayed shut
+
+
+class ZoneAccess:
+    """Call `update` in each tick. Zones are given by their index.
+
+    Attributes
+    ----------
+    held
+        The zones with a valid lease and room for this robot.
+    admitted
+        Those of them whose doors, if any, are open.
+    shut
+        The doors that have stayed shut at this robot's last attempt, with the tick of that.
+    """
+
+    def __init__(self, robot: RobotContext, leases: ZoneLeases) -> None:
+        self._zones = robot.config.zones
+        self.leases = leases
+        self.doors = DoorClient(self._zones, robot.config.rate)
+        self.held: frozenset[int] = frozenset()
+        self.admitted: frozenset[int] = frozenset()
+        self.shut: dict[int, int] = {}
+
+    def update(self, context: TickContext, touched: set[int], needed: set[int], near: set[int]) -> None:
+        """Keep the zones that the body may touch, acquire the `needed` ones, and open the doors of those `near`."""
+        leases, doors, wanted = self.leases, self.doors, set(touched)
+        for zone in leases.in_order(needed - touched):
+            wanted.add(zone)
+            if not leases.is_granted(zone):
+                break
+        valid = [zone for zone in wanted if leases.is_valid(zone)]
+        self.held = frozenset([zone for zone in valid if zone in touched or not leases.is_crowded(zone, context)])
+        is_complete = needed - touched <= self.held
+        for door in sorted({zone for zone in wanted if self._zones[zone].door}.union(doors.in_use)):
+            is_due = door in needed and is_complete and (door in near or doors.is_open(door))
+            doors.update(door, door in touched or is_due, leases.is_granted(door), leases.is_valid(door))
+            if doors.stays_shut(door):
+                self.shut[door] = context.tick
+            elif doors.is_open(door):
+                self.shut.pop(door, None)
+        usable = self.held if is_complete else self.held & touched
+        self.admitted = frozenset([zone for zone in usable if not self._zones[zone].door or doors.is_open(zone)])
+        leases.wanted = wanted.union(doors.in_use)
+        leases.context = context

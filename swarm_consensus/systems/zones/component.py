@@ -1,0 +1,208 @@
+"""Zones on one robot: connects its path, its leases and the doors to the shield's `ZoneRule` and to the planners."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, Final
+
+import msgspec
+import numpy as np
+from msgspec import Raw
+from msgspec.structs import asdict, replace
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.errors import try_decode
+from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
+from swarm_consensus.motion.behaviours.go_to import GAIN
+from swarm_consensus.motion.potential import attraction
+from swarm_consensus.network.decoded_frame import note
+from swarm_consensus.network.kinds import DOOR, PacketHandler
+from swarm_consensus.robot.devices import EXECUTOR, Devices
+from swarm_consensus.robot.plugins.component import Subscriber, SystemComponent, VelocityConstraint
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.systems.zones.access import AVOIDED_S, ZoneAccess
+from swarm_consensus.systems.zones.approach import EVERY_S, ZoneApproach
+from swarm_consensus.systems.zones.doors import ACTION, RESULT, TOPIC, DoorResult
+from swarm_consensus.systems.zones.leases import ZONES, ZoneLeases
+from swarm_consensus.systems.zones.status import ZoneStatus
+
+_OPENS_S: Final = 5.0  # before it could reach a door, at which a robot asks it to open
+_PUSHES_S: Final = 3.0  # for which a robot without a path wants a zone after it was held at its border
+_KEPT_S: Final = 2.0  # for which a goal counts after the robot has last steered for it
+_AT_DOOR: Final = 0.5  # m from where the shield would stop it, at which a robot waits for a door
+_SLOW: Final = 0.05  # m/s
+_TOO_FAST: Final = 1.1  # share of a limit that the mean speed by odometry must exceed for an alarm
+_MEAN_S: Final = 1.0  # time constant of that mean
+_ALARM_S: Final = 60.0  # for which it is reported
+_json_decoder = msgspec.json.Decoder(DoorResult)
+_packet_decoder = msgspec.msgpack.Decoder(DoorResult)
+
+
+class ZonesComponent(SystemComponent):
+    def __init__(self, _: None, robot: RobotContext) -> None:
+        config, log = robot.config, robot.components.find(LogComponent)
+        assert robot.zones is not None
+        assert robot.planner.zones is not None
+        self._robot = robot
+        self._zones = config.zones
+        self._rule = robot.zones
+        self._traffic = robot.planner.zones
+        self._devices = Devices(config.trust) if log is None else log.devices
+        self.access: ZoneAccess | None = None  # None if no zone has a capacity
+        if log is not None and any(zone.capacity for zone in config.zones):
+            leases = ZoneLeases(robot, log.config.lock_lease)
+            log.machines[ZONES] = leases.machine
+            log.clients[ZONES] = leases
+            self.access = ZoneAccess(robot, leases)
+        self._approach = ZoneApproach(robot, self._traffic, self.access)
+        self._every = max(round(EVERY_S * config.rate), 1)
+        self._tick = 0
+        self._steered = -math.inf  # last tick in which the robot followed a preferred velocity that may be changed
+        self._route: Array | None = None  # (k, 2) m, its goal then, or the plan of a user's program
+        self._pushed: dict[int, int] = {}  # by zone: last tick at which its border held a robot that has no path
+        self._speeds: dict[int, float] = {}  # m/s, mean by odometry in each zone that the robot is in
+        self._too_fast: dict[int, int] = {}  # by zone: last tick at which that exceeded the limit
+        self._stranded: tuple[tuple[str, str], ...] = ()
+
+    def begin(self, tick: int) -> None:
+        self._tick = tick
+        self._rule.admitted = frozenset()
+        if self.access is not None:
+            self.access.doors.tick = tick
+
+    def observe(self, context: TickContext) -> None:
+        rule, access, approach, names = self._rule, self.access, self._approach, self._robot.active_orders.closed_zones
+        rule.closed = frozenset(
+            [index for index, zone in enumerate(self._zones if names else ()) if zone.name in names]
+        )
+        if (context.tick + self._robot.config.index) % self._every == 0:
+            self._review(context)
+        if access is not None:
+            pushed, reach = self._pushes(context), _OPENS_S * self._robot.config.roster[self._robot.config.index].speed
+            near = {zone for zone, distance in approach.crossing.distances.items() if distance < reach + _AT_DOOR}
+            access.update(context, rule.touched & approach.limited, approach.needed | pushed, near | pushed)
+            rule.admitted = self._traffic.admitted = access.admitted
+        awaited = self._door_ahead() if approach.awaited is None else approach.awaited
+        self._robot.progress.awaited_zone = "" if awaited is None else self._zones[awaited].name
+
+    def _review(self, context: TickContext) -> None:
+        access, rule, traffic = self.access, self._rule, self._traffic
+        traffic.avoided = rule.closed.union(() if access is None else self._recent(access.shut, AVOIDED_S))
+        if self._tick - self._steered > _KEPT_S * self._robot.config.rate:
+            self._route = None
+        way, here = None, context.reference[:2]
+        if self._route is not None and (rule.closed or access is not None):
+            is_plan = len(self._route) > 1
+            way = np.vstack((here, self._route)) if is_plan else self._robot.planner.guidance.way(here, self._route[0])
+        occupied = rule.inside | (rule.touched & traffic.admitted - rule.closed)
+        self._approach.review(context, way, occupied, rule.closed)
+        self._stranded = access.leases.stranded(context) if access is not None and context.neighbours.lost else ()
+        self._watch_speed(context)
+
+    def _recent(self, ticks: Mapping[int, int], seconds: float) -> set[int]:
+        return {zone for zone, tick in ticks.items() if self._tick - tick < seconds * self._robot.config.rate}
+
+    def _pushes(self, context: TickContext) -> set[int]:
+        """Return the zones that the robot drives against although no path leads there, as under a joystick."""
+        is_stuck = not self._approach.crossing.distances and math.hypot(*context.moves) < _SLOW
+        if context.active and (self._route is None or is_stuck):
+            for zone in self._approach.limited - self._rule.closed:
+                if self._rule.limits[zone] in context.active:
+                    self._pushed[zone] = self._tick
+        return self._recent(self._pushed, _PUSHES_S)
+
+    def _door_ahead(self) -> int | None:
+        """Return the door in front of which the robot waits, or None."""
+        for zone, distance in self._approach.crossing.distances.items():
+            if distance <= _AT_DOOR and self._zones[zone].door and zone not in self._rule.admitted:
+                return zone
+        return None
+
+    def _watch_speed(self, context: TickContext) -> None:
+        """Monitor the assumption that the vehicle slows down as its model says."""
+        speed = 0.0 if context.odometry is None else math.hypot(*context.odometry.velocity.tolist())
+        before, weight = self._speeds, EVERY_S / _MEAN_S
+        self._speeds = {zone: weight * speed + (1.0 - weight) * before.get(zone, 0.0) for zone in self._rule.inside}
+        for zone, mean in self._speeds.items():
+            if mean > _TOO_FAST * self._zones[zone].speed + _SLOW:
+                self._too_fast[zone] = self._tick
+
+    def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
+        """Head for the place to wait at, or stand in front of a door."""
+        self._steered = self._tick
+        self._route = self._route_of(situation, preferred)
+        here, place = situation.position, self._traffic.diversion
+        if self._approach.awaited is None and self._door_ahead() is not None:
+            velocity = np.zeros(len(here))
+        elif place is not None:
+            goal = np.concatenate((place, here[2:]))
+            velocity = attraction(here, self._robot.planner.guidance.waypoint(here, goal), goal, GAIN, situation.speed)
+        else:
+            return preferred
+        return replace(preferred, velocity=velocity, arrived=False, pushing=False, left=None)
+
+    def _route_of(self, situation: Situation, preferred: PreferredVelocity) -> Array | None:
+        components, planner, here = self._robot.components, self._robot.planner, situation.position
+        if (route := components.route()) is not None:
+            return route[:, :2]
+        for goal in (components.aim(), situation.goal):
+            if goal is not None:
+                return goal[None, :2]
+        asked = planner.asked  # where a behaviour may be heading
+        if asked is None or preferred.arrived or len(asked) != len(here):
+            return None
+        return asked[None, :2] if (planner.past_walls(here, asked) - here) @ preferred.velocity > 0.0 else None
+
+    def constraints(self) -> Sequence[VelocityConstraint]:
+        """Keep a robot whose path is not the planner's from driving against a lane. One under manual control may."""
+        if self._steered < self._tick or (self._route is not None and len(self._route) == 1):
+            return ()
+        angles = [self._zones[zone].direction for zone in sorted(self._rule.inside)]
+        return [VelocityConstraint((-math.cos(e), -math.sin(e)), 0.0, "zones") for e in angles if e is not None]
+
+    # The executor of doors: a simulated one on the radio, or the user's on ROS topics
+
+    def say(self, room: int) -> tuple[Raw, ...]:
+        due = [] if self.access is None else self.access.doors.due()
+        return tuple([part for action in due for part in note(TOPIC, msgspec.msgpack.encode(action))])
+
+    def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
+        return {DOOR: self._on_packet}
+
+    def _on_packet(self, packet: bytes) -> None:
+        signed = self._devices.heard(EXECUTOR, packet, self._tick // self._robot.config.rate)
+        self._receive(None if signed is None else try_decode(_packet_decoder, signed[len(DOOR) :]))
+
+    def publications(self) -> Mapping[str, Sequence[str]]:
+        if self.access is None:
+            return {}
+        name = self._robot.config.roster[self._robot.config.index].name
+        requests = [{"key": action.key, "robot": name, **asdict(action)} for action in self.access.doors.due()]
+        return {ACTION: [msgspec.json.encode(request).decode() for request in requests]}
+
+    def subscriptions(self) -> Mapping[str, Subscriber]:
+        return {} if self.access is None else {RESULT: self._on_text}
+
+    def _on_text(self, text: str) -> None:
+        self._receive(try_decode(_json_decoder, text.encode(errors="replace")))
+
+    def _receive(self, result: DoorResult | None) -> None:
+        if result is not None and self.access is not None:
+            self.access.doors.receive(result)
+
+    def status(self) -> Mapping[str, Any]:
+        access = self.access
+        report = ZoneStatus(
+            held=self._names(() if access is None else access.held),
+            closed=self._names(self._rule.closed),
+            shut=self._names(() if access is None else self._recent(access.shut, AVOIDED_S)),
+            too_fast=self._names(self._recent(self._too_fast, _ALARM_S)),
+            stranded=self._stranded,
+        )
+        return {"reports": (report,)}
+
+    def _names(self, zones: Iterable[int]) -> tuple[str, ...]:
+        return tuple([self._zones[zone].name for zone in sorted(zones)])

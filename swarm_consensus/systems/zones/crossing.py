@@ -1,0 +1,89 @@
+"""Which zones a path leads through next, and where a robot waits for them."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection
+from dataclasses import dataclass, field
+from typing import Final
+
+import numpy as np
+import shapely
+
+from swarm_consensus.arrays import Array, length
+from swarm_consensus.motion.planning.guidance import PathGuide
+from swarm_consensus.motion.planning.zone_costs import ZoneLayout
+
+_STEP: Final = 0.25  # m between the points at which a path is examined
+_POINTS: Final = 1000  # of those, at most
+_GRAZE: Final = 0.03  # m by which a path may come too near to a zone, since the safety filter slides the robot past
+_TRIED: Final = 60  # candidates for a waiting place
+_GRID: Final = np.indices((21, 21)).reshape(2, -1).T / 10.0 - 1.0
+# The weights of a waiting place's faults, per metre.
+_FAR_FROM_ROBOT, _FAR_FROM_ENTRANCE, _NEAR_ZONE, _NEAR_OTHER, _ON_WAY_OUT = 0.2, 0.4, 5.0, 3.0, 1.5
+
+
+@dataclass(frozen=True, slots=True)
+class Crossing:
+    """The zones that a path passes without room to wait in between. A robot acquires them all before it enters one."""
+
+    distances: dict[int, float] = field(default_factory=dict)  # by zone, m along the path
+    points: Array = field(default_factory=lambda: np.zeros((0, 2)))  # (k, 2) m, from its entrance to behind its exit
+    later: frozenset[int] = frozenset()  # the zones on the rest of the path
+
+    @property
+    def distance(self) -> float:
+        """The length of the path to its entrance, m."""
+        return min(self.distances.values(), default=math.inf)
+
+
+def next_crossing(layout: ZoneLayout, gated: Collection[int], way: Array, room: float) -> Crossing:
+    """Return the first crossing of the `gated` zones by a path, (k, 2) m. Waiting takes `room`, m, between two."""
+    ends = np.append(0.0, length(np.diff(way, axis=0)).cumsum())
+    line = shapely.linestrings(way) if ends[-1] else shapely.points(way[0])
+    near = [zone for zone in gated if layout.grown[zone].intersects(line)]
+    if not near:
+        return Crossing()
+    along = np.append(np.arange(0.0, ends[-1], _STEP), ends[-1])[:_POINTS]
+    points = np.column_stack([np.interp(along, ends, coordinate) for coordinate in way.T])
+    apart = shapely.distance(np.array([layout.polygons[zone] for zone in near])[:, None], shapely.points(points))
+    # a robot that is beside a zone needs no permission to move away
+    enters = apart <= np.maximum(np.minimum(apart[:, :1], layout.clearance) - _GRAZE, 0.0)
+    used = np.flatnonzero(enters.any(axis=0))
+    if not len(used):
+        return Crossing()
+    last = used[np.append(np.diff(used) * _STEP > room, True).argmax()]
+    firsts = {zone: row.argmax() for zone, row in zip(near, enters, strict=True) if row[: last + 1].any()}
+    distances = {zone: float(along[first]) for zone, first in firsts.items()}
+    return Crossing(distances, points[used[0] : last + 2], frozenset(near) - set(distances))
+
+
+def place_to_wait(
+    layout: ZoneLayout,
+    gated: frozenset[int],
+    here: Array,
+    entrance: Array,
+    others: Array,
+    apart: float,
+    guide: PathGuide,
+) -> Array:
+    """Return a place in sight of `here` that leaves the exits of the `gated` zones free, (2,) m.
+
+    It is near the `entrance`, (2,) m, and beside the way out. `others` are the positions of robots, (k, 2) m, and
+    `apart` is the distance at which one can pass, m. A corridor may have no such place; right of way then clears it.
+    """
+    places = here + 4.0 * apart * _GRID
+    places = np.vstack((here, places[shapely.contains_xy(guide.free, *places.T)]))
+    zones = shapely.GeometryCollection([layout.polygons[zone] for zone in sorted(gated)])
+    outward = entrance - shapely.get_coordinates(shapely.shortest_line(zones, shapely.points(entrance)))[0]
+    outward /= max(float(length(outward)), 1e-9)
+    aside = np.abs((places - entrance) @ (-outward[1], outward[0]))
+    faults = (
+        _FAR_FROM_ROBOT * layout.costs(here, places, gated)
+        + _FAR_FROM_ENTRANCE * length(places - entrance)
+        + _NEAR_ZONE * (layout.clearance + 1.5 * apart - shapely.distance(zones, shapely.points(places))).clip(0.0)
+        + _NEAR_OTHER * (1.3 * apart - length(places[:, None] - others)).clip(0.0).sum(axis=1)
+        + _ON_WAY_OUT * (1.2 * apart - aside).clip(0.0)
+    )
+    best = faults.argsort(kind="stable")[:_TRIED]
+    return next((places[index] for index in best if not index or guide.sees(here, places[index])), here)

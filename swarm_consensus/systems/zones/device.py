@@ -1,0 +1,90 @@
+"""Simulated doors and their executor. Requests and answers may be lost, and no sensor keeps a door from closing."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+import msgspec
+
+from swarm_consensus.errors import try_decode
+from swarm_consensus.network.frame import notes_of
+from swarm_consensus.network.kinds import DOOR
+from swarm_consensus.robot.devices import EXECUTOR
+from swarm_consensus.scenario.identities import verifier_of, voice_of
+from swarm_consensus.simulation.device import Device, Now, Site
+from swarm_consensus.systems.zones.doors import TOPIC, DoorAction, DoorResult
+from swarm_consensus.systems.zones.schema import DoorSpec
+
+_decoder = msgspec.msgpack.Decoder(DoorAction)
+
+
+@dataclass(frozen=True, slots=True)
+class ShutDoor:
+    """A door that is not fully open in this tick."""
+
+    zone: str
+
+
+class SimulatedDoor:
+    def __init__(self, spec: DoorSpec) -> None:
+        self._spec = spec
+        self._last = DoorAction(spec.zone, "close", 0)  # the request with the highest token
+        self.opening = 0.0  # from 0, shut, to 1, open
+
+    def move(self, time: float, period: float) -> None:
+        if not any(jam.from_s <= time < (jam.until_s or math.inf) for jam in self._spec.jams):
+            step = period / self._spec.opens_s
+            self.opening = (
+                min(self.opening + step, 1.0) if self._last.action == "open" else max(self.opening - step, 0.0)
+            )
+
+    def request(self, action: DoorAction) -> bool:
+        """Obey a request unless it is outdated, and return whether it has taken effect."""
+        if action.token < self._last.token:
+            return False
+        self._last = action
+        return action.action == "close" or self.opening == 1.0
+
+
+class DoorExecutor(Device):
+    def __init__(self, site: Site) -> None:
+        scenario = site.scenario
+        specs = {spec.zone: spec for spec in scenario.doors}
+        self._polygons = {zone.name: zone.polygon_m for zone in scenario.zones if zone.door}
+        self.doors = {name: SimulatedDoor(specs.get(name, DoorSpec(name))) for name in self._polygons}
+        self._verifier = verifier_of(scenario)
+        self._voice = voice_of(scenario, EXECUTOR)
+        self._rng = site.rngs["answers"]
+        self._loss = scenario.radio.loss
+        self._period = 1.0 / scenario.control.rate_hz
+        self._answers: list[tuple[int, DoorResult]] = []  # for the next tick, each with its robot
+
+    def _shut(self) -> list[str]:
+        return [name for name, door in self.doors.items() if door.opening < 1.0]
+
+    def solids(self) -> Sequence[Sequence[Sequence[float]]]:
+        return [self._polygons[name] for name in self._shut()]
+
+    def speak(self, now: Now, heard: list[list[bytes]]) -> None:
+        for robot, answer in self._answers:
+            if self._rng.random() >= self._loss:
+                heard[robot].append(self._voice(DOOR + msgspec.msgpack.encode(answer)))
+
+    def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
+        self._answers = []
+        for robot, packet in enumerate(frames):
+            frame = self._verifier.frame(packet) if packet and TOPIC.encode() in packet else None
+            for message in [] if frame is None else notes_of(frame, TOPIC):
+                action = try_decode(_decoder, message.words)
+                if action is None or action.door not in self.doors or self._rng.random() < self._loss:
+                    continue
+                if self.doors[action.door].request(action):
+                    self._answers.append((robot, DoorResult(action.key)))
+        for door in self.doors.values():
+            door.move(now.time, self._period)
+
+    def seen(self) -> Mapping[str, Any]:
+        return {"observations": tuple(map(ShutDoor, self._shut()))}

@@ -1,0 +1,113 @@
+"""The leases on zones with a capacity, from the replicated log.
+
+A robot enters only with a valid lease, and releases it once its body is certain to be outside. Unlike a dock, a zone
+cannot refuse a holder whose lease has expired. The leader therefore reclaims a lease only from a robot that is known to
+be outside, or that an operator has freed.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import shapely
+
+from swarm_consensus.agreement.lease import LeaseSettings
+from swarm_consensus.agreement.lease_client import LeaseClient
+from swarm_consensus.agreement.semaphore import PermitGrant, Reclaim, Request, Semaphores, deadlocked
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.ledger import Stage
+
+ZONES: Final = "zones"  # the name of the state machine
+_BEYOND: Final = 0.05  # m, more than a robot keeps from a zone beyond its error bounds
+
+
+class ZoneLeases(LeaseClient):
+    """One robot's leases. Zones are given by their index. Set `wanted` and `context` in each tick."""
+
+    def __init__(self, robot: RobotContext, lease: LeaseSettings) -> None:
+        zones = robot.config.zones
+        self.machine = Semaphores({zone.name: zone.capacity for zone in zones if zone.capacity})
+        super().__init__(robot.config.index, lease, self.machine, final=True, strict=False)
+        self._robot = robot
+        self._names = [zone.name for zone in zones]
+        self._indices = {zone.name: index for index, zone in enumerate(zones)}
+        self._polygons = [shapely.Polygon(zone.corners) for zone in zones]
+        self.wanted: set[int] | None = None  # None until the robot knows where it is
+        self.context: TickContext | None = None
+
+    def is_granted(self, zone: int) -> bool:
+        """Return whether the log has given this robot a place, whether or not its lease is valid."""
+        return self.grant(self._names[zone]) is not None
+
+    def is_valid(self, zone: int) -> bool:
+        return self.valid_grant(self._names[zone], self._tick) is not None
+
+    def is_awaited(self, zone: int) -> bool:
+        """Return whether another robot is in the queue."""
+        return any(robot != self._own for robot in self.machine.places[self._names[zone]].waiting)
+
+    @property
+    def is_deadlocked(self) -> bool:
+        return self._own in deadlocked(self.machine.places)
+
+    def in_order(self, zones: set[int]) -> list[int]:
+        """Sort zones in the order in which all robots acquire them: a room before the door that leads to it."""
+        return sorted(zones, key=lambda zone: (-round(self._polygons[zone].area, 3), zone))
+
+    def is_crowded(self, zone: int, context: TickContext) -> bool:
+        """Return whether robots without a lease have taken the room of the holders, as after they were put down."""
+        neighbours, place, name = context.neighbours, self.machine.places[self._names[zone]], self._names[zone]
+        inside = {
+            robot
+            for robot in neighbours.placed
+            if shapely.contains_xy(self._polygons[zone], neighbours.places.x[robot], neighbours.places.y[robot])
+            and not (robot in neighbours.lost and self._freed_at(name, robot) >= 0)
+        }
+        return len(inside | {grant.robot for grant in place.grants}) > place.permits
+
+    def stranded(self, context: TickContext) -> tuple[tuple[str, str], ...]:
+        """Return the names of each zone and lost robot that keeps its place there."""
+        return tuple(
+            (name, self._robot.config.roster[grant.robot].name)
+            for name, place in self.machine.places.items()
+            for grant in place.grants
+            if grant.robot in context.neighbours.lost and not self._has_left(name, grant)
+        )
+
+    def _wants(self, queue: str) -> bool | None:
+        return None if self.wanted is None else self._indices[queue] in self.wanted
+
+    def _route(self, request: Request, command: bytes) -> bool:
+        if isinstance(request, Reclaim):
+            grants = self.machine.places[request.place].grants
+            if not all(self._has_left(request.place, grant) for grant in grants if grant.token == request.token):
+                return False
+        return super()._route(request, command)
+
+    def _freed_at(self, zone: str, robot: int) -> int:
+        return self._robot.active_orders.freed.get((zone, self._robot.config.roster[robot].name), -1)
+
+    def _has_left(self, zone: str, grant: PermitGrant) -> bool:
+        """Return whether the holder of an expired lease needs its place no longer."""
+        robot, seats = grant.robot, self._robot.fleet.seats
+        if not grant.renewed or robot >= len(self._robot.config.roster):  # never valid, or no robot of this fleet
+            return True
+        if self._freed_at(zone, robot) > grant.renewed or (robot < len(seats) and seats[robot].stage is Stage.AWAY):
+            return True
+        return self._is_outside(self._indices[zone], robot)
+
+    def _is_outside(self, zone: int, robot: int) -> bool:
+        """Return whether the region that the separation constraint assumes for a robot is clear of a zone."""
+        context = self.context
+        if context is None or context.tick < self._tick - 1 or self._robot.territories.is_used:
+            return False
+        if robot == self._own:
+            return self._robot.zones is not None and zone not in self._robot.zones.touched
+        neighbours, places = context.neighbours, context.neighbours.places
+        is_informed = neighbours.liveness.quorate(context.tick) and neighbours.silent.doubted is None
+        if not is_informed or robot not in neighbours.placed:
+            return False
+        segment = shapely.MultiPoint([(places.x[robot], places.y[robot]), (places.u[robot], places.v[robot])])
+        reach = neighbours.margins.footprint(robot) + places.rho[robot] + _BEYOND
+        return bool(self._polygons[zone].distance(segment.convex_hull) > reach)

@@ -1,0 +1,38 @@
+"""The system for zones and doors."""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.plugins.system import System
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.systems.zones.schema import DoorSpec
+
+
+class ZonesSystem(System):
+    world_keys = {"doors": list[DoorSpec]}
+
+    def equipment(self, scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Equipment | None:
+        from swarm_consensus.systems.zones.component import ZonesComponent
+
+        return Equipment(ZonesComponent, None, keeps_files=False)
+
+    def devices(self, site: Any) -> Iterator[Any]:
+        from swarm_consensus.systems.zones.device import DoorExecutor
+
+        if any(zone.door for zone in site.scenario.zones):
+            yield DoorExecutor(site)
+
+    def judges(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Any) -> Iterator[Any]:
+        from swarm_consensus.systems.zones.judge import ZonesJudge
+
+        yield ZonesJudge(scenario, robots, tell)
+
+    def read_status(self, entries: Mapping[str, str]) -> Iterable[Any]:
+        from swarm_consensus.systems.zones.status import read
+
+        return read(entries)
+
+
+SYSTEM = ZonesSystem()
