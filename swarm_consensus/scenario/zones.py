@@ -7,6 +7,9 @@ import math
 from swarm_consensus.safety.zones import Zone
 from swarm_consensus.scenario import Scenario, ZoneSpec
 
+MOST_ZONES = 128
+MOST_CORNERS = 1024  # of all zones together
+
 
 def capacity_of(zone: ZoneSpec) -> int:
     """Return how many robots may be in a zone at once; 0: any number."""

@@ -111,9 +111,19 @@ class ZoneLayout:
             shares = self.regions.shares(starts[batch], steps[batch])
             costs[batch] *= 1.0 + shares @ extras
             if len(self._directions):
-                back = (np.maximum(-steps[batch] @ self._directions.T, 0.0) * shares[:, self._lanes]).sum(axis=1)
+                back = self._against(steps[batch], shares).sum(axis=1)
                 costs[batch] += np.where(back > against, math.inf, _AGAINST * back)
         return costs
+
+    def _against(self, steps: Array, shares: Array) -> Array:
+        """Return how far each segment runs against each lane, m."""
+        return np.asarray(np.maximum(-steps @ self._directions.T, 0.0) * shares[:, self._lanes])
+
+    def opposed(self, way: Array) -> list[str]:
+        """Return the names of the lanes against which a path, (k, 2) m, runs."""
+        steps, names = np.diff(way, axis=0), [zone.name for zone in self.zones if zone.direction is not None]
+        back = self._against(steps, self.regions.shares(way[:-1], steps)).sum(axis=0)
+        return [name for name, distance in zip(names, back, strict=True) if distance > ACROSS]
 
     def _spot(self, x: float, y: float, avoided: frozenset[int]) -> ZoneSpot:
         within = shapely.contains_xy(self.regions.shapes, x, y)
@@ -169,6 +179,13 @@ class ZoneTraffic:
         """Return which shortcuts from the first point of a path, (k, 2) m, cost more than the path does, (k - 1,)."""
         along = self.layout.costs(points[:-1], points[1:], self.avoided, math.inf).cumsum()
         return np.asarray(self.layout.costs(points[0], points[1:], self.avoided, math.inf) > along + ACROSS)
+
+    def is_closed(self, way: Array) -> bool:
+        """Return whether a path, (k, 2) m, enters an avoided zone from outside."""
+        start, line = shapely.points(way[0]), shapely.linestrings(way)
+        polygons = [self.layout.polygons[zone] for zone in self.avoided]
+        before, least = shapely.distance(polygons, start), shapely.distance(polygons, line)
+        return bool((least < np.minimum(before, self.layout.clearance) - ACROSS).any())
 
     def closed_at(self, x: float, y: float) -> str:
         """Name the avoided zone at a point, m; '' if there is none."""

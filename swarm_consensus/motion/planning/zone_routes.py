@@ -35,7 +35,7 @@ _LEAST: Final = 1e-9  # m, since a cost of zero means no edge
 
 class ZoneRoute(NamedTuple):
     points: Array  # (k, 2) m; without a path, the start twice and then the goal
-    cost: float  # m; infinite without a path
+    cost: float  # m, as if no zone were avoided; infinite without a path
 
 
 class ZoneGraph:
@@ -127,7 +127,10 @@ class ZoneGraph:
         points.append([u, v])
         while len(points) > 1 and math.dist(points[0], (x, y)) < _PASSED and self.is_clear(x, y, *points[1]):
             del points[0]
-        return ZoneRoute(np.array([[x, y], *points]), cost)
+        way = np.array([[x, y], *points])
+        if avoided:
+            cost = float(self._layout.costs(way[:-1], way[1:], frozenset(), math.inf).sum())
+        return ZoneRoute(way, cost)
 
     def _first(self, start: Array, remaining: Array, avoided: frozenset[int], least: float) -> tuple[int, float]:
         """Return the first vertex of a path that costs less than `least`, m, and its cost; else the goal and that."""

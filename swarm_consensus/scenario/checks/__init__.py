@@ -21,6 +21,7 @@ from swarm_consensus.scenario.checks import (
     starts,
     terrain,
     vehicles,
+    zones,
 )
 from swarm_consensus.scenario.checks.paths import in_map_terms
 from swarm_consensus.scenario.limits import PROBLEMS
@@ -44,6 +45,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
         vehicles.vehicle_problems: True,
         site.shape_problems: True,
         places.form_problems: True,
+        zones.form_problems: True,
         terrain.grid_problems: True,
     },
     {
@@ -59,6 +61,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
         sortie.sortie_problems: False,
         site.unmapped_problems: False,
         terrain.site_problems: True,
+        zones.relation_problems: True,
         plugin_problems: True,
         partial(system_problems, method=lambda system: system.check): True,
     },
@@ -68,6 +71,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
         missions.goal_problems: True,
         places.site_problems: True,
         starts.start_problems: False,
+        zones.occupant_problems: False,
         stacking_problems: False,
         missions.chain_problems: False,
         missions.sight_problems: False,

@@ -34,6 +34,7 @@ NEAREST = 2  # idle robots that bid for a new task at once; the others wait for 
 SHARE_S = 10.0  # least work that is worth taking over from another robot's part of a survey
 BESIDE = 1.2  # m beyond its clearance, that a robot needs between its work and a territory
 RETRY_S = 30.0  # for which a robot leaves a part to others after it was blocked there
+CLOSED_S = 10.0  # the same for a task behind a closed zone
 
 
 class Bidder:
@@ -69,9 +70,9 @@ class Bidder:
         ]
         return shapely.union_all(hulls) if hulls else None
 
-    def avoid(self, number: int, end: int, tick: int) -> None:
+    def avoid(self, number: int, end: int, tick: int, seconds: float = RETRY_S) -> None:
         self._avoided = {key: until for key, until in self._avoided.items() if until > tick}
-        self._avoided[number, end] = tick + round(RETRY_S * self._robot.config.rate)
+        self._avoided[number, end] = tick + round(seconds * self._robot.config.rate)
 
     def has_work(self) -> bool:
         """Return whether any open task may still fall to this robot, or need it as a relay."""
@@ -144,13 +145,25 @@ class Bidder:
         place = self.validator.located(entry.task).stops[part.start].place()
         if entry.number > self.seen and self._count_nearer(entry.task, place, context) >= NEAREST:
             return None
-        path = self._robot.planner.guidance.distance(place, here)  # backwards, so that one search serves all stops
+        if self.is_shut_out(self.validator.located(entry.task), part.start, here):
+            self.avoid(entry.number, part.end, context.tick, CLOSED_S)
+            return None
+        planner = self._robot.planner  # without lanes it searches backwards, so that one search serves all stops
+        path = planner.guidance.distance(*((place, here) if planner.zones is None else (here, place)))
         cost = self.cost(path if math.isfinite(path) else math.dist(place[:2], here[:2]), context.charge)
         return (
             Bid(entry.number, part.start, part.end, cost)
             if self._is_available(entry, part, cost, context.tick)
             else None
         )
+
+    def is_shut_out(self, task: StoredTask, served: int, here: Array) -> bool:
+        """Return whether a closed zone or a door that stays shut lies on every way to the remaining stops."""
+        planner = self._robot.planner
+        if planner.zones is None or not planner.zones.avoided:
+            return False
+        points = [here, *[stop.place() for stop in task.stops[served:]]]
+        return any(planner.zones.is_closed(planner.way(start, end)) for start, end in pairwise(points))
 
     def _count_nearer(self, task: StoredTask, place: Array, context: TickContext) -> int:
         """Return how many idle robots are nearer to a place than this one."""

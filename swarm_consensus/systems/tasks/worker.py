@@ -78,7 +78,7 @@ class TaskWorker:
         is_at_stop = execution is not None and (is_acting or self.activity in _AT_STOP)
         must_charge = charging is not None and charging.must_charge and not is_at_stop
         is_committed = execution is not None and (is_acting or execution.is_loaded)
-        is_available = is_free and not must_charge and (is_committed or not self.out_of_service)
+        is_available = is_free and not must_charge and (is_committed or not self._must_release(context))
         token, phase = self._reported[:2] if self._reported else (0, "working")
         # the log may have given the part to another robot since
         has_given_up = execution is not None and execution.token == token and phase in _GIVING_UP
@@ -105,6 +105,13 @@ class TaskWorker:
             self._report(context, is_available and not has_given_up, may_bid)
         self._idle = self._idle + 1 if execution is None and orders.cruises else 0
         self._rest(context)
+
+    def _must_release(self, context: TickContext) -> bool:
+        """Return whether a robot without a load gives its task back, and takes none."""
+        execution = self.execution
+        if isinstance(execution, StopsExecution) and context.tick % self._rate == 0 and not self.out_of_service:
+            return self._bidder.is_shut_out(execution.task, execution.progress, context.reference)
+        return bool(self.out_of_service)
 
     @property
     def out_of_service(self) -> str:

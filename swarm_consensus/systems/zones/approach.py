@@ -62,7 +62,10 @@ class ZoneApproach:
         """`way` is the robot's path, (k, 2) m; None if it has no goal. It `touched` these zones in this tick."""
         traffic, here, now = self._traffic, context.reference[:2], context.tick / self._robot.config.rate
         apart, gated = self._apart(context), self.limited | closed
-        exit_place = self._retreat(here, touched & self.limited, way is None)
+        task = self._robot.active_orders.task
+        has_no_work = task.stay is None and self._robot.components.aim() is None
+        is_idle = has_no_work and (way is None or (task.behaviour == "tasks" and math.dist(here, way[-1]) < _THERE))
+        exit_place = self._retreat(here, touched & self.limited, is_idle)
         way = way if exit_place is None else self._robot.planner.guidance.way(here, exit_place)
         crossing = Crossing() if way is None else next_crossing(traffic.layout, gated, way, 3.0 * apart)
         self.crossing = crossing
@@ -119,8 +122,9 @@ class ZoneApproach:
                 self._outside = here.copy()
             return None
         self._deadlocked += EVERY_S * access.leases.is_deadlocked
-        self._retreats = self._retreats or self._deadlocked > _DEADLOCKED_S
-        if not self._retreats and not (is_idle and any(map(access.leases.is_awaited, occupied))):
+        is_in_the_way = is_idle and any(map(access.leases.is_awaited, occupied))
+        self._retreats = self._retreats or is_in_the_way or self._deadlocked > _DEADLOCKED_S
+        if not self._retreats:
             return None
         if self._outside is None:  # it has started inside
             zones = shapely.union_all([layout.grown[zone] for zone in self.limited]).buffer(_THERE)

@@ -58,10 +58,11 @@ class ZoneLeases(LeaseClient):
     def is_crowded(self, zone: int, context: TickContext) -> bool:
         """Return whether robots without a lease have taken the room of the holders, as after they were put down."""
         neighbours, place, name = context.neighbours, self.machine.places[self._names[zone]], self._names[zone]
+        known, roster = neighbours.places, self._robot.config.roster
         inside = {
             robot
             for robot in neighbours.placed
-            if shapely.contains_xy(self._polygons[zone], neighbours.places.x[robot], neighbours.places.y[robot])
+            if self._polygons[zone].dwithin(shapely.Point(known.x[robot], known.y[robot]), roster[robot].radius)
             and not (robot in neighbours.lost and self._freed_at(name, robot) >= 0)
         }
         return len(inside | {grant.robot for grant in place.grants}) > place.permits

@@ -13,6 +13,11 @@ from swarm_consensus.systems.zones.schema import DoorSpec
 class ZonesSystem(System):
     world_keys = {"doors": list[DoorSpec]}
 
+    def check_paths(self, scenario: Scenario) -> Iterator[str]:
+        from swarm_consensus.systems.zones.checks import lane_problems
+
+        return lane_problems(scenario)
+
     def equipment(self, scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Equipment | None:
         from swarm_consensus.systems.zones.component import ZonesComponent
 

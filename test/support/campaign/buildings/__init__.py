@@ -1,0 +1,1 @@
+"""The search in buildings with zones, doors and rectangular robots."""
