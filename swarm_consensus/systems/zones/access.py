@@ -35,7 +35,7 @@ class ZoneAccess:
 
     def update(self, context: TickContext, touched: set[int], needed: set[int], near: set[int]) -> None:
         """Keep the zones that the body may touch, acquire the `needed` ones, and open the doors of those `near`."""
-        leases, doors, wanted = self.leases, self.doors, set(touched)
+        leases, doors, wanted = self.leases, self.doors, touched.union(filter(self.leases.is_granted, needed))
         for zone in leases.in_order(needed - touched):
             wanted.add(zone)
             if not leases.is_granted(zone):

@@ -67,7 +67,7 @@ class ZoneApproach:
         is_idle = has_no_work and (way is None or (task.behaviour == "tasks" and math.dist(here, way[-1]) < _THERE))
         exit_place = self._retreat(here, touched & self.limited, is_idle)
         way = way if exit_place is None else self._robot.planner.guidance.way(here, exit_place)
-        crossing = Crossing() if way is None else next_crossing(traffic.layout, gated, way, 3.0 * apart)
+        crossing = Crossing() if way is None else next_crossing(traffic.layout, gated, way, 3.0 * apart, self.needed)
         self.crossing = crossing
         ahead = set(crossing.distances) - touched
         reach = 3.0 * apart + _ASKS_S * self._speed

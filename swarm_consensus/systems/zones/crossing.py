@@ -37,8 +37,11 @@ class Crossing:
         return min(self.distances.values(), default=math.inf)
 
 
-def next_crossing(layout: ZoneLayout, gated: Collection[int], way: Array, room: float) -> Crossing:
-    """Return the first crossing of the `gated` zones by a path, (k, 2) m. Waiting takes `room`, m, between two."""
+def next_crossing(layout: ZoneLayout, gated: Collection[int], way: Array, room: float, kept: Collection[int] = ()) -> Crossing:
+    """Return the first crossing of the `gated` zones by a path, (k, 2) m. Waiting takes `room`, m, between two.
+
+    Before a zone that is `kept` from the last crossing it takes twice as much, so that the result does not flicker.
+    """
     ends = np.append(0.0, length(np.diff(way, axis=0)).cumsum())
     line = shapely.linestrings(way) if ends[-1] else shapely.points(way[0])
     near = [zone for zone in gated if layout.grown[zone].intersects(line)]
@@ -52,7 +55,8 @@ def next_crossing(layout: ZoneLayout, gated: Collection[int], way: Array, room: 
     used = np.flatnonzero(enters.any(axis=0))
     if not len(used):
         return Crossing()
-    last = used[np.append(np.diff(used) * _STEP > room, True).argmax()]
+    is_kept = enters[[zone in kept for zone in near]].any(axis=0)[used[1:]]
+    last = used[np.append(np.diff(used) * _STEP > room * (1.0 + is_kept), True).argmax()]
     firsts = {zone: row.argmax() for zone, row in zip(near, enters, strict=True) if row[: last + 1].any()}
     distances = {zone: float(along[first]) for zone, first in firsts.items()}
     return Crossing(distances, points[used[0] : last + 2], frozenset(near) - set(distances))
