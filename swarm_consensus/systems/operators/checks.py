@@ -16,6 +16,7 @@ from swarm_consensus.scenario.checks.fields import (
 from swarm_consensus.scenario.identities import devices_of
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.operators.order_syntax import TO_SOME
+from swarm_consensus.systems.operators.roles import FREE, ZONE_ORDERS
 from swarm_consensus.systems.operators.schema import CommandSpec
 from swarm_consensus.systems.operators.scripted import size
 from swarm_consensus.systems.shared_log.schema import Agreement
@@ -43,6 +44,7 @@ _REQUIRED = {
     "task": ("task",),
     "cancel": ("task",),
     "redirect": ("task", "goal_m"),
+    **dict.fromkeys(ZONE_ORDERS, ("zone",)),
 }  # required fields by order
 _OPTIONAL = {"behaviour": ("robot",), "fence": ("altitude_m",)}  # optional fields
 _ARGUMENTS = dict.fromkeys([field for fields in (*_REQUIRED.values(), *_OPTIONAL.values()) for field in fields])
@@ -61,7 +63,9 @@ def _command_problems(scenario: Scenario) -> Iterator[str]:
             yield f"{path}.heard_by is empty, must name at least one robot"
         yield from label_problems(f"{path}.heard_by", command.heard_by, robot_names(scenario))
         yield from label_problems(f"{path}.to", command.to, robot_names(scenario))
-        if command.to and command.order not in TO_SOME and command.behaviour != "tasks":
+        if command.order == FREE and not command.to:
+            yield f"{path}.to is missing: free needs the robots that were taken out of the zone"
+        if command.to and command.order not in (*TO_SOME, FREE) and command.behaviour != "tasks":
             yield (
                 f"{path}.to is given, but {command.order} always applies to all robots; only {', '.join(TO_SOME)} "
                 "can address individual robots"
@@ -86,6 +90,8 @@ def _argument_problems(path: str, command: CommandSpec, scenario: Scenario) -> I
     if any(len(point) != 2 for point in command.polygon_m):
         yield f"{path}.polygon_m has a corner that is not [x, y]"
     yield from unknown_problems(f"{path}.robot is", command.robot, names, "robot")
+    if command.zone is not None:
+        yield from unknown_problems(f"{path}.zone is", command.zone, [each.name for each in scenario.zones], "zone")
     if command.task is not None:
         yield from unknown_problems(f"{path}.task is", command.task, [each.name for each in scenario.tasks], "task")
     most = (scenario.agreement or Agreement()).message_bytes

@@ -33,11 +33,13 @@ from swarm_consensus.systems.operators.order_syntax import (
     FleetLimits,
     OrderValidator,
     TerritoryRelease,
+    ZoneArgs,
     args_of,
     renumbered,
 )
 from swarm_consensus.systems.operators.roles import (
     ALWAYS,
+    CLOSE,
     DELEGATED,
     Order,
     OrderToSome,
@@ -50,6 +52,7 @@ from swarm_consensus.systems.operators.roles import (
     concerns,
     ruling_of,
 )
+from swarm_consensus.systems.operators.zone_orders import ZoneOrders
 
 ABOUT = {
     "goto": "goal",
@@ -195,6 +198,7 @@ class _CommandsState(msgspec.Struct, array_like=True):
     strangers: int
     clocks: tuple[dict[int, int], int | None]
     summary: _Summary | None = None
+    zones: ZoneOrders | None = None  # absent until there is such an order
 
 
 _encoder = msgspec.msgpack.Encoder()
@@ -299,6 +303,7 @@ class Commands:
         self._stated: int | None = None  # Unix time of the request being ruled on, s
         self._brought = 0  # tick at which a robot first received it
         self._received = 0  # the same, or the tick of signing if that is earlier
+        self._signed = 0  # the same without the allowance for a station whose clock is behind
         self._author = ""  # name of its author
         self._index = 0  # of its log entry
         self._objection: Objection | None = None  # of the robot that proposed it
@@ -307,6 +312,7 @@ class Commands:
         self.standing: dict[str, StandingOrder] = {}  # orders in force, by subject and addressees (`_key`)
         self.lapsed: list[tuple[str, StandingOrder, str]] = []  # subject, order and reason; the reader clears it
         self.released: list[tuple[TerritoryRelease, int]] = []  # with the tick of reception; the reader clears it
+        self.zones = ZoneOrders()
         # by subject: each author's newest order for each robot, in log order
         self._given: dict[str, list[StandingOrder]] = {}
         self._arrived: dict[int, int] = {}  # by log index of those orders: tick at which a robot received it
@@ -351,6 +357,8 @@ class Commands:
     def _title(self, order: Order) -> str:
         if isinstance(args := args_of(order), TerritoryRelease):
             return f"{order.action} {args.robot} {args.claim}"
+        if isinstance(args, ZoneArgs):
+            return args.title(order.action)
         return self.delegate.title(order) if order.action in DELEGATED else order.action
 
     def _denial(self, order: Order) -> str:
@@ -367,6 +375,16 @@ class Commands:
         why = self._superseded(order) or self.impossible(order, objection)
         if not why and objection is None and isinstance(args := args_of(order), TerritoryRelease):
             self.released.append((args, self._brought))
+        if not why and isinstance(args := args_of(order), ZoneArgs):
+            return self._order_zone(order.action, args)
+        return why
+
+    def _order_zone(self, action: str, args: ZoneArgs) -> str:
+        """Carry out an order about a zone, or return why not. One that lets robots enter gets the earliest date."""
+        tick = min(self._received if action == CLOSE else self._signed, NEVER if args.tick is None else args.tick)
+        why = self.zones.denial(action, args.zone, tick)
+        if not why:
+            self.zones = self.zones.after(action, args, tick, self._author)
         return why
 
     def impossible(self, order: Order, objection: Objection | None) -> str:
@@ -490,8 +508,10 @@ class Commands:
             return _encoder.encode(Ruling(index, "", "", False, self._full))
         outsider = request.author not in self.roles.people  # unknown or revoked key
         self._stated, self._brought, self._received = brought.tick // self._rate, brought.tick, brought.tick
+        self._signed = brought.tick
         if request.number > REAL:  # a real station uses Unix time in ms, at or after signing
             self._received = min(brought.tick, (request.number + LATE) * self._rate // 1000)
+            self._signed = min(brought.tick, request.number * self._rate // 1000)
         self._index, self._author, self._objection = index, self.roles.called(request.author), brought.objection
         self._checked = brought.checked
         answer = self.roles.apply(index, brought.request)  # also consumes the number of a revoked author
@@ -519,6 +539,7 @@ class Commands:
         """Drop the rulings of forgotten keys. A revoked author's order with a false time blocks no later order."""
         self._ruled = {key: each for key, each in self._ruled.items() if key in self.roles.numbers}
         names = {person.name for person in self.roles.people.values()}
+        self.zones = self.zones.after_revocation(names, tick)
         for about, line in self._newest.items():
             if self.fleet is not None and line.ruling.author not in names:
                 self._newest[about] = replace(line, tick=min(line.tick, tick))
@@ -628,17 +649,16 @@ class Commands:
         cut = 0 if self.fleet is None else max(len(self.lines) - SHIPPED, 0)
         before, lines = self.before.after(self.lines[:cut]), self.lines[cut:]
         summary = _Summary(before, self.proposers[cut:], newest, self._began, arrived, written, self._day, self.fleet)
-        return _encoder.encode(
-            _CommandsState(
-                self.roles.snapshot(), ruled, standing, lines, self.strangers, self.clocks.snapshot(), summary
-            )
-        )
+        roles, clocks = self.roles.snapshot(), self.clocks.snapshot()
+        state = _CommandsState(roles, ruled, standing, lines, self.strangers, clocks, summary, self.zones)
+        return _encoder.encode(msgspec.structs.astuple(state)[:-1] if self.zones == ZoneOrders() else state)
 
     def restore(self, state: bytes) -> None:
         """Load a snapshot."""
         found = _state_decoder.decode(state)
         self._ruled, self.lines, self.strangers = found.ruled, found.lines, found.strangers
         self.roles.restore(found.roles)
+        self.zones = found.zones or ZoneOrders()
         summary = found.summary or self._summarise()
         self.before, self.proposers, self._newest = summary.before, summary.proposers, summary.newest
         self._began, self._arrived, self._day = summary.began, summary.arrived, summary.day

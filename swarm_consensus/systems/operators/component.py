@@ -18,13 +18,14 @@ from swarm_consensus.robot.plugins.component import Override, Priority, SystemCo
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.audit_log import KEPT, SPAN, AuditLog
-from swarm_consensus.systems.operators.feasibility import release_objection
+from swarm_consensus.systems.operators.feasibility import free_objection, release_objection
 from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator, TerritoryRelease
 from swarm_consensus.systems.operators.ordered_goal import OrderedGoal
 from swarm_consensus.systems.operators.orders import COMMANDS, OrderDesk
 from swarm_consensus.systems.operators.proposer_turns import ProposerTurns
 from swarm_consensus.systems.operators.roles import ALL, Order
 from swarm_consensus.systems.operators.status import RecentRulings
+from swarm_consensus.systems.operators.zone_orders import ZoneFollower
 from swarm_consensus.systems.shared_log.component import LogComponent
 
 RETRY_S = 5  # s between attempts to write the journal to a disk that fails
@@ -62,7 +63,7 @@ class OperatorsComponent(SystemComponent):
             config,
             trust,
             largest,
-            behind=behind,
+            behind=behind or bool(config.zones),  # a zone may have been closed before its first start
             disk=robot.disk,
             armed=settings.armed,
             sense=sense,
@@ -79,6 +80,8 @@ class OperatorsComponent(SystemComponent):
         self._tick = self._retry = 0  # `_retry`: earliest tick for writing to the journal after a failure
         self._present = ALL  # bitmap of the robots that were received lately, directly or through others
         self.desk.release_objection = self._release_objection
+        self.desk.free_objection = self._free_objection
+        self._zones = ZoneFollower(robot.active_orders, robot.disk) if config.zones else None
         self.open_journal()
         self._goal, self._rulings = OrderedGoal(robot, resumes=behind), RecentRulings(self.desk.machine, config.rate)
         log.anew += [self.open_journal, self._goal.forget]
@@ -127,6 +130,13 @@ class OperatorsComponent(SystemComponent):
             self._goal.order(desk.goal, desk.altitude, altitude)
         desk.log_fault, desk.leads = self._log.log_node.stopped, self._log.log_node.leads
         desk.restrain(active_orders)
+        if self._zones is not None:
+            self._zones.follow(desk.machine.zones, desk.behind)
+
+    def _free_objection(self, order: Order) -> str:
+        config = self._robot.config
+        present = self._present | 1 << config.index
+        return free_objection(order, [name for robot, name in enumerate(config.names) if present >> robot & 1])
 
     def _release_objection(self, order: Order) -> str:
         config, entries = self._robot.config, self._robot.territories.table.latest.values()

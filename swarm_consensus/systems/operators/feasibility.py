@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from difflib import get_close_matches
 from functools import cached_property
 from typing import NamedTuple
 
@@ -15,6 +16,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.errors import nearest
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.filter import CLEARANCE
@@ -27,6 +29,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     OrderArgs,
     TerritoryRelease,
     Waypoints,
+    ZoneArgs,
     args_of,
     waypoints,
 )
@@ -77,8 +80,18 @@ class Feasibility:
             yield f"{config.roster[leader].name} is retired: choose another robot"
         if isinstance(args, Behave) and args.name == "patrol" and not len(config.task.points):
             yield "there is nothing to patrol: the world file needs mission.points_m"
+        if isinstance(args, ZoneArgs):
+            yield from self._zone(args)
         if active and isinstance(args, Goto | Waypoints | Altitude):
             yield from self._motion(given, args, active, fence)
+
+    def _zone(self, args: ZoneArgs) -> Iterator[str]:
+        zones, names = {zone.name: zone for zone in self._config.zones}, self._config.names
+        if args.zone not in zones:
+            yield unknown_zone(args.zone, list(zones))
+        elif args.robots and not zones[args.zone].capacity:
+            yield f"zone {args.zone!r} has no capacity, so no robot keeps a place in it"
+        yield from (f"there is no robot {each!r}{nearest(each, names)}" for each in args.robots if each not in names)
 
     def _motion(self, given: Order, args: OrderArgs, active: Sequence[int], fence: Fence | None) -> Iterator[str]:
         """Describe why the `active` robots cannot reach a goal, a waypoint or an altitude."""
@@ -124,6 +137,19 @@ class Feasibility:
     @cached_property
     def _obstacles(self) -> shapely.STRtree:
         return shapely.STRtree([shapely.Polygon(wall.polygon) for wall in self._config.obstacles])
+
+
+def unknown_zone(name: str, known: Sequence[str]) -> str:
+    """Return the refusal of a name that is none of the `known` zones."""
+    near = ", ".join(map(repr, get_close_matches(name[:64], known, cutoff=0.0)))
+    return f"there is no zone {name[:64]!r}; " + (f"the nearest names are {near}" if near else "the world has no zones")
+
+
+def free_objection(given: Order, received: Container[str]) -> str:
+    """Return why a `free` is impossible, or ''. For a robot that runs, it would cover a failure in the next moment."""
+    args = args_of(given)
+    running = [robot for robot in args.robots if robot in received] if isinstance(args, ZoneArgs) else []
+    return f"{running[0]} is being received: switch it off and take it out of the zone first" if running else ""
 
 
 def release_objection(given: Body, names: Sequence[str], claims: Mapping[int, int], received: Container[int]) -> str:

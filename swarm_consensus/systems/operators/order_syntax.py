@@ -21,7 +21,15 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.safety.filter import CLEARANCE
 from swarm_consensus.systems.operators import polygons as fences
-from swarm_consensus.systems.operators.roles import ROBOT_ORDERS, Order, OrderToSome, StandingOrder, addressed
+from swarm_consensus.systems.operators.roles import (
+    FREE,
+    ROBOT_ORDERS,
+    ZONE_ORDERS,
+    Order,
+    OrderToSome,
+    StandingOrder,
+    addressed,
+)
 
 FARTHEST = 1e6  # m
 NOWHERE = np.zeros((0, 2))
@@ -98,6 +106,18 @@ class OnlyTask(msgspec.Struct, array_like=True, frozen=True):
     name: Annotated[str, Meta(max_length=64)]
 
 
+class ZoneArgs(msgspec.Struct, array_like=True, frozen=True):
+    """The zone of a `close`, `reopen` or `free`."""
+
+    zone: Annotated[str, Meta(max_length=64)]
+    robots: tuple[Annotated[str, Meta(max_length=64)], ...] = ()  # `free`: those that were taken out of it
+    tick: Count | None = None  # of the robots' clocks, at which it was given; None: when it was signed
+
+    def title(self, action: str) -> str:
+        """Return the name of the order in its ruling."""
+        return f"{action} {self.zone}{' for ' * bool(self.robots)}{', '.join(self.robots)}"
+
+
 class FleetLimits(msgspec.Struct, array_like=True, frozen=True):
     """What the validity of an order depends on in the roster. Robots differ in when they learn of a change of it."""
 
@@ -126,7 +146,7 @@ def renumbered(given: Order, change: Renumbering) -> Order:
     return given
 
 
-OrderArgs: TypeAlias = Goto | Waypoints | Altitude | Behave | Form | Fence | TerritoryRelease | OnlyTask
+OrderArgs: TypeAlias = Goto | Waypoints | Altitude | Behave | Form | Fence | TerritoryRelease | OnlyTask | ZoneArgs
 _KINDS: dict[str, type[Any]] = {
     "goto": Goto,
     "route": Waypoints,
@@ -137,6 +157,7 @@ _KINDS: dict[str, type[Any]] = {
     "release": TerritoryRelease,
     "reinstate": OnlyTask,
     "empty": OnlyTask,
+    **dict.fromkeys(ZONE_ORDERS, ZoneArgs),
 }
 _encoder = msgspec.msgpack.Encoder()
 
@@ -157,6 +178,12 @@ def args_of(given: Order) -> OrderArgs | None:
     except UNREADABLE:
         return None
     return args
+
+
+def dated(given: Order, tick: int) -> Order:
+    """Return an order about a zone with the tick at which it was given, and any other order unchanged."""
+    args = args_of(given)
+    return order(given.action, ZoneArgs(args.zone, args.robots, tick)) if isinstance(args, ZoneArgs) else given
 
 
 def task_in(given: Order) -> str | None:
@@ -215,6 +242,8 @@ class OrderValidator:
         if fault or given.action not in _KINDS or (_KINDS[given.action] is OnlyTask and not given.data):
             return fault
         args = args_of(given)
+        if isinstance(args, ZoneArgs) and bool(args.robots) != (given.action == FREE):
+            return f"'{given.action}' is for all robots" if args.robots else "it names no robot"
         return f"what is said with '{given.action}' can't be read" if args is None else self._words(args, standing)
 
     def _words(self, args: OrderArgs, standing: Mapping[str, StandingOrder]) -> str:
@@ -223,7 +252,7 @@ class OrderValidator:
             return self._places(args, _standing(standing, "fence", Fence))
         if isinstance(args, Behave):
             return self._behaviour(args)
-        if isinstance(args, TerritoryRelease | OnlyTask):  # only a robot knows its territories and its load
+        if isinstance(args, TerritoryRelease | OnlyTask | ZoneArgs):  # the log knows no territory, load or zone
             return ""
         if isinstance(args, Form):
             found, most = len(args.slots), self.fleet.count

@@ -64,6 +64,7 @@ from swarm_consensus.systems.operators.proposer_turns import FEW, ProposerTurns
 from swarm_consensus.systems.operators.roles import (
     ALWAYS,
     DELEGATED,
+    FREE,
     ONCE,
     RELEASE,
     Body,
@@ -235,6 +236,7 @@ class OrderDesk:
         self.halts = Halts(config, self.machine, self._disk, self._largest, self.refused)
         self.is_apart = False  # it holds a territory
         self.release_objection: Callable[[Order], str] = lambda _: ""  # why a `release` is impossible, or ''
+        self.free_objection: Callable[[Order], str] = lambda _: ""  # likewise for a `free`
         self.leads = False  # whether this robot is the leader of its log
         self.released = -1  # arrival tick of the last order that released this robot
         self._arming_at = -1  # arrival tick of the `arm` or `disarm` in force; -1: before this robot started
@@ -362,6 +364,8 @@ class OrderDesk:
             return None
         checks = {RELEASE: self.release_objection, **dict.fromkeys(DELEGATED, self.machine.delegate.objection)}
         why, index, fence = checks.get(body.action, self._feasibility)(body), 0, self.machine.standing.get("fence")
+        if not why and body.action == FREE:
+            why = self.free_objection(body)
         if not why and fence is not None and isinstance(args := args_of(fence.order), Fence):
             why, index = self._feasibility(body, args), fence.index
         why = why.encode()[: max(self._largest - len(data) - OBJECTION, 0)].decode(errors="ignore")

@@ -40,6 +40,9 @@ ACTIONS = {
     "suspend": "operator",
     "reinstate": "operator",
     "empty": "operator",
+    "close": "operator",
+    "reopen": "operator",
+    "free": "operator",
     "arm": "commander",
     "disarm": "commander",
     "fence": "commander",
@@ -51,7 +54,9 @@ ACTIONS = {
 DELEGATED = ("task", "cancel", "redirect")  # another state machine carries these out
 ROBOT_ORDERS = ("suspend", "reinstate", "empty")  # concern a robot's service and its load
 RELEASE = "release"  # frees the territory of a robot that is off the site
-ONCE = (*DELEGATED, RELEASE)  # their log entry carries them out; they never stand, and no robot has to obey them
+CLOSE, REOPEN, FREE = "close", "reopen", "free"
+ZONE_ORDERS = (CLOSE, REOPEN, FREE)
+ONCE = (*DELEGATED, RELEASE, *ZONE_ORDERS)  # their log entry carries them out, so they are no standing orders
 ALWAYS = "halt"  # always safe, so it is obeyed from any known operator, even with stale roles or an expired key
 PEOPLE = 256  # most keys with a role; at that number a grant to a new key needs a revocation first
 FORMER = 256  # revoked keys that are remembered

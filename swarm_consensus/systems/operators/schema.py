@@ -45,6 +45,9 @@ class CommandSpec(Strict, frozen=True):
         "suspend",
         "reinstate",
         "empty",
+        "close",
+        "reopen",
+        "free",
     ]
     heard_by: list[str]  # robots or groups in radio range of the ground station
     until_s: Positive | None = None  # when the station gives up; default: never
@@ -62,6 +65,7 @@ class CommandSpec(Strict, frozen=True):
     task: str | None = None  # task, cancel, redirect: the name of an entry of ``tasks``
     claim: Annotated[int, Meta(ge=0, le=1_000_000)] | None = None  # release: number of the robot's claim, from 0
     place: str = ""  # goto, redirect: the name of an entry of ``places``, instead of `goal_m`
+    zone: str | None = None  # close, reopen, free: the name of an entry of ``zones``; free also needs `to`
 
 
 class Attacker(Strict, frozen=True):

@@ -17,10 +17,12 @@ from swarm_consensus.systems.operators.order_syntax import (
     Goto,
     TerritoryRelease,
     Waypoints,
+    ZoneArgs,
+    dated,
     order,
 )
 from swarm_consensus.systems.operators.orders import entry_size
-from swarm_consensus.systems.operators.roles import DELEGATED, Body, Grant, Order, Revoke, sign
+from swarm_consensus.systems.operators.roles import DELEGATED, ZONE_ORDERS, Body, Grant, Order, Revoke, sign
 from swarm_consensus.systems.operators.schema import CommandSpec
 
 
@@ -29,6 +31,7 @@ def size(command: CommandSpec, names: Sequence[str]) -> int:
     if command.robot is not None and command.robot not in names:
         return 0
     body = body_of(command, names, b"")
+    body = dated(body, 2**32) if isinstance(body, Order) else body
     return entry_size(sign(simulated_key(b"", "operator", ""), 2**32, body, b""), body)
 
 
@@ -43,7 +46,8 @@ def scripted_body(command: CommandSpec, scenario: Scenario) -> Body:
         return Order(
             command.order, b"".join([each.order_data(scenario, command) for each in shipped_systems(scenario)])
         )
-    return body_of(command, robot_names(scenario), swarm_of(scenario), expiries(scenario))
+    body = body_of(command, robot_names(scenario), swarm_of(scenario), expiries(scenario))
+    return dated(body, round(command.at_s * scenario.control.rate_hz)) if isinstance(body, Order) else body
 
 
 def body_of(  # noqa: PLR0911 - one case for each order
@@ -55,6 +59,8 @@ def body_of(  # noqa: PLR0911 - one case for each order
         key = simulated_key(swarm, "operator", who).public.raw
         return Grant(key, who, command.role or "", expires.get(who, 0)) if command.order == "grant" else Revoke(key)
     to = [names.index(name) for label in command.to for name in members(label, names)] if command.to else None
+    if command.order in ZONE_ORDERS:
+        return order(command.order, ZoneArgs(command.zone or "", tuple([names[robot] for robot in to or ()])))
     if command.order == "goto":
         return order("goto", Goto(list(command.goal_m or ())), to)
     if command.order == "route":

@@ -31,7 +31,7 @@ from swarm_consensus.scenario.places import unknown_place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import group_of, members, names_of
 from swarm_consensus.systems.operators.commands import Commands, Objection
-from swarm_consensus.systems.operators.feasibility import Feasibility, goals_and_sites, place_name
+from swarm_consensus.systems.operators.feasibility import Feasibility, goals_and_sites, place_name, unknown_zone
 from swarm_consensus.systems.operators.in_force import follows_others
 from swarm_consensus.systems.operators.order_syntax import (
     FARTHEST,
@@ -44,13 +44,17 @@ from swarm_consensus.systems.operators.order_syntax import (
     OrderValidator,
     TerritoryRelease,
     Waypoints,
+    ZoneArgs,
     args_of,
+    dated,
     order,
     waypoints,
 )
 from swarm_consensus.systems.operators.orders import entry_size
 from swarm_consensus.systems.operators.roles import (
+    FREE,
     ROLES,
+    ZONE_ORDERS,
     Body,
     Grant,
     Order,
@@ -82,6 +86,9 @@ USAGE = {
     "empty": "",
     "fence": "X,Y of each corner, m, and optionally LOW..HIGH, altitudes in m",
     "release": "ROBOT CLAIM: the number of its claim is in the warning that the robot is overdue",
+    "close": "ZONE",
+    "reopen": "ZONE",
+    "free": "ZONE, and --to with the robots that were taken out of it",
     "grant": f"WHO {'|'.join(ROLES)}",
     "revoke": "WHO",
 }
@@ -199,12 +206,16 @@ def desk(
         key = key_files.private_key(where, operator)
         trust, group = _trusted(names, where, name, seal)
     check = StationCheck(scenario, config, is_simulated=seal == "simulated")
+    zones = [zone.name for zone in scenario.zones]
 
     def asked(words: Sequence[str], to: Sequence[str]) -> Body:
+        if len(words) == 2 and words[0] in ZONE_ORDERS and words[1] not in zones:
+            raise InputError([unknown_zone(words[1], zones)])
         body = body_from(_located(words, scenario), names, lambda who: _identity(scenario, who, seal, keys), to)
         if isinstance(body, Order) and (why := check(body)):
             raise InputError([why])
-        taken, most = entry_size(sign(key, 2**45, body, name), body), (scenario.agreement or Agreement()).message_bytes
+        sent = dated(body, 2**45) if isinstance(body, Order) else body
+        taken, most = entry_size(sign(key, 2**45, sent, name), body), (scenario.agreement or Agreement()).message_bytes
         if taken > most:  # robots would drop it without a reply
             raise InputError([f"this takes {taken} bytes of the log, must be at most agreement.message_bytes, {most}"])
         return body
@@ -292,6 +303,10 @@ def body_from(  # noqa: PLR0911, PLR0912 - one case for each order
             return order("release", TerritoryRelease(robot, int(claim)))
         case "behaviour", [name, robot]:
             return order("behaviour", Behave(name, list(names).index(robot)))
+        case "close" | "reopen", [zone]:
+            return order(action, ZoneArgs(zone))
+        case "free", [zone] if robots:
+            return order(action, ZoneArgs(zone, tuple([names[robot] for robot in robots])))
         case "formation", [_, *_]:
             return order("formation", Form([_place(each) for each in given]))
         case "fence", [*corners, band] if ".." in band:
@@ -324,7 +339,7 @@ def _addressees(labels: Sequence[str], names: Sequence[str], action: str) -> lis
     """Return the robot indexes that an order addresses; None for all robots."""
     if not labels:
         return None
-    if action not in TO_SOME:
+    if action not in (*TO_SOME, FREE):
         raise InputError([f"'{action}' applies to all robots; only {', '.join(TO_SOME)} can address some"])
     unknown = [label for label in labels if not members(label, names)]
     known = [*names, *sorted({group_of(name) for name in names} - {""})]
