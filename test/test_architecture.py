@@ -169,10 +169,10 @@ def test_the_rest_imports_the_research_layer_only_through_the_registry_and_the_e
 
 
 @pytest.mark.slow
-def test_the_rest_imports_systems_only_through_five_public_modules() -> None:
+def test_the_rest_imports_systems_only_through_their_public_modules() -> None:
     outside = [path for path in modules() if package_of(path) != "systems"]
     used = {name for path in outside for name in imported(path) if name.startswith("swarm_consensus.systems")}
-    public = ("external", "operators", "shared_log", "shared_map", "tasks")
+    public = ("external", "operators", "shared_log", "shared_map", "tasks", "zones")
     assert used == {f"swarm_consensus.systems.{name}.public" for name in public}
 
 

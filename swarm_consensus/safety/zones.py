@@ -55,12 +55,18 @@ class SpeedEnvelope:
     def __init__(self, vehicle: VehicleModel, limit: float, top: float, hold: float) -> None:
         least, cruise, lag = COMMAND * limit, CRUISE * limit, vehicle.lag
         self._commands = [least + max(top - least, 0.0) * step / _STEPS for step in range(_STEPS + 1)]
-        self._distances: list[float] = []  # m, from which each command is allowed
+        speeds: list[float] = []  # m/s, from which each command brakes hard enough
+        needed: list[float] = []  # m, in which the vehicle slows down from each of these
         for command in self._commands:
             speed = max(command + min(command - cruise, vehicle.braking * lag if lag else 0.0), limit)
             braking = (speed * speed - limit * limit) / (2.0 * vehicle.braking)
             decay = 2.0 * lag * (speed - limit + cruise * math.log((speed - cruise) / (limit - cruise)))
-            self._distances.append(braking + decay + speed * (hold + lag))
+            speeds.append(speed)
+            needed.append(braking + decay)
+        self._distances: list[float] = []  # m, from which each command is allowed
+        for distance in needed:
+            fastest = speeds[bisect_right(needed, distance + top * (hold + lag), hi=_STEPS)]  # while it keeps that
+            self._distances.append(distance + min(fastest, top) * (hold + lag))
         self.reach = self._distances[-1]  # m, beyond which no command is too fast
 
     def command(self, distance: float) -> float:

@@ -16,6 +16,7 @@ from swarm_consensus.safety.zones import CRUISE, Zone
 
 ACROSS: Final = 0.05  # m by which a path that crosses a one-way lane may run against it
 _SKEW: Final = 0.1  # the same for a move on a lattice, as a share of its length
+REVERSING: Final = 0.5  # m that a robot in a lane may move against it, as after it has overshot its goal
 _AGAINST: Final = 10.0  # cost per metre against a lane, where that is allowed at all
 _LEASED: Final = 2.0  # extra cost per metre in a zone with a capacity, for the wait
 _AVOIDED: Final = 1000.0  # the same in a zone that is closed: a path enters it only if there is no other
@@ -57,7 +58,7 @@ class ZoneSpot(NamedTuple):
     """What applies at one point."""
 
     extra: float  # cost per metre, beyond 1
-    directions: tuple[tuple[float, float], ...]  # unit vectors of the one-way lanes
+    lanes: tuple[tuple[int, float, float, bool], ...]  # that are near: zone, direction, and whether the point is inside
     zones: frozenset[int]  # that the body may overlap
 
 
@@ -77,11 +78,12 @@ class ZoneLayout:
         self.clearance = clearance
         self.polygons = [shapely.Polygon(zone.corners) for zone in zones]
         self.grown = [each.buffer(clearance, join_style="mitre", mitre_limit=1.0) for each in self.polygons]
-        lanes = [(self.polygons[index], e.direction) for index, e in enumerate(zones) if e.direction is not None]
-        shapes = [*self.grown, *[polygon for polygon, _ in lanes]]
+        lanes = {index: zone.direction for index, zone in enumerate(zones) if zone.direction is not None}
+        shapes = [*self.grown, *[self.polygons[index] for index in lanes]]
+        self._lane_zones = list(lanes)
         self.outlines = shapely.boundary(shapely.buffer(shapes, ACROSS, join_style="mitre"))  # where paths can bend
         self._lanes = slice(len(zones), len(shapes))
-        self._directions = np.array([(math.cos(angle), math.sin(angle)) for _, angle in lanes]).reshape(-1, 2)
+        self._directions = np.array([(math.cos(angle), math.sin(angle)) for angle in lanes.values()]).reshape(-1, 2)
         extras = [_LEASED * (zone.capacity > 0) for zone in zones] + [0.0] * len(lanes)
         slower: shapely.Geometry = shapely.Polygon()
         for limit in sorted({zone.speed for zone in zones if CRUISE * zone.speed < speed}):
@@ -98,8 +100,8 @@ class ZoneLayout:
         extras[list(avoided)] += _AVOIDED
         return extras
 
-    def costs(self, starts: Array, ends: Array, avoided: frozenset[int], against: float = ACROSS) -> Array:
-        """Return the costs of segments, (k,) m; infinite if one runs against lanes for more than `against`, m.
+    def costs(self, starts: Array, ends: Array, avoided: frozenset[int], against: Array | float = ACROSS) -> Array:
+        """Return the costs of segments, (k,) m; infinite if one runs against a lane for more than `against`, m.
 
         `starts` and `ends` are (k, 2) m, or one of them is (2,) m.
         """
@@ -111,9 +113,13 @@ class ZoneLayout:
             shares = self.regions.shares(starts[batch], steps[batch])
             costs[batch] *= 1.0 + shares @ extras
             if len(self._directions):
-                back = self._against(steps[batch], shares).sum(axis=1)
-                costs[batch] += np.where(back > against, math.inf, _AGAINST * back)
+                back = self._against(steps[batch], shares)
+                costs[batch] += np.where(back > against, math.inf, _AGAINST * back).sum(axis=1)
         return costs
+
+    def leeway(self, place: Array) -> Array:
+        """Return `against` for a segment from or to a place, (2,) m: more for the lanes that it is in."""
+        return np.where(shapely.contains_xy(self.regions.shapes[self._lanes], *place), REVERSING, ACROSS)
 
     def _against(self, steps: Array, shares: Array) -> Array:
         """Return how far each segment runs against each lane, m."""
@@ -121,15 +127,16 @@ class ZoneLayout:
 
     def opposed(self, way: Array) -> list[str]:
         """Return the names of the lanes against which a path, (k, 2) m, runs."""
-        steps, names = np.diff(way, axis=0), [zone.name for zone in self.zones if zone.direction is not None]
+        steps, names = np.diff(way, axis=0), [self.zones[zone].name for zone in self._lane_zones]
         back = self._against(steps, self.regions.shares(way[:-1], steps)).sum(axis=0)
         return [name for name, distance in zip(names, back, strict=True) if distance > ACROSS]
 
     def _spot(self, x: float, y: float, avoided: frozenset[int]) -> ZoneSpot:
         within = shapely.contains_xy(self.regions.shapes, x, y)
-        directions = tuple([(u, v) for u, v in self._directions[within[self._lanes]].tolist()])
         zones = frozenset(within[: len(self.zones)].nonzero()[0].tolist())
-        return ZoneSpot(float(within @ self._extra(avoided)), directions, zones)
+        every = zip(self._lane_zones, self._directions.tolist(), within[self._lanes].tolist(), strict=True)
+        lanes = tuple([(zone, east, north, is_inside) for zone, (east, north), is_inside in every if zone in zones])
+        return ZoneSpot(float(within @ self._extra(avoided)), lanes, zones)
 
 
 layout_of = lru_cache(maxsize=16)(ZoneLayout)  # shared by the robots of a process
@@ -162,8 +169,11 @@ class ZoneTraffic:
         """Return the cost of a short move from (x, y) to (u, v) beyond its length, m; infinite against a lane."""
         start, end = self.layout.spot(x, y, self.avoided), self.layout.spot(u, v, self.avoided)
         distance = math.hypot(u - x, v - y)
-        for east, north in start.directions + end.directions:
-            if east * (u - x) + north * (v - y) < -_SKEW * distance:
+        for zone, east, north, is_inside in start.lanes + end.lanes:
+            is_backwards = east * (u - x) + north * (v - y) < -_SKEW * distance
+            if is_backwards and (
+                is_inside or self.layout.polygons[zone].intersects(shapely.linestrings([x, u], [y, v]))
+            ):
                 return math.inf
         return 0.5 * (start.extra + end.extra) * distance
 

@@ -21,7 +21,6 @@ from swarm_consensus.motion.planning.visibility_graph import VisibilityGraph
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 
 IsClear: TypeAlias = Callable[[float, float, float, float], bool]  # of the segment from (x, y) to (u, v)
-REVERSING: Final = 0.5  # m that a robot may move against a lane, as after it has overshot its goal
 _SPACING: Final = 2.0  # m, least distance between the vertices along the side of a zone
 _SAMPLES: Final = 300  # of those, at most
 _JOINED: Final = 150  # nearest vertices of outlines, to which each of them is joined
@@ -113,7 +112,8 @@ class ZoneGraph:
         """Return the cheapest path between two points of the free space, (2,) m."""
         (x, y), (u, v), cost = start.tolist(), goal.tolist(), math.inf
         if self.is_clear(x, y, u, v):
-            cost = float(self._layout.costs(start, goal[None], avoided, REVERSING)[0])
+            leeway = np.maximum(self._layout.leeway(start), self._layout.leeway(goal))
+            cost = float(self._layout.costs(start, goal[None], avoided, leeway)[0])
             if cost < math.hypot(u - x, v - y) + _PASSED:
                 return ZoneRoute(np.array((start, goal)), cost)
         remaining, following = self._field(goal, avoided)
@@ -140,7 +140,7 @@ class ZoneGraph:
         while len(order := order[bounds[order] < least]):
             seen = [each for each in candidates[order[:size]].tolist() if self.is_clear(x, y, *self._points[each])]
             if seen:
-                costs = remaining[seen] + self._layout.costs(start, self._at[seen], avoided, REVERSING)
+                costs = remaining[seen] + self._layout.costs(start, self._at[seen], avoided, self._layout.leeway(start))
                 if costs.min() < least:
                     best, least = seen[int(costs.argmin())], float(costs.min())
             order, size = order[size:], 4 * size

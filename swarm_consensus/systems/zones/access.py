@@ -27,6 +27,7 @@ class ZoneAccess:
 
     def __init__(self, robot: RobotContext, leases: ZoneLeases) -> None:
         self._zones = robot.config.zones
+        self._door_zones = [index for index, zone in enumerate(self._zones) if zone.door]
         self.leases = leases
         self.doors = DoorClient(self._zones, robot.config.rate)
         self.held: frozenset[int] = frozenset()
@@ -43,7 +44,8 @@ class ZoneAccess:
         valid = [zone for zone in wanted if leases.is_valid(zone)]
         self.held = frozenset([zone for zone in valid if zone in touched or not leases.is_crowded(zone, context)])
         is_complete = needed - touched <= self.held
-        for door in sorted({zone for zone in wanted if self._zones[zone].door}.union(doors.in_use)):
+        doors.left_open.update(filter(leases.is_inherited, self._door_zones))
+        for door in sorted(wanted.intersection(self._door_zones).union(doors.in_use)):
             is_due = door in needed and is_complete and (door in near or doors.is_open(door))
             doors.update(door, door in touched or is_due, leases.is_granted(door), leases.is_valid(door))
             if doors.stays_shut(door):

@@ -56,6 +56,7 @@ class ZoneApproach:
         self._outside: Array | None = None  # (2,) m, where it last was well clear of the zones with a capacity
         self._retreats = False
         self._place: Array | None = None  # (2,) m, where it waits
+        self._is_next = False  # in a queue
         self._chosen = 0.0  # s, when that was chosen
 
     def review(self, context: TickContext, way: Array | None, touched: set[int], closed: frozenset[int]) -> None:
@@ -77,9 +78,12 @@ class ZoneApproach:
         self.needed = ahead & self.limited if is_near and is_passable and now > self._paused else set()
         missing = ahead - (self._access.held if self._access is not None and self.needed else set())
         self.awaited = min(missing & closed or missing) if missing and is_near else None
-        if self.awaited is None:
+        was_next = self._is_next
+        self._is_next = self._access is not None and any(map(self._access.leases.is_next, self.needed))
+        if self.awaited is None or (self._is_next and not was_next):  # it moves up
             self._place = None
-        elif self._place is None or (now - self._chosen > _CHOSEN_S and math.dist(here, self._place) > _THERE):
+        is_stale = self._place is None or (now - self._chosen > _CHOSEN_S and math.dist(here, self._place) > _THERE)
+        if self.awaited is not None and is_stale:
             self._place = self._choose_place(context, gated - touched, apart)
             self._chosen = now
         traffic.diversion = exit_place if self._place is None else self._place
@@ -93,16 +97,16 @@ class ZoneApproach:
         is_gated = np.any([shapely.contains_xy(layout.grown[each], *points.T) for each in gated], axis=0)
         others = neighbours.positions(list(neighbours.placed))[:, :2]
         here, guide = context.reference[:2], self._robot.planner.guidance
-        return place_to_wait(layout, gated, here, points[is_gated.argmax()], others, apart, guide)
+        return place_to_wait(layout, gated, here, points[is_gated.argmax()], others, apart, guide, self._is_next)
 
     def _give_up_turn(self, now: float, ahead: set[int], touched: set[int]) -> None:
         """Go to the end of the queue if the robot holds others up: in a circular wait, or because they block it."""
         access = self._access
         if access is None:
             return
-        leases = access.leases
+        leases, doors = access.leases, access.doors
         holds_up = any(leases.is_granted(zone) and leases.is_awaited(zone) for zone in ahead & self.limited)
-        is_opening = any(not access.doors.is_open(door) for door in access.doors.in_use)
+        is_opening = any(not (doors.is_open(door) or doors.stays_shut(door)) for door in doors.in_use)
         if not holds_up or is_opening or touched & self.limited:
             self._watch.restart()
         self._watch.elapse(EVERY_S)

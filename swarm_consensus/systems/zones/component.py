@@ -17,6 +17,7 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.go_to import GAIN
 from swarm_consensus.motion.potential import attraction
 from swarm_consensus.network.decoded_frame import note
+from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.network.kinds import DOOR, PacketHandler
 from swarm_consensus.robot.devices import EXECUTOR, Devices
 from swarm_consensus.robot.plugins.component import Subscriber, SystemComponent, VelocityConstraint
@@ -37,6 +38,9 @@ _SLOW: Final = 0.05  # m/s
 _TOO_FAST: Final = 1.1  # share of a limit that the mean speed by odometry must exceed for an alarm
 _MEAN_S: Final = 1.0  # time constant of that mean
 _ALARM_S: Final = 60.0  # for which it is reported
+_SHUT: Final = "shut"  # the topic of a note with the doors that have stayed shut, sent once a second
+_HEARD_S: Final = 5.0  # for which such a note counts
+_shut_decoder = msgspec.msgpack.Decoder(list[int])
 _json_decoder = msgspec.json.Decoder(DoorResult)
 _packet_decoder = msgspec.msgpack.Decoder(DoorResult)
 
@@ -65,6 +69,7 @@ class ZonesComponent(SystemComponent):
         self._pushed: dict[int, int] = {}  # by zone: last tick at which its border held a robot that has no path
         self._speeds: dict[int, float] = {}  # m/s, mean by odometry in each zone that the robot is in
         self._too_fast: dict[int, int] = {}  # by zone: last tick at which that exceeded the limit
+        self._heard_shut: dict[int, int] = {}  # by zone: last tick at which another robot said that it stays shut
         self._stranded: tuple[tuple[str, str], ...] = ()
 
     def begin(self, tick: int) -> None:
@@ -72,6 +77,16 @@ class ZonesComponent(SystemComponent):
         self._rule.admitted = frozenset()
         if self.access is not None:
             self.access.doors.tick = tick
+
+    def hear(self, sender: int, tick: int, message: Message) -> None:
+        if isinstance(message, Note) and message.topic == _SHUT:
+            doors = self._approach.limited.intersection(try_decode(_shut_decoder, message.words) or ())
+            self._heard_shut |= dict.fromkeys(doors, self._tick)
+
+    @property
+    def _shut(self) -> set[int]:
+        """The doors that have recently stayed shut for this robot."""
+        return set() if self.access is None else self._recent(self.access.shut, AVOIDED_S)
 
     def observe(self, context: TickContext) -> None:
         rule, access, approach, names = self._rule, self.access, self._approach, self._robot.active_orders.closed_zones
@@ -90,7 +105,7 @@ class ZonesComponent(SystemComponent):
 
     def _review(self, context: TickContext) -> None:
         access, rule, traffic = self.access, self._rule, self._traffic
-        traffic.avoided = rule.closed.union(() if access is None else self._recent(access.shut, AVOIDED_S))
+        traffic.avoided = rule.closed.union(self._shut, self._recent(self._heard_shut, _HEARD_S))
         if self._tick - self._steered > _KEPT_S * self._robot.config.rate:
             self._route = None
         way, here = None, context.reference[:2]
@@ -166,8 +181,10 @@ class ZonesComponent(SystemComponent):
     # The executor of doors: a simulated one on the radio, or the user's on ROS topics
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        due = [] if self.access is None else self.access.doors.due()
-        return tuple([part for action in due for part in note(TOPIC, msgspec.msgpack.encode(action))])
+        notes: list[tuple[str, object]] = [(TOPIC, each) for each in (self.access.doors.due() if self.access else ())]
+        if self._tick % self._robot.config.rate == 0 and self._shut:
+            notes.append((_SHUT, sorted(self._shut)))
+        return tuple([part for topic, words in notes for part in note(topic, msgspec.msgpack.encode(words))])
 
     def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         return {DOOR: self._on_packet}
@@ -198,7 +215,7 @@ class ZonesComponent(SystemComponent):
         report = ZoneStatus(
             held=self._names(() if access is None else access.held),
             closed=self._names(self._rule.closed),
-            shut=self._names(() if access is None else self._recent(access.shut, AVOIDED_S)),
+            shut=self._names(self._shut),
             too_fast=self._names(self._recent(self._too_fast, _ALARM_S)),
             stranded=self._stranded,
         )

@@ -37,10 +37,12 @@ class Crossing:
         return min(self.distances.values(), default=math.inf)
 
 
-def next_crossing(layout: ZoneLayout, gated: Collection[int], way: Array, room: float, kept: Collection[int] = ()) -> Crossing:
-    """Return the first crossing of the `gated` zones by a path, (k, 2) m. Waiting takes `room`, m, between two.
+def next_crossing(
+    layout: ZoneLayout, gated: Collection[int], way: Array, room: float, kept: Collection[int] = ()
+) -> Crossing:
+    """Return the first crossing of the `gated` zones by a path, (k, 2) m.
 
-    Before a zone that is `kept` from the last crossing it takes twice as much, so that the result does not flicker.
+    Waiting between two takes `room`, m; twice that before one that is `kept`, so that the result does not flicker.
     """
     ends = np.append(0.0, length(np.diff(way, axis=0)).cumsum())
     line = shapely.linestrings(way) if ends[-1] else shapely.points(way[0])
@@ -70,11 +72,13 @@ def place_to_wait(
     others: Array,
     apart: float,
     guide: PathGuide,
+    is_next: bool,
 ) -> Array:
     """Return a place in sight of `here` that leaves the exits of the `gated` zones free, (2,) m.
 
     It is near the `entrance`, (2,) m, and beside the way out. `others` are the positions of robots, (k, 2) m, and
     `apart` is the distance at which one can pass, m. A corridor may have no such place; right of way then clears it.
+    The nearest places are left to the robot that `is_next`.
     """
     places = here + 4.0 * apart * _GRID
     places = np.vstack((here, places[shapely.contains_xy(guide.free, *places.T)]))
@@ -82,10 +86,11 @@ def place_to_wait(
     outward = entrance - shapely.get_coordinates(shapely.shortest_line(zones, shapely.points(entrance)))[0]
     outward /= max(float(length(outward)), 1e-9)
     aside = np.abs((places - entrance) @ (-outward[1], outward[0]))
+    kept = layout.clearance + apart * (1.1 if is_next else 2.0)
     faults = (
         _FAR_FROM_ROBOT * layout.costs(here, places, gated)
         + _FAR_FROM_ENTRANCE * length(places - entrance)
-        + _NEAR_ZONE * (layout.clearance + 1.5 * apart - shapely.distance(zones, shapely.points(places))).clip(0.0)
+        + _NEAR_ZONE * (kept - shapely.distance(zones, shapely.points(places))).clip(0.0)
         + _NEAR_OTHER * (1.3 * apart - length(places[:, None] - others)).clip(0.0).sum(axis=1)
         + _ON_WAY_OUT * (1.2 * apart - aside).clip(0.0)
     )

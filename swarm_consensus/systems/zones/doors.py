@@ -19,7 +19,7 @@ ACTION, RESULT = "door/action", "door/action_result"  # ROS topics
 TOPIC: Final = "door"  # of a request in a frame, for a simulated door
 CONFIRMED_S: Final = 3.0  # for which an answer shows a door to be open
 OPENS_S: Final = 30.0  # without such an answer, after which a door counts as shut
-CLOSES_S: Final = 5.0  # for which a robot keeps its lease while `close` is not answered
+PATIENCE_S: Final = 5.0  # for which a robot waits for the answer to `close`, and between two attempts to open
 AGAIN_S: Final = 0.2  # between two messages for one request
 
 
@@ -53,12 +53,13 @@ class DoorClient:
         self._rate = rate
         self._every = max(round(AGAIN_S * rate), 1)
         self._requests: dict[int, _DoorRequest] = {}
+        self.left_open: set[int] = set()  # the doors that it may have opened before a restart
         self.tick = 0
 
     @property
     def in_use(self) -> Collection[int]:
         """The doors that it has asked to open, and that have not begun to close."""
-        return self._requests.keys()
+        return self._requests.keys() | self.left_open
 
     def update(self, door: int, is_needed: bool, is_granted: bool, is_valid: bool) -> None:
         """Open or close a door. A new request needs a lease that `is_valid`, and ends unless one `is_granted`."""
@@ -66,12 +67,21 @@ class DoorClient:
         action: Literal["open", "close"] = "open" if is_needed else "close"
         if not is_granted:
             self._requests.pop(door, None)
-        elif is_valid and action != ("close" if request is None else request.action.action):
+            self.left_open.discard(door)
+        elif is_valid and (door in self.left_open or self._is_new(request, action)):
             self._requests[door] = _DoorRequest(DoorAction(self._zones[door].name, action, self.tick))
-        elif request is not None and request.action.action == "close":
-            is_overdue = self.tick - request.action.token > CLOSES_S * self._rate
-            if request.answered >= 0 or is_overdue:
-                del self._requests[door]
+            self.left_open.discard(door)
+        elif request and request.action.action == "close" and (request.answered >= 0 or self._is_old(request)):
+            del self._requests[door]
+
+    def _is_new(self, request: _DoorRequest | None, action: str) -> bool:
+        """An executor may remember the result of a key, so another attempt after an error needs a new one."""
+        if request is None:
+            return action == "open"
+        return action != request.action.action or (request.has_failed and self._is_old(request))
+
+    def _is_old(self, request: _DoorRequest) -> bool:
+        return self.tick - request.action.token > PATIENCE_S * self._rate
 
     def receive(self, result: DoorResult) -> None:
         for request in self._requests.values():

@@ -40,12 +40,21 @@ class ZoneLeases(LeaseClient):
         """Return whether the log has given this robot a place, whether or not its lease is valid."""
         return self.grant(self._names[zone]) is not None
 
+    def is_inherited(self, zone: int) -> bool:
+        """Return whether this robot has used its lease before its restart, and not since."""
+        grant = self.grant(self._names[zone])
+        return grant is not None and 0 < grant.renewed < (self._since or 0)
+
     def is_valid(self, zone: int) -> bool:
         return self.valid_grant(self._names[zone], self._tick) is not None
 
     def is_awaited(self, zone: int) -> bool:
         """Return whether another robot is in the queue."""
         return any(robot != self._own for robot in self.machine.places[self._names[zone]].waiting)
+
+    def is_next(self, zone: int) -> bool:
+        """Return whether this robot is at the head of the queue."""
+        return self.machine.places[self._names[zone]].waiting[:1] == [self._own]
 
     @property
     def is_deadlocked(self) -> bool:
@@ -57,23 +66,30 @@ class ZoneLeases(LeaseClient):
 
     def is_crowded(self, zone: int, context: TickContext) -> bool:
         """Return whether robots without a lease have taken the room of the holders, as after they were put down."""
-        neighbours, place, name = context.neighbours, self.machine.places[self._names[zone]], self._names[zone]
+        place = self.machine.places[self._names[zone]]
+        return len(self._inside(zone, context) | {grant.robot for grant in place.grants}) > place.permits
+
+    def _inside(self, zone: int, context: TickContext) -> set[int]:
+        """Return the other robots that were last in a zone. A `free` covers none that has been alive since."""
+        neighbours, name, alive = context.neighbours, self._names[zone], context.neighbours.liveness.lease.last
         known, roster = neighbours.places, self._robot.config.roster
-        inside = {
+        return {
             robot
             for robot in neighbours.placed
             if self._polygons[zone].dwithin(shapely.Point(known.x[robot], known.y[robot]), roster[robot].radius)
-            and not (robot in neighbours.lost and self._freed_at(name, robot) >= 0)
+            and not (robot in neighbours.lost and self._freed_at(name, robot) > alive[robot])
         }
-        return len(inside | {grant.robot for grant in place.grants}) > place.permits
 
     def stranded(self, context: TickContext) -> tuple[tuple[str, str], ...]:
         """Return the names of each zone and lost robot that keeps its place there."""
         return tuple(
-            (name, self._robot.config.roster[grant.robot].name)
+            (name, self._robot.config.roster[robot].name)
             for name, place in self.machine.places.items()
-            for grant in place.grants
-            if grant.robot in context.neighbours.lost and not self._has_left(name, grant)
+            for robot in sorted(
+                self._inside(self._indices[name], context)
+                | {grant.robot for grant in place.grants if not self._has_left(name, grant)}
+            )
+            if robot in context.neighbours.lost
         )
 
     def _wants(self, queue: str) -> bool | None:

@@ -103,11 +103,11 @@ def _fault(rng: Random, robot: str) -> dict[str, Any]:
 def _closure(rng: Random, zones: list[dict[str, Any]]) -> dict[str, Any]:
     zone, times = rng.choice(zones)["name"], _period(rng)
     orders = [
-        {"at_s": at, "operator": "ada", "order": e, "zone": zone}
+        {"at_s": at, "operator": "ada", "order": e, "zone": zone, "heard_by": ["r0", "r1", "r2"]}
         for at, e in zip(times, ("close", "reopen"), strict=True)
     ]
     keys = {"security": {"seal": "group"}, "operators": [{"name": "ada", "role": "administrator"}], "commands": orders}
-    return keys if rng.random() < 0.0 else {}
+    return keys if rng.random() < 0.25 else {}
 
 
 def _work(rng: Random, names: list[str], starts: list[list[float]], places: list[list[float]]) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""One seed: faults, and a joystick that drives at zones, until the calm. The run then goes on until the work is done."""
+"""One seed: faults, and a joystick that drives at zones, until the calm. The run ends when the work is done."""
 
 from __future__ import annotations
 

@@ -1,0 +1,94 @@
+"""A zone holds no more robots than its capacity, also if they fail, and nobody waits for ever."""
+
+import pytest
+from two_halls import OPERATED, arrive, box, halls, judged, opening, order, report, until
+
+from swarm_consensus import Simulation
+
+ROOM = {"name": "room", "polygon_m": box(-1, -5, 5, 5), "capacity": 1}
+STARTS = [[-2, 3], [-7, -3], [-7, 4]]
+
+
+def test_robots_from_both_sides_take_turns_in_an_aisle() -> None:
+    starts, goals = [[-4, 0], [4, 0], [-6, 0]], [[6, 2], [-6, 3], [6, -2]]
+    sim = Simulation(halls(starts, goals, (0.0,), 1.0, zones=[opening("aisle", 0.0, 1.0, capacity=1)]))
+    arrive(sim)
+    assert judged(sim)["entries"] == {"aisle": 3}
+
+
+def test_a_joystick_stops_at_a_full_zone() -> None:
+    world = halls([[-3, -3], [3, 3]], [], zones=[ROOM], external={"takeover": ["r0"]})
+    sim = Simulation(world)
+    while sim.state.time < 12.0:
+        sim.step(commands={0: [2.0, 0, 0, 0]})
+    assert -1.7 < sim.state.positions[0, 0] < -1.333
+    assert "zone room" in sim.state.status[0].active
+
+
+def test_a_robot_that_fails_inside_keeps_its_place_until_an_operator_frees_it() -> None:
+    faults = [{"robot": "r0", "crash_s": 10, "removed_s": 38}]
+    keys = {"faults": faults, "commands": [order(40, "free", "room", to=["r0"], heard_by=["r1"])], **OPERATED}
+    world = halls(STARTS, [[3, 3], [3, -3]], zones=[ROOM], **keys)
+    world["control"]["starts"] = "anywhere"
+    sim = Simulation(world)
+    until(sim, 39.0)  # more than two leases after the failure
+    assert sim.state.status[1].detail == "zone room"
+    assert report(sim, 1).stranded == (("room", "r0"),)
+    arrive(sim)
+    assert judged(sim)["entries"] == {"room": 2}
+
+
+@pytest.mark.slow
+def test_a_holder_that_fails_outside_loses_its_place() -> None:
+    slow = {"name": "slow", "polygon_m": box(-8, 2, -4, 5), "speed_m_s": 0.05}
+    faults = [{"robot": "r0", "crash_s": 8}]
+    world = halls([[-5, 3], [-7.4, -3], [7, 0]], [[0, 3], [3, -3]], zones=[ROOM, slow], faults=faults)
+    world["robots"][1]["speed_m_s"] = 0.3  # so that it asks later
+    sim = Simulation(world)
+    until(sim, 7.9)
+    assert report(sim, 0).held == ("room",)
+    arrive(sim)
+    assert judged(sim)["entries"]["room"] == 1
+
+
+def test_a_holder_does_not_enter_once_its_lease_has_expired() -> None:
+    slow = {"name": "slow", "polygon_m": box(-8, 2, -1, 5), "speed_m_s": 0.15}
+    faults = [{"robot": "r2", "crash_s": 6}]  # the only voter, so the robots go on without a log
+    sim = Simulation(
+        halls([[-4.5, 3], [7, -3], [7, 3]], [[3, 3]], zones=[ROOM, slow], faults=faults, agreement={"voters": ["r2"]})
+    )
+    until(sim, 5.9)
+    assert report(sim, 0).held == ("room",)
+    until(sim, 35.0)
+    assert "room" not in judged(sim)["entries"]
+
+
+@pytest.mark.slow
+def test_robots_in_adjacent_zones_swap_places() -> None:
+    zones = [{"name": name, "polygon_m": box(x, -2, x + 3, 2), "capacity": 1} for name, x in (("a", -3), ("b", 0))]
+    sim = Simulation(halls([[-1.5, 0], [1.5, 0]], [[1.5, 0], [-1.5, 0]], zones=zones))
+    arrive(sim)
+    judged(sim)
+
+
+@pytest.mark.slow
+def test_a_robot_does_not_enter_an_aisle_whose_exit_a_failed_robot_blocks() -> None:
+    aisle, faults = opening("aisle", 0.0, 2.0, capacity=1), [{"robot": "r1", "crash_s": 2}]
+    world = halls([[-7, 4], [2.7, 0], [7, 4]], [[6, 0]], (0.0,), 2.0, zones=[aisle], faults=faults)
+    world["robots"][0]["speed_m_s"] = 0.4
+    sim = Simulation(world)
+    until(sim, 30.0)
+    assert sim.state.status[0].detail == "zone aisle"
+    assert judged(sim)["entries"] == {}
+
+
+@pytest.mark.slow
+def test_the_fleet_works_on_while_orders_wait_for_a_closed_zone() -> None:
+    tasks = [{"name": f"inside_{y}", "at_s": 4 * y, "stops": [{"at_m": [2, y]}]} for y in range(3)]
+    tasks.append({"name": "outside", "at_s": 10, "stops": [{"at_m": [-4, -4]}]})
+    keys = {"tasks": tasks, "commands": [order(6, "close", "room"), order(35, "reopen", "room")], **OPERATED}
+    sim = Simulation(halls([[-7, 0]], [], zones=[ROOM], mission={"behaviour": "tasks"}, **keys))
+    until(sim, 35.0)
+    assert [row.name for row in sim.tasks() if row.state == "done"] == ["outside"]
+    assert judged(sim)["entries"] == {}
+    until(sim, lambda _: all(row.state == "done" for row in sim.tasks()))
