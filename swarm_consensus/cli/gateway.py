@@ -21,9 +21,9 @@ _LAST_PORT = 65535
 
 
 def add_gateway(subcommands: Any) -> None:
-    parser = subcommands.add_parser("gateway", help="serve tasks, robots and events to other programs over HTTP")
+    parser = subcommands.add_parser("gateway", help="serve tasks, robots, zones and events to other programs over HTTP")
     parser.description = (
-        "Serve a swarm's tasks, robots and events over HTTP until Ctrl-C. Every request needs the bearer token in "
+        "Serve a swarm's tasks, robots, zones and events over HTTP until Ctrl-C. Requests need the bearer token in "
         "SWARM_GATEWAY_TOKEN. The gateway stores nothing, so several can serve at once. /openapi.json describes it."
     )
     parser.add_argument("world", metavar="WORLD", help="world file that the robots run, or a world's name")

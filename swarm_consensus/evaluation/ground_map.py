@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from importlib import resources
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.evaluation.zone_marks import ZoneMark, zone_marks
 from swarm_consensus.geodesy import GeoPlace, from_origin
-from swarm_consensus.robot.shapes import DrawnShape, ground, pedestrians, unmapped
+from swarm_consensus.robot.shapes import LINE, DrawnShape, ground, pedestrians, unmapped
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Origin, Scenario
 from swarm_consensus.scenario.configuration import goal_of
@@ -28,6 +29,7 @@ PAGE = dict.fromkeys(("leaflet.css", "map.css"), "text/css") | dict.fromkeys(
     ("leaflet.js", *MODULES), "text/javascript"
 )
 DISCOVERED, MOVING = "/swarm/discovered_map", "/swarm/moving"  # topics of a simulation
+_ZONE_TEXT = 0.25  # m, height of the letters
 _STEP_DEG = 1e-3  # degrees: about 100 m, the typical extent of a swarm
 
 
@@ -37,7 +39,7 @@ def page_file(name: str) -> str:
 
 
 def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, Any]:
-    """Return the geofence, walls, parking areas, places, docks, goals and robots, in m, and any geodetic origin."""
+    """Return the geofence, walls, zones, parking areas, places, docks, goals and robots, in m, and any origin."""
     mission = scenario.mission
     goals = [*(goal_of(mission, robot) for robot in robots), *mission.points_m]
     return {
@@ -49,6 +51,7 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
             for each in scenario.obstacles
         ],
         "altitude": list(band_of(scenario)),
+        **({"zones": [mark._asdict() for mark in zone_marks(scenario)]} if scenario.zones else {}),
         "parking": scenario.parking_m,
         "places": [{"name": each.name, "at": each.at_m[:2], "heading": each.heading_rad} for each in scenario.places],
         "docks": [
@@ -64,7 +67,7 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
 
 
 def ground_of(scenario: Scenario) -> list[DrawnShape]:
-    """Return the geofence, walls and docks for RViz and Foxglove."""
+    """Return the geofence, walls, docks and zones for RViz and Foxglove."""
     known = [each for each in scenario.obstacles if each.known]
     walls = [(_corners(each), 0.01 if each.keep_out else each.height_m) for each in known]  # zones are flat
     others = [
@@ -73,7 +76,17 @@ def ground_of(scenario: Scenario) -> list[DrawnShape]:
         if not each.known and not is_temporary(each)
     ]
     docks = [(each.position_m, each.reach_m) for each in scenario.docks]
-    return [*ground(fence_corners(scenario.bounds_m), walls, docks), *others]
+    zones = [shape for number, mark in enumerate(zone_marks(scenario)) for shape in _zone_shapes(number, mark)]
+    return [*ground(fence_corners(scenario.bounds_m), walls, docks), *others, *zones]
+
+
+def _zone_shapes(number: int, mark: ZoneMark) -> Iterator[DrawnShape]:
+    red, green, blue = [byte / 255 for byte in bytes.fromhex(mark.colour[1:])]
+    space, colour = f"ground/zone_{number}", (red, green, blue, 1.0)
+    for part, line in (("", [*mark.corners, mark.corners[0]]), ("_direction", mark.arrow)):
+        if line:
+            yield DrawnShape(space + part, "strip", colour, (2 * LINE,) * 3, points=[(x, y, LINE) for x, y in line])
+    yield DrawnShape(f"{space}_name", "text", colour, (_ZONE_TEXT,) * 3, (*mark.at, _ZONE_TEXT), text=mark.label)
 
 
 class MovingScenery:

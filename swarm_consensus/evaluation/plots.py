@@ -11,6 +11,7 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.drawing import bars, label_points, time_axes, tooltip
 from swarm_consensus.evaluation.fleet import site_paths
+from swarm_consensus.evaluation.zone_marks import zone_marks
 from swarm_consensus.network.walls import cut_by_walls
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
@@ -38,6 +39,7 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     """Draw the map with the paths, the goals and the final radio links."""
     geofence(axes, scenario)
     obstacles(axes, scenario)
+    labels = zones(axes, scenario, MOST_ON_MAP)
     if scenario.pedestrians:
         routes = [point for each in scenario.pedestrians for point in (*each.path_m, (np.nan, np.nan))]
         axes.plot(*np.array(routes).T, color=PALETTE[4], linestyle=":", label="pedestrian")
@@ -60,7 +62,9 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     if len(series["names"]) <= MOST_ON_MAP:
         ends = site_paths(series)[-1, :, :2]
         on_site = ~np.isnan(ends[:, 0])
-        label_points(axes, series["names"][on_site].tolist(), ends[on_site])
+        labels = [*zip(series["names"][on_site].tolist(), ends[on_site].tolist(), strict=True), *labels]
+    if labels:
+        label_points(axes, [text for text, _ in labels], np.array([at for _, at in labels]))
 
 
 def geofence(axes: Axes, scenario: Scenario) -> None:
@@ -88,6 +92,22 @@ def obstacles(axes: Axes, scenario: Scenario) -> None:
         axes.fill(*np.array([corner[:2] for corner in obstacle.polygon_m]).T, **looks)
     if not all(obstacle.known for obstacle in scenario.obstacles):
         axes.fill([], [], **_UNMAPPED, label="unmapped obstacle")
+
+
+def zones(axes: Axes, scenario: Scenario, room: int) -> list[tuple[str, list[float]]]:
+    """Draw the zones, and return their labels with their points.
+
+    The picture has `room` for so many names, or for a third as many with their rules. A tooltip always has both.
+    """
+    marks, kinds = zone_marks(scenario), set()
+    for mark in marks:
+        looks: dict[str, Any] = {"fc": f"{mark.colour}26", "ec": mark.colour, "lw": 2.0 if mark.kind == "door" else 0.7}
+        text = tooltip(f"{mark.name}: {mark.rules or 'no rules'}")
+        axes.fill(*np.array(mark.corners).T, **looks, label=None if mark.kind in kinds else mark.kind, gid=text)
+        kinds.add(mark.kind)
+        if mark.arrow:
+            axes.plot(*np.array(mark.arrow).T, color=mark.colour, linewidth=1.3)
+    return [(mark.label if 3 * len(marks) <= room else mark.short, mark.at) for mark in marks if len(marks) <= room]
 
 
 def tasks(axes: Axes, scenario: Scenario) -> None:

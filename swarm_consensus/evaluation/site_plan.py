@@ -27,11 +27,12 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 _SAMPLES = 50_000  # most points along the walls
+_NAMED_ZONES = 120
 _DETOUR = 3.0  # passage widths; two points that are nearer than this along a wall lie in a corner
 
 
 def draw_site(scenario: Scenario, path: Path) -> None:
-    """Save the site with its starts, goals, stops and narrow passages as a picture."""
+    """Save the site with its zones, starts, goals, stops and narrow passages as a picture."""
     with figure_of(lambda axes: _site(axes, scenario), 10.0, 10.0) as figure:
         path.parent.mkdir(parents=True, exist_ok=True)
         figure.savefig(path, dpi=140)
@@ -57,13 +58,14 @@ def _site(axes: Axes, scenario: Scenario) -> None:
     for draw in (plots.geofence, plots.obstacles, plots.tasks, plots.places, plots.goals, _vehicles):
         with suppress(Unread):
             draw(axes, scenario)
+    zones = plots.zones(axes, scenario, _NAMED_ZONES)
     starts = [start for entry in sure(lambda: scenario.robots) for start in sure(_start, axes, entry)]
     axes.plot(*np.reshape([at for _, at in starts], (-1, 2)).T, "o", color=plots.BLUE, zorder=3, label="start")
     axes.margins(0.02)
     axes.locator_params(nbins=24)
     axes.set(xlabel="x, m", ylabel="y, m", aspect="equal", axisbelow=False)
-    if 0 < len(starts) <= plots.MOST_ON_MAP:
-        label_points(axes, [name for name, _ in starts], np.array([at for _, at in starts]))
+    if labels := (starts if len(starts) <= plots.MOST_ON_MAP else []) + zones:
+        label_points(axes, [name for name, _ in labels], np.array([at for _, at in labels]))
 
 
 def _start(axes: Axes, entry: Any) -> Iterator[tuple[str, list[float]]]:

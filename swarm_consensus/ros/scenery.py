@@ -1,7 +1,7 @@
 """Visualisation topics that no robot publishes: the map and, in simulation, the ground-truth poses.
 
 ==================  ==============================  ========================================================
-out ``/swarm/map``  visualization_msgs/MarkerArray  geofence, walls and docks, m; latched
+out ``/swarm/map``  visualization_msgs/MarkerArray  geofence, walls, docks and zones, m; latched
 out ``/tf``         tf2_msgs/TFMessage              ``map`` to ``<robot>/base_link``, m; in simulation, and
                                                     only if tf2_msgs (which has no wheel) is installed
 ==================  ==============================  ========================================================

@@ -15,6 +15,7 @@ import numpy as np
 import pytest
 from recorded_swarm import RecordedSwarm
 from small_world import small_world
+from support.zoned_world import zoned_world
 
 from swarm_consensus.block_file import BlockReader, BlockWriter
 from swarm_consensus.cli import main
@@ -114,6 +115,23 @@ def test_calls_between_ticks_storage_failures_and_a_restart_are_replayed(tmp_pat
         stopped.append([*session.ticks()][-1].status)
     assert "no space left" in stopped[0].reports[0].stopped
     assert stopped[1].reason == "halted"  # it has read that from its disk
+
+
+@pytest.mark.slow
+def test_the_answers_of_a_door_are_replayed(tmp_path: Path) -> None:
+    def answer(loop: TickLoop) -> None:
+        for request in loop.agents[0].publications()["door/action"]:
+            loop.agents[0].subscriptions()["door/action_result"](json.dumps({"key": json.loads(request)["key"]}))
+
+    world = zoned_world(
+        robots=[{"name": "a", "vehicle": "rover", "position_m": [9, 3.75]}],
+        mission={"behaviour": "go_to", "goals_m": {"a": [10.1, 3.75]}},
+        doors=[{"zone": "gate", "jams": [{"from_s": 0}]}],  # so that only the topic answers
+    )
+    (session,) = record(parse(json.dumps(world), "door"), tmp_path, 10.0, answer)
+    assert [*session.ticks()][-1].status.reference[0] > 10.0
+    result = replay(session)
+    assert (result.difference, result.frames) == ("", "")
 
 
 @pytest.mark.slow

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import signal
 import subprocess
 import sys
@@ -11,6 +12,7 @@ from typing import Any
 
 import pytest
 from experiments.flight_recorder import Yard, world, yard
+from support.zoned_world import zone
 
 from swarm_consensus.cli import main
 from swarm_consensus.flight_record import events
@@ -19,6 +21,7 @@ from swarm_consensus.network.key_files import leaks
 
 pytest.importorskip("rclpy")
 from geometry_msgs.msg import PoseStamped, Twist
+from std_msgs.msg import String
 from std_srvs.srv import SetBool, Trigger
 
 
@@ -102,3 +105,33 @@ def test_a_day_of_real_nodes_replays_bit_for_bit(
     assert "differ" not in said
     assert "cannot be replayed" not in said
     assert before == {path: path.stat().st_mtime_ns for path in tmp_path.rglob("*")}
+
+
+@pytest.mark.release
+def test_a_real_node_passes_a_door_and_learns_of_a_closure(
+    tmp_path: Path, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("ROS_AUTOMATIC_DISCOVERY_RANGE", "LOCALHOST")
+    described = world(1, scanner=False, zones=[zone("gate", -6.2, -8, -6.1, 8, door=True)])
+    described["operators"] = [{"name": "ada", "role": "administrator"}]
+    described["control"]["rate_hz"] = 10
+    requests = []
+    with yard(described, tmp_path) as site:
+        results = site.node.create_publisher(String, "/rover_0/door/action_result", 10)
+
+        def answer(message: String) -> None:
+            requests.append(json.loads(message.data))
+            results.publish(String(data=json.dumps({"key": requests[-1]["key"]})))
+
+        site.node.create_subscription(String, "/rover_0/door/action", answer, 10)
+        site.start("rover_0")
+        site.until(lambda: site.places["rover_0"].real > -6.0 and requests[-1]["action"] == "close")
+        for action, closed in (("close", "gate"), ("reopen", "")):
+            order(site, action, "gate")
+            site.until(lambda closed=closed: site.statuses["rover_0"]["zones_closed"] == closed)
+        site.stop("rover_0")
+    assert requests[0].keys() == {"key", "robot", "door", "action", "token"}
+    assert main(["replay", str(tmp_path)]) == 0
+    assert "are identical" in capfd.readouterr().out
+    assert main(["report", str(site.records("rover_0")), "--out", str(tmp_path / "sortie")]) == 0
+    assert any("gate: door" in page.read_text() for page in (tmp_path / "sortie").rglob("report.html"))

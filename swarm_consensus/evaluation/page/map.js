@@ -6,7 +6,7 @@ import { View, toDegrees, worldFrame } from "./frame.js";
 import { Labels } from "./labels.js";
 import { Pen } from "./pen.js";
 import { listenForPresses } from "./presses.js";
-import { drawDraft, drawHomes, drawNetwork, drawOrders, drawRobots, drawSurroundings, drawTasks, drawTerritories } from "./scene.js";
+import { drawDraft, drawHomes, drawNetwork, drawOrders, drawRobots, drawSurroundings, drawTasks, drawTerritories, drawZones } from "./scene.js";
 
 const REACH = 14; // px beyond a robot's edge within which a click selects it
 const REACTION = 300; // ms for which a click still finds a robot where it was
@@ -37,7 +37,8 @@ export class GroundMap {
     this.inForce = []; // orders
     this.tasks = []; // rows of the task queue
     this.territories = [];
-    this.taskLabels = []; // of tasks and territories
+    this.zones = []; // the state of each zone of the plan
+    this.taskLabels = []; // of tasks, territories and zones
     this.draft = null; // {kind, points} of the fence or route being drawn
     this.rows = null; // what a live station reports of each robot: {halted, home}
     this.levels = []; // of each robot's alarms
@@ -93,6 +94,11 @@ export class GroundMap {
 
   setTerritories(territories) {
     this.territories = territories;
+    this.invalidate();
+  }
+
+  setZones(states) {
+    this.zones = states;
     this.invalidate();
   }
 
@@ -181,7 +187,8 @@ export class GroundMap {
     if (this.floor?.complete && this.floor.naturalWidth) drawFloor(ground, this.floor, plan.background.floor.transform);
     drawSite(ground, plan);
     this.discovered.draw(ground);
-    this.taskLabels = [...drawTerritories(ground, this.territories), ...drawTasks(ground, this.tasks)];
+    const zones = drawZones(ground, plan.zones ?? [], this.zones);
+    this.taskLabels = [...zones, ...drawTerritories(ground, this.territories), ...drawTasks(ground, this.tasks)];
     const frame = element.getBoundingClientRect();
     this.covered = [...element.querySelectorAll(".leaflet-control:not(.position)")].map((control) => {
       const { left, top, width, height } = control.getBoundingClientRect();

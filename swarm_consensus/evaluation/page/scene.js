@@ -5,9 +5,10 @@ const PERSON = "#CC79A7";
 const TASK = "#9467d8";
 const TERRITORY = "#0f9bb0";
 const NAMED_TASKS = 20; // open tasks up to which all have lines and labels; held ones up to which those have
+const DETAILED_ZONES = 20; // visible zones up to which each has a label with its rules
 const LEADS = 12; // robots of one order up to which each has a line to its goal
 const HOUSE = [[-6, -6], [-6, 1], [0, 7], [6, 1], [6, -6]]; // px
-const RANK = { chosen: 0, error: 1, warning: 2, order: 3, robot: 4, dock: 5 }; // of labels; the lowest is placed first
+const RANK = { chosen: 0, error: 1, warning: 2, order: 3, robot: 4, dock: 5, zone: 6 }; // of labels; the lowest is placed first
 
 export function drawSurroundings(pen, plan, { time, obstacles = [], people = [] }) {
   const { bad, soft } = pen.colours;
@@ -21,6 +22,26 @@ export function drawSurroundings(pen, plan, { time, obstacles = [], people = [] 
   const places = (plan.places ?? []).filter(({ name }) => !plan.docks.some((dock) => dock.name === name));
   return [...plan.docks, ...places].map(({ name, at }) => {
     return { key: `dock ${name}`, text: name, at: pen.view.pixel(...at), radius: 3, rank: RANK.dock, colour: soft };
+  });
+}
+
+// `states` has what a live station knows of each zone. Among many zones, only those with a state have a label.
+export function drawZones(pen, zones, states) {
+  const { bad, warn, ink, soft } = pen.colours;
+  const isVisible = ([left, top]) => left >= 0 && top >= 0 && left <= pen.view.width && top <= pen.view.height;
+  const isFew = zones.filter(({ at }) => isVisible(pen.view.pixel(...at))).length <= DETAILED_ZONES;
+  return zones.flatMap(({ name, short, rules, kind, colour, corners, at, arrow }, i) => {
+    const { closed, holders, stranded, shut_for: shut } = states[i] ?? {};
+    pen.polygon(corners, { fill: closed ? bad : colour, opacity: closed ? 0.3 : 0.15 });
+    pen.polygon(corners, closed ? { stroke: bad, width: 2.5, dash: [6, 3] } : { stroke: colour, width: kind === "door" ? 2.5 : 1 });
+    pen.line(arrow, { stroke: colour, width: 2 });
+    const who = (robots) => (robots.length > 2 ? `${robots.length} robots` : robots.join(" and "));
+    const state = [closed && "closed", shut && "stays shut", stranded && `${who(stranded)} lost`, holders && `held by ${who(holders)}`];
+    const notes = [...state, isFew && rules].filter(Boolean).join(", ");
+    if (!isFew && !notes) return [];
+    const alarm = closed || stranded ? bad : shut && warn;
+    const label = { key: `zone ${name}`, text: notes ? `${short}: ${notes}` : short, at: pen.view.pixel(...at), radius: 4 };
+    return { ...label, rank: alarm ? RANK.order : holders ? RANK.dock : RANK.zone, colour: alarm ?? (holders ? ink : soft), far: isFew || Boolean(alarm) };
   });
 }
 

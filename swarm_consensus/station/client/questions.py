@@ -63,6 +63,13 @@ class Questions:
     def in_range(self) -> list[int]:
         return sorted(robot for robot, at in self.heard.items() if self._clock() - at <= HEARD_S)
 
+    def wait_for_contact(self) -> Steps[None]:
+        """Wait until a robot is in range. Raises `UnconfirmedError` if that takes too long."""
+        began = self._clock()
+        while not self.in_range:
+            self._require(began)
+            yield
+
     def take_page(self, data: bytes) -> None:
         """Handle untrusted bytes."""
         if self._reader is not None:

@@ -1,4 +1,4 @@
-"""The tasks and robots of a running swarm, for a program at a ground station. It stores nothing of its own."""
+"""The tasks, robots and zones of a running swarm, for a program at a ground station. It stores nothing of its own."""
 
 from __future__ import annotations
 
@@ -21,8 +21,20 @@ from swarm_consensus.station.client.errors import BusyError, ConflictError, NotF
 from swarm_consensus.station.client.event_feed import Cursor, EventFeed
 from swarm_consensus.station.client.orders import OrderSender
 from swarm_consensus.station.client.questions import Questions, StationPacket, Steps
-from swarm_consensus.systems.operators.public import OnlyTask, OperatorStation, Order, Ruling, order
-from swarm_consensus.systems.shared_log.public import Known, layout_of
+from swarm_consensus.station.client.zones import ZoneState, zone_states
+from swarm_consensus.systems.operators.public import (
+    CLOSE,
+    FREE,
+    REOPEN,
+    OnlyTask,
+    OperatorStation,
+    Order,
+    Ruling,
+    ZoneArgs,
+    order,
+    unknown_zone,
+)
+from swarm_consensus.systems.shared_log.public import LAST, Known, layout_of
 from swarm_consensus.systems.tasks.public import (
     NAME,
     OPEN,
@@ -70,6 +82,7 @@ class SwarmClient:
         self._running: dict[Future[Any], Steps[Any]] = {}
         self._statuses: dict[str, tuple[Status, float]] = {}  # by robot, with the time, s
         self._board: Future[list[TaskState]] | None = None  # the reading that has not begun yet
+        self.tick = 0  # of the frame that arrived last
         self.grow(scenario, side)
         self._batches = Batches(self.orders, self.validator.largest)
         self._following: Future[None] | None = None
@@ -85,6 +98,8 @@ class SwarmClient:
         with self._lock:
             self.names, self.validator = tuple(robot_names(scenario)), TaskValidator(scenario)
             self._questions.ears = side.ears
+            self._zones = scenario.zones
+            self._parse = side.asked
 
     def take_packet(self, packet: bytes) -> None:
         """Handle an untrusted frame or page."""
@@ -99,6 +114,7 @@ class SwarmClient:
         with self._lock:
             if frame.sender < len(self.names):
                 self._questions.heard[frame.sender] = self._clock()
+                self.tick = frame.tick
                 self.orders.take_frame(frame)
 
     def take_status(self, robot: str, status: Status, age: float = 0.0) -> None:
@@ -246,9 +262,44 @@ class SwarmClient:
         return self._start(self._command(action, robot, task))
 
     def _command(self, action: str, robot: str, task: str | None) -> Steps[Ruling]:
-        if robot not in self.names:
-            raise NotFoundError(f"there is no robot {robot[:NAME]!r}{nearest(robot[:NAME], self.names)}")
+        self._require_robot(robot)
         if task is not None and len(task) > NAME:
             raise InputError([f"task has {len(task)} characters, must be a task's name of at most {NAME}"])
         given = order(action, None if task is None else OnlyTask(task), [self.names.index(robot)])
         return (yield from self._allowed(given, action))
+
+    def _require_robot(self, robot: str) -> None:
+        if robot not in self.names:
+            raise NotFoundError(f"there is no robot {robot[:NAME]!r}{nearest(robot[:NAME], self.names)}")
+
+    # Zones
+
+    def zones(self) -> list[ZoneState]:
+        with self._lock:
+            return zone_states(self._zones, self.statuses(), self.tick)
+
+    def close_zone(self, zone: str) -> Future[Ruling]:
+        """Keep robots out of a zone. The result means that the log has the order; `zones` tells who knows it."""
+        return self._start(self._order_zone(CLOSE, zone, (), None))
+
+    def reopen_zone(self, zone: str, tick: int | None = None) -> Future[Ruling]:
+        """Reopen a zone, unless it was closed after the `tick` of a `ZoneState`, or else after this call."""
+        return self._start(self._order_zone(REOPEN, zone, (), tick))
+
+    def free_zone(self, zone: str, robot: str, tick: int | None = None) -> Future[Ruling]:
+        """Declare that a failed robot is out of a zone. That covers no failure after `tick`, or else this call."""
+        return self._start(self._order_zone(FREE, zone, (robot,), tick))
+
+    def _order_zone(self, action: str, zone: str, robots: tuple[str, ...], tick: int | None) -> Steps[Ruling]:
+        if zone not in (known := [each.name for each in self._zones]):
+            raise NotFoundError(unknown_zone(zone, known))
+        for robot in robots:
+            self._require_robot(robot)
+        self._parse([action, zone], robots)  # refuses what no robot would propose or allow
+        if tick is not None and not 0 <= tick <= LAST:
+            raise InputError([f"tick is {tick}, must be the tick of a zone's state"])
+        if tick is None and action != CLOSE:
+            yield from self._questions.wait_for_contact()
+            tick = self.tick
+        args = ZoneArgs(zone, robots, tick)
+        return (yield from self._allowed(order(action, args), args.title(action)))

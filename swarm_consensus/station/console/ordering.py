@@ -16,6 +16,7 @@ from swarm_consensus.systems.operators.public import (
     ABOUT,
     ALL,
     ALWAYS,
+    CLOSE,
     ONCE,
     RELEASING,
     RESTRAINTS,
@@ -79,7 +80,7 @@ class OrderBook:
 
     - Unanswered halts are merged into it, so that one request halts all of their robots.
     - An unanswered ``land`` follows it, for the robots that the new halt does not address.
-    - An unanswered ``disarm`` or ``fence`` follows it unchanged.
+    - An unanswered ``disarm``, ``fence`` or ``close`` follows it unchanged.
     - Every other unanswered order is abandoned.
 
     `operator` names the key that signs the orders, and `count` is the number of robots.
@@ -120,13 +121,13 @@ class OrderBook:
         self._sent, self._waiting = None, deque([first])
         for request in unanswered:
             body = request.body
-            if not isinstance(body, Order) or body.action not in RESTRAINTS:
+            if not isinstance(body, Order) or body.action not in (*RESTRAINTS, CLOSE):
                 continue
             if body.action == ALWAYS:
                 first.body = merged = self._for(ALWAYS, addressed(merged) | addressed(body))
                 first.orders = [*request.orders, *first.orders][-KEPT:]
                 continue
-            if ABOUT[body.action] == ABOUT[ALWAYS]:  # sent after the halt, it would lift the halt of the same robots
+            if ABOUT.get(body.action) == ABOUT[ALWAYS]:  # sent after the halt, it would lift that of the same robots
                 remaining = addressed(body) & ~addressed(halt) & ((1 << self.count) - 1)
                 if not remaining:
                     continue

@@ -14,6 +14,7 @@ from swarm_consensus.station.console.outcomes import is_halted
 from swarm_consensus.station.console.picture import SwarmPicture
 from swarm_consensus.systems.operators.public import follows_others
 from swarm_consensus.systems.tasks.public import TaskStatus
+from swarm_consensus.systems.zones.public import ZoneStatus
 
 Checks: TypeAlias = Sequence[tuple[bool, str]]
 """Preflight results: whether each check has passed, and its text."""
@@ -196,7 +197,7 @@ def concerns(name: str, status: Status) -> Iterator[Concern]:
     state, reason = status.state, status.reason
     if status.recorder_fault:
         yield Concern(name, "recorder", "warning", f"the flight recorder cannot write: {status.recorder_fault}")
-    own = [each for each in status.reports if not isinstance(each, TaskStatus)]  # all robots report the same tasks
+    own = [each for each in status.reports if not isinstance(each, TaskStatus | ZoneStatus)]  # those have own alarms
     if warnings := [text for report in own for text in report.warnings()]:
         yield Concern(name, "system", "warning", "; ".join(warnings))
     yield from (Concern(name, "work", "error", each.alarm) for each in status.reports_of(TaskStatus) if each.alarm)

@@ -21,18 +21,26 @@ from swarm_consensus.scenario.roster import is_worker
 from swarm_consensus.station.client.questions import StationPacket
 from swarm_consensus.station.client.requester import AGAIN_S
 from swarm_consensus.station.client.swarm_client import SwarmClient
+from swarm_consensus.station.client.zones import ZoneState, zone_states
 from swarm_consensus.station.console.actions import Action, ActionRequest
 from swarm_consensus.station.console.alarms import Alarms, Concern
 from swarm_consensus.station.console.ordering import OrderBook
 from swarm_consensus.station.console.picture import SILENT_S, SwarmPicture
 from swarm_consensus.station.console.robot_list import Checks, RobotList
 from swarm_consensus.station.console.task_desk import TaskDesk
+from swarm_consensus.station.console.zones import zone_concerns, zone_rows
 from swarm_consensus.systems.operators.public import (
+    CLOSE,
     DELEGATED,
+    FREE,
     RELEASE,
+    REOPEN,
     Body,
     OperatorStation,
+    Order,
     Ruling,
+    dated,
+    free_objection,
     in_force,
     release_objection,
 )
@@ -264,9 +272,16 @@ class ConsoleStation:
         halted = sum(1 << robot for robot, status in self.picture.status.items() if status.reason is Reason.HALTED)
         unanswered = self.book.concerns(now, self._order_delay, halted)
         tasks = () if self.tasks is None else self.tasks.review(self.picture.running(now), now)
-        self._alarms.update([*refused, *self._list(now).concerns(), *unanswered, *tasks], now)
+        zones = zone_concerns(self._zones(now))
+        self._alarms.update([*refused, *self._list(now).concerns(), *unanswered, *tasks, *zones], now)
         if self._listen is not None and self.picture.is_silent(now) and now - self._renewed >= SILENT_S:
             self._ears, self._renewed = self._listen(), now
+
+    def _zones(self, now: float) -> list[ZoneState]:
+        if not self._scenario.zones:
+            return []
+        statuses = {name: self.picture.fresh_status(robot, now) for robot, name in enumerate(self.picture.names)}
+        return zone_states(self._scenario.zones, statuses, self._client.tick)
 
     def _list(self, now: float) -> RobotList:
         return RobotList(self.picture, self._refusals.senders(now), self._checks, now)
@@ -298,6 +313,7 @@ class ConsoleStation:
                 "territories": [holder.for_page(picture.names[robot]) for robot, holder in holders.items()],
                 "proposal": self._proposal,
                 "notice": self.notice,
+                **({"zones": zone_rows(self._zones(now))} if self._scenario.zones else {}),
                 **({} if self.journal is None else {"journal": self.journal}),
                 **({} if self.tasks is None else {"tasks": self.tasks.for_page()}),
                 **({} if self.tasks is None else {"history": self.tasks.history.for_page()}),
@@ -311,7 +327,7 @@ class ConsoleStation:
                 name, body = self.tasks.order(words[0], words[1], to)
                 text = f"{words[0]} {name}{' for ' * bool(to)}{', '.join(to)}"
             elif self.operator:
-                scope = () if words and words[0] == RELEASE else ("for", ", ".join(to) or "all robots")
+                scope = () if words and words[0] in (RELEASE, CLOSE, REOPEN) else ("for", ", ".join(to) or "all robots")
                 body, text = self._side.asked(words, to), " ".join([*words, *scope])
             else:
                 return "the robots take no orders, because their world has no section operators"
@@ -321,6 +337,9 @@ class ConsoleStation:
             now, picture = self._clock(), self.picture
             claims = {robot: holder.claim for robot, holder in picture.holders(now).items()}
             refusal = release_objection(body, picture.names, claims, picture.heard(now))
+            if isinstance(body, Order) and body.action in (REOPEN, FREE):  # it may wait in the queue
+                body = dated(body, self._client.tick)
+                refusal = free_objection(body, [picture.names[robot] for robot in picture.heard(now)])
             return refusal or self.book.give(text, body, now, self._exempt(words[0]))
 
     def _exempt(self, action: str) -> set[int]:

@@ -8,8 +8,9 @@ from typing import Any
 import msgspec
 
 from swarm_consensus import __version__
+from swarm_consensus.station.client.zones import ZoneState
 from swarm_consensus.station.gateway.forms import Committed, RequestFailure, RobotState
-from swarm_consensus.systems.operators.public import ROBOT_ORDERS
+from swarm_consensus.systems.operators.public import CLOSE, FREE, REOPEN, ROBOT_ORDERS, ZONE_ORDERS
 from swarm_consensus.systems.shared_log.public import LAST
 from swarm_consensus.systems.tasks.public import EVENTS, NAME, NAMES, TaskEvent, TaskSpec, TaskState
 
@@ -18,7 +19,7 @@ _FAILURES = {
     400: "The request is invalid, or no robot can do the task.",
     401: "The token is missing or wrong.",
     403: "The role of the gateway's operator does not permit it.",
-    404: "There is no such task or robot.",
+    404: "There is no such task, robot or zone.",
     409: "It conflicts with the state of the swarm.",
     413: "The body is too large.",
     429: "A limit is reached; repeat it later.",
@@ -28,6 +29,9 @@ _ORDERS = {
     "suspend": "Take a robot out of service. It first delivers its load.",
     "reinstate": "Put a robot back into service.",
     "empty": "Confirm that a robot's load has been taken off.",
+    "close": "Keep robots out of a zone. Those inside may leave.",
+    "reopen": "Reopen a zone, unless it was closed after `tick`.",
+    "free": "Confirm that a robot that failed before `tick` has been taken out of a zone.",
 }
 _TASK = {
     "reinstate": "Also override this task's action, whose executor does not answer. First make the robot safe.",
@@ -53,7 +57,7 @@ def _operation(name: str, text: str, successes: Mapping[int, Any], *failures: in
 
 
 def _schemas() -> dict[str, Any]:
-    kinds = (TaskSpec, TaskState, TaskEvent, RobotState, Committed, RequestFailure)
+    kinds = (TaskSpec, TaskState, TaskEvent, RobotState, ZoneState, Committed, RequestFailure)
     schemas = msgspec.json.schema_components(kinds, ref_template=_PREFIX + "{name}")[1]
     for name in ("TaskSpec", "StopSpec", "SurveySpec", "SearchSpec"):
         schemas[name]["additionalProperties"] = False
@@ -96,6 +100,15 @@ def _order(order: str) -> dict[str, Any]:
     return _operation(f"{order}_robot", _ORDERS[order], committed, 400, 403, 404, 409, 503, parameters=parameters)
 
 
+def _zone_order(order: str) -> dict[str, Any]:
+    required, number = {"in": "query", "required": True}, {"type": "integer", "minimum": 0, "maximum": LAST}
+    tick = {"name": "tick", **required, "schema": number, "description": "From /zones. Keep it in a repetition."}
+    robot = {"name": "robot", **required, "schema": {"type": "string", "minLength": 1, "maxLength": NAME}}
+    parameters = {CLOSE: [], REOPEN: [tick], FREE: [tick, robot]}[order]
+    committed = {200: _json("Committed", "The log has the order.")}
+    return _operation(f"{order}_zone", _ORDERS[order], committed, 400, 403, 404, 409, 503, parameters=parameters)
+
+
 def description() -> dict[str, Any]:
     text = {"type": "string", "minLength": 1, "maxLength": NAME}
     named = {"parameters": [{"name": "name", "in": "path", "required": True, "schema": text}]}
@@ -107,6 +120,8 @@ def description() -> dict[str, Any]:
         "/tasks/{name}": named | _tasks(),
         "/robots": {"get": _operation("list_robots", "List the robots.", {200: _json("RobotState", "Each.", True)})},
         **{f"/robots/{{name}}/{order}": named | {"post": _order(order)} for order in ROBOT_ORDERS},
+        "/zones": {"get": _operation("list_zones", "List the zones.", {200: _json("ZoneState", "Each.", True)})},
+        **{f"/zones/{{name}}/{order}": named | {"post": _zone_order(order)} for order in ZONE_ORDERS},
         "/events": _events(),
         "/metrics": {"get": _operation("get_metrics", "Read the counters.", counters)},
         "/openapi.json": {"get": _operation("get_description", "Read this description.", itself)},

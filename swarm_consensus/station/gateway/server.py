@@ -38,7 +38,7 @@ from swarm_consensus.station.gateway.forms import (
     read_task_body,
     robot_state,
 )
-from swarm_consensus.systems.operators.public import ROBOT_ORDERS
+from swarm_consensus.systems.operators.public import CLOSE, REOPEN, ROBOT_ORDERS, ZONE_ORDERS
 from swarm_consensus.systems.shared_log.public import LAST
 
 POLL_S = 0.05  # between two looks of a listener at the events
@@ -90,6 +90,9 @@ class GatewayServer:
         app.router.add_get("/robots", self._robots, allow_head=False)
         for order in ROBOT_ORDERS:
             app.router.add_post(f"/robots/{{name:[^/]+}}/{order}", partial(self._command, order))
+        app.router.add_get("/zones", self._zones, allow_head=False)
+        for order in ZONE_ORDERS:
+            app.router.add_post(f"/zones/{{name:[^/]+}}/{order}", partial(self._order_zone, order))
         app.router.add_get("/events", self._events, allow_head=False)
         app.router.add_get("/metrics", self._metrics, allow_head=False)
         app.router.add_get("/openapi.json", self._description, allow_head=False)
@@ -151,6 +154,24 @@ class GatewayServer:
         ruling = await asyncio.wrap_future(self._client.command(order, request.match_info["name"], task))
         return _json(Committed(ruling.index))
 
+    async def _zones(self, _: web.Request) -> web.Response:
+        return _json(self._client.zones())
+
+    async def _order_zone(self, order: str, request: web.Request) -> web.Response:
+        zone, robot, text = request.match_info["name"], request.query.get("robot"), request.query.get("tick")
+        tick = None if text is None else _number("tick", text, "the zone's tick as /zones shows it")
+        if order == CLOSE:
+            ruling = self._client.close_zone(zone)
+        elif tick is None:  # a client may repeat the request at any time
+            raise InputError(["tick is missing; add ?tick=N, with the zone's tick as /zones shows it"])
+        elif order == REOPEN:
+            ruling = self._client.reopen_zone(zone, tick)
+        elif robot:
+            ruling = self._client.free_zone(zone, robot, tick)
+        else:
+            raise InputError(["robot is missing; add &robot=NAME, with the robot that was taken out of the zone"])
+        return _json(Committed((await asyncio.wrap_future(ruling)).index))
+
     async def _metrics(self, _: web.Request) -> web.Response:
         headers = _HEADERS | {"Content-Type": metrics.CONTENT_TYPE}
         return web.Response(body=metrics.metrics(self._client).encode(), headers=headers)
@@ -195,7 +216,7 @@ class GatewayServer:
         return None
 
 
-def _number(field: str, text: str) -> int:
+def _number(field: str, text: str, meaning: str = "the number of an event, or 0 for all") -> int:
     if not re.fullmatch("[0-9]{1,16}", text) or int(text) > LAST:
-        raise InputError([f"{field} is {text!r}, must be the number of an event, or 0 for all"])
+        raise InputError([f"{field} is {text!r}, must be {meaning}"])
     return int(text)

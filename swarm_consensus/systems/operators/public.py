@@ -8,21 +8,25 @@ if TYPE_CHECKING:
     from swarm_consensus.systems.operators.audit_log import BadSignature
     from swarm_consensus.systems.operators.commands import ABOUT, RESTRAINTS
     from swarm_consensus.systems.operators.device import GroundStations, SimulatedStation
-    from swarm_consensus.systems.operators.feasibility import release_objection
+    from swarm_consensus.systems.operators.feasibility import free_objection, release_objection, unknown_zone
     from swarm_consensus.systems.operators.in_force import RELEASING, applying, follows_others, in_force
     from swarm_consensus.systems.operators.journal import check, flaw, journal_table, notes, rulings, rulings_table
-    from swarm_consensus.systems.operators.order_syntax import Goto, OnlyTask, order
+    from swarm_consensus.systems.operators.order_syntax import Goto, OnlyTask, ZoneArgs, dated, order
     from swarm_consensus.systems.operators.orders import RULING, packet_of, read_answer
     from swarm_consensus.systems.operators.polygons import inside
     from swarm_consensus.systems.operators.roles import (
         ACTIONS,
         ALL,
         ALWAYS,
+        CLOSE,
         DELEGATED,
+        FREE,
         ONCE,
         RELEASE,
+        REOPEN,
         ROBOT_ORDERS,
         ROLES,
+        ZONE_ORDERS,
         Body,
         Order,
         Ruling,

@@ -20,6 +20,7 @@ from urllib.parse import quote
 import jsonschema
 import pytest
 from experiments.gateway import Depot, delivery, depot
+from support.zoned_world import HOSTILE, zone
 
 from swarm_consensus.cli import main
 from swarm_consensus.station.console.server import ServerThread
@@ -35,7 +36,7 @@ EXAMPLE = Path(__file__).parents[3] / "examples" / "gateway_client.py"
 @pytest.fixture(scope="module")
 def ports():
     """Gateway ports by operator. The rate limiter of `ada`'s gateway has a frozen clock."""
-    with closing(Depot(depot())) as swarm, ExitStack() as stack:
+    with closing(Depot(depot(zones=[zone(HOSTILE, 4.5, 0, 6, 2, capacity=1)]))) as swarm, ExitStack() as stack:
         found, end = {}, threading.Event()
         for name, clock in {"wms": {}, "guest": {}, "ada": {"clock": lambda: 0.0}}.items():
             thread = ServerThread(server.GatewayServer(swarm.connect(name), TOKEN, **clock).app(), "127.0.0.1", 0)
@@ -100,6 +101,39 @@ def test_a_robot_leaves_service_and_returns(ports):
     assert call(ports["guest"], "POST", "/robots/bot_2/suspend")[0] == 403
     assert "add ?task=NAME" in call(ports["wms"], "POST", "/robots/bot_2/empty")[1]["problems"][0]
     assert [call(ports["wms"], "POST", f"/robots/bot_2/empty?task={'x' * n}")[0] for n in (64, 65)] == [200, 400]
+
+
+ZONE = f"/zones/{quote(HOSTILE, safe='')}"
+
+
+def test_a_repeated_reopen_does_not_undo_a_later_closure(ports):
+    def order(words, closed):
+        assert call(ports["wms"], "POST", f"{ZONE}/{words}")[0] == 200
+        states = (call(ports["wms"], "GET", "/zones")[1][0] for _ in range(500))
+        return next(each for each in states if each["closed"] == closed and not each["unconfirmed"])
+
+    reopen = f"reopen?tick={order('close', True)['tick']}"
+    order(reopen, False)
+    order("close", True)
+    assert call(ports["wms"], "POST", f"{ZONE}/{reopen}")[1]["problems"] == ["wms ordered 'close' since: give it anew"]
+    assert call(ports["guest"], "POST", f"{ZONE}/close")[0] == 403
+
+
+@pytest.mark.parametrize(
+    ("rest", "status", "why"),
+    [
+        ("x/close", 404, "the nearest names are"),
+        ("/reopen", 400, "tick is missing"),
+        ("/reopen?tick=-1", 400, "tick is '-1'"),
+        ("/free?tick=1", 400, "robot is missing"),
+        ("/free?tick=1&robot=bot1", 404, "did you mean"),
+        ("/free?tick=1&robot=bot_1", 409, "is being received"),
+    ],
+)
+def test_an_order_about_a_zone_is_refused(ports, rest, status, why):
+    found, content = call(ports["wms"], "POST", ZONE + rest)
+    assert found == status
+    assert why in content["problems"][0]
 
 
 @pytest.mark.parametrize("given", ["", "Bearer", f"Bearer {TOKEN}0", f"Basic {TOKEN}", "Bearer \xe9"])

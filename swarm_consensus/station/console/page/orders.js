@@ -67,6 +67,12 @@ const ORDERS = {
   },
 };
 
+const ZONE_ORDERS = {
+  close: { ask: (zone) => `Close ${zone}?`, hint: "Robots inside may leave. One that has not confirmed it may still enter.", verb: "Yes, close it" },
+  reopen: { ask: (zone) => `Reopen ${zone}?`, hint: "Robots will enter it again.", verb: "Yes, reopen it" },
+  free: { ask: (zone) => `Has this robot been taken out of ${zone}?`, hint: "Its place goes to other robots, and a door may close.", verb: "Yes, free its place" },
+};
+
 function placeAt({ places = [] }, [x, y]) {
   const away = ({ at }) => Math.hypot(at[0] - x, at[1] - y);
   return places.filter((place) => away(place) < SNAP_M).sort((a, b) => away(a) - away(b))[0];
@@ -225,6 +231,13 @@ export class Orders {
       confirm: true,
       send: () => this.link.send({ order: ["release", name, String(claim)], to: [] }),
     });
+  }
+
+  zone(action, name, lost) {
+    const { ask, hint, verb } = ZONE_ORDERS[action];
+    const fields = action === "free" ? [{ name: "robot", label: "Robot", choices: lost }] : [];
+    const send = (_, { robot }) => this.link.send({ order: [action, name], to: robot ? [robot] : [] });
+    this.prompt.open({ question: ask(name), hint, verb, fields, confirm: true, send });
   }
 
   showActions(actions) {

@@ -14,6 +14,7 @@ import { RobotList, isCurrent } from "./robots.js";
 import { showRunning } from "./running.js";
 import { TaskQueue } from "./tasks.js";
 import { HolderList } from "./territories.js";
+import { ZoneList } from "./zones.js";
 
 const LATE_S = 1.5; // without an update for this long, the whole page is marked as stale
 
@@ -29,6 +30,7 @@ const prompt = new Prompt(map);
 const queue = new TaskQueue((name) => orders.cancelTask(name), (name) => orders.redirectTask(name));
 const orders = new Orders(map.chosen, prompt, link, (kind) => queue.freeName(kind));
 const holders = new HolderList((holder) => orders.release(holder));
+const zones = new ZoneList((action, name, lost) => orders.zone(action, name, lost));
 const list = new RobotList(map.chosen, onSelection);
 const alarms = new Alarms((ids) => link.send({ acknowledge: ids }));
 const clock = setInterval(showState, 250);
@@ -57,6 +59,7 @@ function show(update) {
   if (update.plan) {
     document.title = update.plan.name;
     write(get("name"), update.plan.name);
+    get("legend").classList.toggle("zoned", Boolean(update.plan.zones));
   }
   if (update.run) {
     link.close(); // a replay continues without the station
@@ -81,6 +84,10 @@ function show(update) {
     holders.update(update.territories, latest.plan.orders);
     map.setTerritories(update.territories);
   }
+  if (update.zones) {
+    zones.update(update.zones);
+    map.setZones(update.zones);
+  }
   if (update.robots) showRobots(update.robots);
   if (update.moment) map.take(update.moment);
   if (update.alarms) alarms.update(update.alarms, link.known);
@@ -102,6 +109,7 @@ function showPlan(plan) {
   orders.rows = [];
   map.show(plan);
   list.show(plan.robots);
+  zones.show(plan);
   get("read-journal").hidden = !plan.orders;
   get("tasks").hidden = get("task-buttons").hidden = !plan.tasks;
   get("order-buttons").hidden = Boolean(plan.tasks) && !plan.orders;
@@ -138,7 +146,7 @@ function showProposal() {
 }
 
 function showLogin() {
-  get("orders").disabled = get("cancelling").disabled = get("releasing").disabled = !link.known;
+  get("orders").disabled = get("cancelling").disabled = get("releasing").disabled = get("zoning").disabled = !link.known;
   if (!link.known) prompt.close();
   showProposal();
 }
