@@ -66,6 +66,7 @@ def test_buttons_close_reopen_and_free(in_browser: Any, monkeypatch: pytest.Monk
                 await browser.shows("#alarms", "keeps its place in zone room")
                 await give("li:last-child .switch", f"close {HOSTILE}")
                 await browser.shows("#zone-list", f"{HOSTILE}: closed")
+                await browser.shows("#in-force", HOSTILE)
                 await browser.until(f"(async () => {MAP}.labels().some((label) => label.text.includes(': closed')))()")
                 await give(".free", "free room for a", 25.0)
                 await browser.shows("#zone-list", "held by b")

@@ -72,7 +72,8 @@ function show(update) {
   if (update.actions) orders.showActions(update.actions);
   if (update.in_force) {
     map.inForce = update.in_force;
-    showInForce(get("in-force"), update.in_force, latest.plan.robots);
+    const closed = latest.plan.zones?.filter((_, i) => latest.zones?.[i]?.closed);
+    showInForce(get("in-force"), update.in_force, latest.plan.robots, closed);
   }
   if (update.discovered) map.setDiscovered(update.discovered);
   if (update.tasks) {

@@ -25,9 +25,10 @@ function argumentsOf({ action, points, altitude, behaviour }) {
   return words.join(", ");
 }
 
-export function showInForce(list, orders, roster) {
+/** `closed` are the zones that operators have closed. */
+export function showInForce(list, orders, roster, closed = []) {
   const newestFirst = [...orders].sort((one, other) => other.index - one.index);
-  writeEntries(list, newestFirst.map((order) => {
+  const entries = newestFirst.map((order) => {
     const names = order.robots.map((robot) => roster[robot].name);
     const who = order.all ? "all robots" : listed(names);
     return {
@@ -35,7 +36,8 @@ export function showInForce(list, orders, roster) {
       note: `by ${order.author} for ${who}`,
       level: STOPS.includes(order.action) ? "warning" : "idle",
     };
-  }));
+  });
+  writeEntries(list, [...entries, ...closed.map(({ name }) => ({ title: `close ${name}`, level: "warning" }))]);
 }
 
 /** List this console's orders and return their entries, newest first. No reply is expected from robots in `gone`. */
