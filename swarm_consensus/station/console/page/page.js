@@ -14,6 +14,7 @@ import { RobotList, isCurrent } from "./robots.js";
 import { showRunning } from "./running.js";
 import { TaskQueue } from "./tasks.js";
 import { HolderList } from "./territories.js";
+import { ZoneList } from "./zones.js";
 
 const LATE_S = 1.5; // without an update for this long, the whole page is marked as stale
 
@@ -29,6 +30,7 @@ const prompt = new Prompt(map);
 const queue = new TaskQueue((name) => orders.cancelTask(name), (name) => orders.redirectTask(name));
 const orders = new Orders(map.chosen, prompt, link, (kind) => queue.freeName(kind));
 const holders = new HolderList((holder) => orders.release(holder));
+const zones = new ZoneList((action, name, lost) => orders.zone(action, name, lost));
 const list = new RobotList(map.chosen, onSelection);
 const alarms = new Alarms((ids) => link.send({ acknowledge: ids }));
 const clock = setInterval(showState, 250);
@@ -57,6 +59,7 @@ function show(update) {
   if (update.plan) {
     document.title = update.plan.name;
     write(get("name"), update.plan.name);
+    get("legend").classList.toggle("zoned", Boolean(update.plan.zones));
   }
   if (update.run) {
     link.close(); // a replay continues without the station
@@ -69,7 +72,8 @@ function show(update) {
   if (update.actions) orders.showActions(update.actions);
   if (update.in_force) {
     map.inForce = update.in_force;
-    showInForce(get("in-force"), update.in_force, latest.plan.robots);
+    const closed = latest.plan.zones?.filter((_, i) => latest.zones?.[i]?.closed);
+    showInForce(get("in-force"), update.in_force, latest.plan.robots, closed);
   }
   if (update.discovered) map.setDiscovered(update.discovered);
   if (update.tasks) {
@@ -80,6 +84,10 @@ function show(update) {
   if (update.territories) {
     holders.update(update.territories, latest.plan.orders);
     map.setTerritories(update.territories);
+  }
+  if (update.zones) {
+    zones.update(update.zones);
+    map.setZones(update.zones);
   }
   if (update.robots) showRobots(update.robots);
   if (update.moment) map.take(update.moment);
@@ -102,6 +110,7 @@ function showPlan(plan) {
   orders.rows = [];
   map.show(plan);
   list.show(plan.robots);
+  zones.show(plan);
   get("read-journal").hidden = !plan.orders;
   get("tasks").hidden = get("task-buttons").hidden = !plan.tasks;
   get("order-buttons").hidden = Boolean(plan.tasks) && !plan.orders;
@@ -138,7 +147,7 @@ function showProposal() {
 }
 
 function showLogin() {
-  get("orders").disabled = get("cancelling").disabled = get("releasing").disabled = !link.known;
+  get("orders").disabled = get("cancelling").disabled = get("releasing").disabled = get("zoning").disabled = !link.known;
   if (!link.known) prompt.close();
   showProposal();
 }
