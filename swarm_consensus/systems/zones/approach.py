@@ -107,7 +107,7 @@ class ZoneApproach:
         leases, doors = access.leases, access.doors
         holds_up = any(leases.is_granted(zone) and leases.is_awaited(zone) for zone in ahead & self.limited)
         is_opening = any(not (doors.is_open(door) or doors.stays_shut(door)) for door in doors.in_use)
-        if not holds_up or is_opening or touched & self.limited:
+        if not holds_up or is_opening or (touched & self.limited and self.awaited is None):
             self._watch.restart()
         self._watch.elapse(EVERY_S)
         self._watch.approach(self.crossing.distance)

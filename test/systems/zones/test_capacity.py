@@ -6,6 +6,7 @@ from two_halls import OPERATED, arrive, box, halls, judged, opening, order, repo
 from swarm_consensus import Simulation
 
 ROOM = {"name": "room", "polygon_m": box(-1, -5, 5, 5), "capacity": 1}
+SMALL_REGIONS = {"rate_hz": 10, "redundancy": 0, "lost_after_s": 2.5}  # a lost robot has then gone less than 3 m
 STARTS = [[-2, 3], [-7, -3], [-7, 4]]
 
 
@@ -29,7 +30,8 @@ def test_a_robot_that_fails_inside_keeps_its_place_until_an_operator_frees_it() 
     faults = [{"robot": "r0", "crash_s": 10, "removed_s": 38}]
     keys = {"faults": faults, "commands": [order(40, "free", "room", to=["r0"], heard_by=["r1"])], **OPERATED}
     world = halls(STARTS, [[3, 3], [3, -3]], zones=[ROOM], **keys)
-    world["control"]["starts"] = "anywhere"
+    world["control"] = SMALL_REGIONS | {"starts": "anywhere"}
+    world["robots"][1]["speed_m_s"] = 0.3  # so that it asks later
     sim = Simulation(world)
     until(sim, 39.0)  # more than two leases after the failure
     assert sim.state.status[1].detail == "zone room"
@@ -42,7 +44,9 @@ def test_a_robot_that_fails_inside_keeps_its_place_until_an_operator_frees_it() 
 def test_a_holder_that_fails_outside_loses_its_place() -> None:
     slow = {"name": "slow", "polygon_m": box(-8, 2, -4, 5), "speed_m_s": 0.05}
     faults = [{"robot": "r0", "crash_s": 8}]
-    world = halls([[-5, 3], [-7.4, -3], [7, 0]], [[0, 3], [3, -3]], zones=[ROOM, slow], faults=faults)
+    world = halls(
+        [[-5, 3], [-7.4, -3], [7, 0]], [[0, 3], [3, -3]], zones=[ROOM, slow], faults=faults, control=SMALL_REGIONS
+    )
     world["robots"][1]["speed_m_s"] = 0.3  # so that it asks later
     sim = Simulation(world)
     until(sim, 7.9)
