@@ -155,6 +155,7 @@ def _add_run(parser: argparse.ArgumentParser) -> None:
 def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "Create a world file with a geofence, obstacles and a few rovers from a Nav2 map (its YAML file), "
+        "a level of Open-RMF's building.yaml with its places, doors and lanes, "
         "GeoJSON, KML, KMZ, GML, a shapefile (.shp or .zip), or a geofence of QGroundControl or Mission Planner. "
         "The surveys and corridor scans of a QGroundControl plan become tasks for drones, with the plan's speed, "
         "camera and terrain. A Nav2 dock file becomes the section places."
@@ -175,6 +176,16 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument(
         "--keep-out", "--keepout", action="append", default=[], metavar="FILE", help="YAML file of a Nav2 keep-out mask"
+    )
+    parser.add_argument("--speed-mask", metavar="FILE", help="YAML file of a Nav2 speed mask")
+    parser.add_argument("--speed-type", choices=("percent", "absolute"), help="unit of its limits (default: percent)")
+    parser.add_argument("--speed-base", type=float, metavar="B", help="a cell's limit is B + K * value (default: 100)")
+    parser.add_argument("--speed-multiplier", type=float, metavar="K", help="see --speed-base (default: -1)")
+    parser.add_argument("--route-graph", metavar="FILE", help="GeoJSON file of a Nav2 route graph")
+    parser.add_argument("--level", metavar="NAME", help="level of a building (default: its reference level)")
+    parser.add_argument("--graph", type=whole(0), metavar="N", help="graph_idx of its lanes (default: the lowest)")
+    parser.add_argument(
+        "--lane-width", dest="lane_width_m", type=metres, metavar="M", help="greatest width of a lane, m (default: 3)"
     )
     parser.add_argument("--swath", type=metres, metavar="M", help="survey the map's polygons in lanes of this width, m")
     parser.add_argument("--out", metavar="FILE", help="write the world to this file instead of printing it")
@@ -396,7 +407,9 @@ def _import(args: argparse.Namespace) -> int:
     if (docks := docks_in(Path(args.map))) is not None:
         text, notes = imported_places(Path(args.map), docks)
     else:
-        text, notes = imported(Path(args.map), args.tolerance, origin, inside, masks, out, args.swath)
+        names = "speed_mask speed_type speed_base speed_multiplier route_graph level graph lane_width_m"
+        keys = {name: value for name in names.split() if (value := getattr(args, name)) is not None}
+        text, notes = imported(Path(args.map), args.tolerance, origin, inside, masks, out, args.swath, **keys)
         parse(text, args.map)
     sys.stderr.writelines(f"swarm: note: {note}\n" for note in notes)
     if out is None:

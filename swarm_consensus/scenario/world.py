@@ -79,13 +79,21 @@ class TerrainGrid(Strict, frozen=True):
 
 
 class MapFile(Strict, frozen=True):
-    """A map that gives the world its geofence, obstacles, origin and floor plan."""
+    """A map that gives the world its geofence, obstacles, zones, places, origin and floor plan."""
 
     file: str  # any file that `swarm import` reads, relative to the world file
     inside_m: tuple[Number, Number] | None = None  # a point in the free area to use; default: the largest area
     known: bool = True  # false: the map's walls are in the simulated world, but robots must discover them
     tolerance_m: Annotated[float, Meta(ge=0.001, le=100.0)] = 0.1  # how much simplification may thicken a wall
     keep_out: list[str] = []  # YAML files of Nav2 keep-out masks
+    speed_mask: str = ""  # YAML file of a Nav2 speed mask, which becomes zones
+    speed_type: Literal["percent", "absolute"] = "percent"  # its limits are in per cent (Nav2's type 1) or m/s (type 2)
+    speed_base: Number | None = None  # a cell's limit is base + multiplier * value; default for per cent: 100
+    speed_multiplier: Number | None = None  # change of the limit per unit of a cell's value; default for per cent: -1
+    route_graph: str = ""  # GeoJSON file of a Nav2 route graph: nodes become places, and the rules of edges zones
+    level: str = ""  # the level of an Open-RMF building; default: its reference level
+    graph: Commits | None = None  # `graph_idx` of the building's lanes that apply; default: the level's lowest
+    lane_width_m: Annotated[float, Meta(ge=0.2, le=100.0)] = 3.0  # greatest width of the zone of a lane or an edge
 
 
 class IncludedMap(Strict, frozen=True):

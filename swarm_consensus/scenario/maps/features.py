@@ -47,6 +47,7 @@ class Features:
         self.band = (-math.inf, math.inf)  # m above the launch site, between which the geofence lets a vehicle fly
         self.home: Origin | None = None
         self.is_metric = False  # corners are y and x in the world frame, m, instead of latitude and longitude
+        self.graph: dict[str, Any] | None = None  # the whole GeoJSON object, if it is a route graph
         self.is_outline = False  # its only polygon is a geofence, or a field if the user asks for a survey
         self.ignored: Counter[str] = Counter()  # what the import does not use, by its name in the plural
         self.notes: list[str] = []  # what was converted or assumed

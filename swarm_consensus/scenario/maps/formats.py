@@ -13,10 +13,11 @@ from xml.parsers import expat
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.maps import shapefiles
 from swarm_consensus.scenario.maps.archives import unpacked
+from swarm_consensus.scenario.maps.entries import MapEntry, as_written
 from swarm_consensus.scenario.maps.features import Features
 from swarm_consensus.scenario.maps.fences import POINT_LIST, read_plan, read_points, read_waypoints
 from swarm_consensus.scenario.maps.limits import CONTAINERS, CORNERS, DEPTH, SHAPES, at_most, read_bounded
-from swarm_consensus.scenario.maps.missions import mapping
+from swarm_consensus.scenario.maps.missions import listed, mapping
 from swarm_consensus.scenario.maps.tags import NAMING, ZONE_LAYER
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.syntax.text import read
@@ -33,7 +34,7 @@ _UNREAD = {  # elements that may be obstacles or zones, with the repair
     ),
 }
 _MEMBERS = ("Placemark", "featureMember", "member")  # elements that hold one shape with its properties
-_SPEED_LIMITS = ("speed_limit", "abs_speed_limit")  # in the metadata of an edge of a route graph
+_LEVELS = re.compile(r"""^["']?levels["']?[ \t]*:""", re.MULTILINE)  # identifies a building of Open-RMF
 _EPSG = re.compile(r"EPSG(?:\W|xml|\d+\.[\d.]*|0/)*(4\d{3})\b", re.IGNORECASE)  # a geographic reference system
 # WGS 84, and the systems of Europe, the Americas, Asia, Oceania and Africa that are within about 2 m of it
 _LIKE_WGS_84 = (4326, 4979, 4258, 4937, 4171, 4619, 4269, 4617, 4674, 4490, 4612, 4283, 4167, 4148)
@@ -42,7 +43,7 @@ _AFTER_COMMA = re.compile(r",\s+")
 _HEAD = 65_536  # characters that identify a format; the YAML file of a Nav2 map has about 150
 _KNOWN = (
     "the YAML file of a Nav2 map, GeoJSON, KML, KMZ, GML, a shapefile, "
-    "or a plan or geofence of QGroundControl or Mission Planner"
+    "a building.yaml of Open-RMF, or a plan or geofence of QGroundControl or Mission Planner"
 )
 _GEOMETRY = re.compile(r'"type"\s*:\s*"(?:Multi)?(?:Polygon|LineString)"')
 _IMAGES = (".pgm", ".pbm", ".ppm", ".pnm", ".png", ".bmp", ".jpg", ".jpeg", ".tif", ".tiff")
@@ -53,9 +54,16 @@ def read_geojson(content: dict[str, Any], path: Path) -> Features:
     features = Features(path)
     # Nav2's route graphs name Web Mercator, but have the coordinates of the map frame. Real ones are far from zero.
     features.is_metric = bool(re.search(r"EPSG\W+3857", str(content.get("crs"))))
+    features.graph = content if features.is_metric and _has_edges(content) else None
     _check_datum(str(content.get("crs")), path)
     _collect(content, _of_layer(content.get("name")), features, 0)
     return features
+
+
+def _has_edges(content: Any) -> bool:
+    return any(
+        "startid" in mapping(mapping(each).get("properties")) for each in listed(mapping(content).get("features"))
+    )
 
 
 def _check_datum(system: str, path: Path) -> None:
@@ -77,8 +85,7 @@ def _collect(node: Any, properties: Mapping[str, Any], into: Features, depth: in
     elif kind == "Feature":
         given = mapping(node.get("properties"))
         if into.is_metric and "startid" in given:
-            _skip_edge(given, into)
-            return
+            return  # an edge of a route graph is no wall
         tags = mapping(given.get("tags"))  # where some exports of OpenStreetMap put the properties
         _collect(node.get("geometry"), {**given, **tags, **properties}, into, depth + 1)
     elif isinstance(kind, str) and kind in _HOLDERS:
@@ -91,15 +98,6 @@ def _collect(node: Any, properties: Mapping[str, Any], into: Features, depth: in
     else:
         found = spell(node) if kind is None else f"the type {spell(kind)}"
         raise InputError([f"{into.path}: has {found}, which is not a GeoJSON feature or geometry"])
-
-
-def _skip_edge(properties: dict[str, Any], into: Features) -> None:
-    """Count an edge of a route graph, or raise `InputError` if it limits the speed."""
-    for key in _SPEED_LIMITS:
-        if (limit := mapping(properties.get("metadata")).get(key)) is not None:
-            found = f"the edge {spell(properties.get('id'))} has the {key} {spell(limit)}, which is not supported"
-            raise InputError([f"{into.path}: {found}; delete it, and limit the robots' speed_m_s instead"])
-    into.ignored["edges of the route graph; robots leave them, so add the site's walls under obstacles"] += 1
 
 
 def _add(kind: str, coordinates: Any, properties: Mapping[str, Any], into: Features) -> None:
@@ -245,8 +243,32 @@ class _Reader:
         self._properties, self._shapes = {}, []
 
 
-def read_map(path: Path) -> Features | dict[str, Any]:
-    """Return the shapes of a vector map, or the keys of a Nav2 map's YAML file; else raise `InputError`."""
+def read_mask(path: Path, option: str) -> dict[str, Any]:
+    """Return the keys of the Nav2 mask that an `option` names; else raise `InputError`."""
+    content = read_map(path)
+    if not isinstance(content, dict):
+        kind = "a map in degrees" if isinstance(content, Features) and not content.is_metric else "a vector map"
+        raise InputError([f"{option} {path}: is {kind}, must be the YAML file of a Nav2 mask"])
+    return content
+
+
+def read_route_graph(path: Path) -> MapEntry:
+    """Return a route graph, which is in metres whatever system it names; else raise `InputError`."""
+    with path.open("rb") as stream:
+        text = _decoded(read_bounded(stream, path)).lstrip()
+    content = _parsed(text, path, is_json=True) if text.startswith("{") else None
+    if not _has_edges(content):
+        raise InputError([f"--route-graph {path}: has no edge with a startid, must be a route graph in GeoJSON"])
+    return MapEntry(content, path)
+
+
+def _decoded(data: bytes) -> str:
+    """Only names can have bytes that are not UTF-8, as in a file from Windows."""
+    return data.decode("utf-16" if data.startswith((BOM_UTF16_LE, BOM_UTF16_BE)) else "utf-8-sig", errors="replace")
+
+
+def read_map(path: Path) -> Features | MapEntry | dict[str, Any]:
+    """Return the shapes of a vector map, a building, or the keys of a Nav2 map's YAML file; else raise `InputError`."""
     not_text = InputError([f"{path}: is not a text file; for a map image, pass its YAML file"])
     if path.suffix.lower() in _IMAGES:
         raise not_text
@@ -256,8 +278,7 @@ def read_map(path: Path) -> Features | dict[str, Any]:
         return read_zip(data, path)
     if data.startswith(shapefiles.SIGNATURE) or path.suffix.lower() in shapefiles.PARTS:
         return read_shapefiles(shapefiles.beside(path), path)
-    # Only names can have bytes that are not UTF-8, as in a file from Windows.
-    text = data.decode("utf-16" if data.startswith((BOM_UTF16_LE, BOM_UTF16_BE)) else "utf-8-sig", errors="replace")
+    text = _decoded(data)
     head = text[:_HEAD].lstrip()
     if "\0" in head:
         raise not_text
@@ -267,7 +288,14 @@ def read_map(path: Path) -> Features | dict[str, Any]:
         return read_waypoints(text, path)
     if POINT_LIST.match(head):
         return read_points(text, path)
-    return _structured(_parsed(text, path, is_json=head.startswith("{")), path)
+    return _building(text, path) or _structured(_parsed(text, path, is_json=head.startswith("{")), path)
+
+
+def _building(text: str, path: Path) -> MapEntry | None:
+    if text[:_HEAD].lstrip().startswith("{") or not _LEVELS.search(text.replace("\r", "\n")):
+        return None
+    content, node = read(text, str(path))
+    return None if node is None or "image" in mapping(content) else MapEntry(as_written(node), path)
 
 
 def _parsed(text: str, path: Path, is_json: bool) -> Any:

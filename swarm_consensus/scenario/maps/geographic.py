@@ -114,7 +114,7 @@ def geographic(
         raise InputError([f"--inside {inside[0]:.9g} {inside[1]:.9g}: is outside the geofence of {path}"])
     fence, others = chosen(parts, point or home)
     notes += cut_off(others, "are outside the geofence")
-    reached = area if bounds is None else area.union(_own_fence(bounds, zero))
+    reached = area if bounds is None else area.union(own_fence(bounds, zero))
     _refuse_unsized(features, centre, reached)
     barriers = list(_barriers(shapes, reached, tolerance, notes))
     if zero is not None and not zero.altitude_m:
@@ -183,7 +183,7 @@ def _sound(area: shapely.Geometry, path: Path) -> shapely.Geometry:
     return area
 
 
-def _own_fence(bounds: Any, origin: Origin | None) -> shapely.Geometry:
+def own_fence(bounds: Any, origin: Origin | None) -> shapely.Geometry:
     """Return the area within a world's ``bounds_m``, m. It is empty if that is invalid, which other checks report."""
     corners = InMetres({"bounds_m": bounds, "origin": msgspec.to_builtins(origin)}).content["bounds_m"]
     is_valid = next(problems(corners, inspect.type_info(list[Point]), ""), None) is None

@@ -24,6 +24,7 @@ from swarm_consensus.scenario.syntax.form import problems, spell
 
 Mask = NDArray[np.bool_]
 
+UNKNOWN_VALUE = 101  # of a cell in `read_values`
 _FORMATS = ("PNG", "PPM", "BMP", "JPEG", "TIFF", "GIF", "WEBP", "TGA")  # of others, some start external programs
 _WHITE = 255.0
 _LETHAL = 100  # in raw mode, the value of an occupied cell; brighter pixels are unknown
@@ -58,6 +59,12 @@ class Cells(NamedTuple):
     notes: list[str]
 
 
+class ValueGrid(NamedTuple):
+    values: NDArray[np.uint8]  # rows from the south, each from the west
+    origin: Array  # (2,) m, south-west corner
+    cell: float  # m
+
+
 def read_cells(content: dict[str, Any], path: Path, *, keep_out: bool = False) -> Cells:
     """Return the free areas of a map, or the occupied areas of a `keep_out` mask; else raise `InputError`."""
     plan = _plan(content, path)
@@ -78,7 +85,7 @@ def read_cells(content: dict[str, Any], path: Path, *, keep_out: bool = False) -
     if doubtful[_SHADED] and not count:
         found = f"the mask closes nothing, although {doubtful[_SHADED]:,} pixels of {plan.image} are shaded"
         zones = f"with the value {_LETHAL}" if plan.mode == "raw" else "white" if plan.negate else "black"
-        raise InputError([f"{path}: {found}; paint its zones {zones}. Masks of speeds or costs are not supported"])
+        raise InputError([f"{path}: {found}; paint its zones {zones}. For a mask of speeds, pass --speed-mask"])
     points = np.concatenate(corners)
     at_most(_least_holes(points, marked), SHAPES, "separate obstacles", path, f"remove speckles, {_SMALLER}")
     axes, origin = _placement(plan)
@@ -117,6 +124,50 @@ def read_shades(content: dict[str, Any], path: Path) -> tuple[Image.Image, Array
         shades.paste(Image.fromarray(np.select([free, occupied], [0, 255], _UNKNOWN).astype(np.uint8)), (0, top))
     axes, origin = _placement(plan)
     return shades, axes, origin - image.height * axes[1]
+
+
+def read_values(content: dict[str, Any], path: Path, limits: Array, notes: list[str]) -> ValueGrid:
+    """Return a mask's cells, from 0 to 100 or `UNKNOWN_VALUE`, placed as by Nav2's filters; else raise `InputError`.
+
+    Nav2 versions read coloured pixels differently. Such a pixel gets the value with the lower of the `limits`.
+    """
+    plan = _plan(content, path)
+    image = _image(plan, path)
+    values, rows = np.empty(image.size[::-1], dtype=np.uint8), max(_STRIP // image.width, 1)
+    for top in range(0, image.height, rows):
+        strip = image.crop((0, top, image.width, min(top + rows, image.height)))
+        if image.mode == "L" and not image.has_transparency_data:
+            values[top : top + rows] = _values(plan, np.arange(256.0), _WHITE)[np.asarray(strip)]
+            continue
+        lightness, alpha = _channels(strip, path)
+        older = newer = _values(plan, lightness, alpha)
+        if Image.getmodebase(image.mode) != "L":
+            newer = _values(plan, np.asarray(strip.convert("RGBA").convert("L"), dtype=float), alpha)
+        values[top : top + rows] = np.where(limits[newer] < limits[older], newer, older)
+    if yaw := yaw_of(content, path):
+        notes.append(f"{path.name}: origin has a yaw of {yaw:g} rad, which is ignored, as by Nav2's speed filter")
+    return ValueGrid(values[::-1], np.array(plan.origin[:2]), plan.resolution)
+
+
+def yaw_of(content: dict[str, Any], path: Path) -> float:
+    """Return the rotation of a map or mask, rad; else raise `InputError`."""
+    return (*_plan(content, path).origin, 0.0)[2]
+
+
+def _values(plan: _Plan, lightness: Array, alpha: Array | float) -> NDArray[np.uint8]:
+    if plan.mode == "raw":
+        return np.minimum(np.round(lightness), UNKNOWN_VALUE).astype(np.uint8)
+    share, span = _occupancy(plan, lightness), plan.occupied_thresh - plan.free_thresh
+    is_scale = plan.mode == "scale"
+    between = np.rint((share - plan.free_thresh) / span * _LETHAL) if is_scale and span > 0.0 else UNKNOWN_VALUE
+    values = np.where(share >= plan.occupied_thresh, _LETHAL, np.where(share <= plan.free_thresh, 0, between))
+    return np.where(alpha < (_WHITE if is_scale else 1.0), UNKNOWN_VALUE, values).astype(np.uint8)
+
+
+def traced(cells: Mask, most: int) -> list[shapely.Polygon] | None:
+    """Return the marked areas in columns and rows, or None if their outlines have more than `most` corners."""
+    corners = _corners(marked := np.pad(cells, 1))
+    return _areas(corners, marked) if len(corners) <= most else None
 
 
 def _placement(plan: _Plan) -> tuple[Array, Array]:

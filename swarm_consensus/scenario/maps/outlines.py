@@ -75,6 +75,11 @@ def polygons_of(area: shapely.Geometry) -> list[shapely.Polygon]:
     return sorted(parts, key=lambda part: -part.area)
 
 
+def corners_of(shape: shapely.Polygon) -> list[list[float]]:
+    """Return a polygon's outline as a world file has it."""
+    return [[round(x, 3), round(y, 3)] for x, y in shapely.get_coordinates(shape.exterior)[:-1].tolist()]
+
+
 def chosen(parts: Sequence[shapely.Polygon], inside: Place | None) -> tuple[shapely.Polygon, list[shapely.Polygon]]:
     """Return the part at or nearest to a point, or else the first one; and the other parts."""
     index = 0 if inside is None else int(np.argmin(shapely.distance(parts, shapely.Point(inside))))

@@ -18,12 +18,14 @@ from swarm_consensus.scenario import Expect, MapFile, Obstacle, Radio, Robot, Sc
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.limits import CORNERS, OBSTACLES, PROBLEMS
 from swarm_consensus.scenario.maps import plan_terrain, surveys
+from swarm_consensus.scenario.maps.buildings import building_site
 from swarm_consensus.scenario.maps.drones import Drones
+from swarm_consensus.scenario.maps.entries import MapEntry
 from swarm_consensus.scenario.maps.features import Features
-from swarm_consensus.scenario.maps.formats import read_map
+from swarm_consensus.scenario.maps.formats import read_map, read_mask, read_route_graph
 from swarm_consensus.scenario.maps.geographic import geographic
 from swarm_consensus.scenario.maps.limits import SHAPES, at_most
-from swarm_consensus.scenario.maps.occupancy import Cells, read_cells
+from swarm_consensus.scenario.maps.occupancy import Cells, read_cells, yaw_of
 from swarm_consensus.scenario.maps.outlines import (
     GRID,
     NARROW,
@@ -31,6 +33,7 @@ from swarm_consensus.scenario.maps.outlines import (
     Outline,
     Place,
     chosen,
+    corners_of,
     cut_off,
     grown,
     polygons_of,
@@ -38,6 +41,10 @@ from swarm_consensus.scenario.maps.outlines import (
     widest,
     without_holes,
 )
+from swarm_consensus.scenario.maps.route_graphs import add_route_graph
+from swarm_consensus.scenario.maps.traffic import MapTraffic
+from swarm_consensus.scenario.maps.traffic_sections import traffic_sections
+from swarm_consensus.scenario.reading.map_places import with_usable_places
 from swarm_consensus.scenario.syntax.form import problems
 from swarm_consensus.scenario.syntax.text import write
 from swarm_consensus.scenario.vehicles import Origin
@@ -60,6 +67,7 @@ def imported(
     keep_out: Sequence[Path] = (),
     out: Path | None = None,
     swath: float | None = None,
+    **keys: Any,
 ) -> tuple[str, tuple[str, ...]]:
     """Return the text of a world file for a map, and notes on all that the import left out or had to assume.
 
@@ -79,6 +87,8 @@ def imported(
         Where the world file will be saved. A Nav2 map in or below its folder is recorded by a relative path.
     swath
         Makes survey tasks of the map's polygons, with lanes of this width, m. It replaces the spacing of a plan.
+    **keys
+        Further keys of a world's section ``map``, such as ``speed_mask``, ``route_graph`` and ``level``.
 
     Raises
     ------
@@ -88,11 +98,10 @@ def imported(
     """
     if inside is not None and not all(abs(number) <= LARGEST for number in inside):
         raise InputError([f"--inside {inside[0]:g} {inside[1]:g}: must be two numbers within ±{LARGEST:,.0f}"])
-    site = _site(path, tolerance, origin, inside, keep_out, swath, flies=True)
-    if site.is_image and (origin is not None or swath):
-        raise InputError(
-            [f"{path}: {'--swath' if swath else '--origin'} is for maps in degrees, and this is a floor plan in metres"]
-        )
+    if found := [each.partition(" ") for each in problems({"file": "", **keys}, inspect.type_info(MapFile), "")]:
+        raise InputError(f"{_option(key)} {rest}" for key, _, rest in found)
+    spec = MapFile(str(path), inside, tolerance_m=tolerance, keep_out=[*map(str, keep_out)], **keys)
+    site, traffic = _site(spec, origin, swath, is_import=True)
     if site.unflyable:
         raise InputError(f"{path}: {problem}" for problem in site.unflyable[:PROBLEMS])
     bounds, obstacles = _geometry(site, path)
@@ -101,6 +110,8 @@ def imported(
         raise InputError([f"{path}: obstacles and zones cover the whole geofence"])
     start, others = chosen(free, site.inside)
     notes = [*site.notes, *cut_off(others, "the rovers cannot reach them")]
+    rules = traffic_sections(site, traffic, spec, {}, notes)
+    leased = [shapely.Polygon(zone["polygon_m"]) for zone in rules.get("zones", ()) if {"door", "capacity"} & {*zone}]
     if inside is not None and not start.dwithin(shapely.Point(site.inside), 2.0 * tolerance):
         notes.append("--inside is in an obstacle or a zone, so the rovers start in the nearest free area")
     unknown = sum(not obstacle.fly_over for obstacle in obstacles)
@@ -113,13 +124,16 @@ def imported(
         bounds_m=bounds,
         obstacles=obstacles,
         radio=Radio(range_m=20.0),
-        robots=[_robots(start, site.inside, path)],
+        robots=[_robots(_clear_of(leased, start), site.inside, path)],
         expect=Expect(connected=True, contacts=0, inside_fence=True),
         duration_s=30.0,
         origin=site.origin,
         floor_plan=_recorded(path, out) if site.is_image else "",
     )
-    content = msgspec.to_builtins(scenario)
+    content = msgspec.to_builtins(scenario) | rules | ({"agreement": {}} if leased else {})
+    if "places" in rules:
+        checked = with_usable_places(msgspec.convert(content, Scenario), 0, notes)[0]
+        content["places"] = msgspec.to_builtins(checked.places)
     floor, ceiling = site.band
     if site.fields:
         terrain = None
@@ -135,6 +149,17 @@ def imported(
     return write(content), tuple(dict.fromkeys(notes))
 
 
+def _option(key: str) -> str:
+    """Return the option of ``swarm import`` for a key of ``map``."""
+    return "--" + key.removesuffix("_m").replace("_", "-")
+
+
+def _clear_of(zones: Sequence[shapely.Polygon], area: shapely.Polygon) -> shapely.Polygon:
+    """Return the part of a free area in which rovers can start without a lease, or all of it if there is none."""
+    rest = area.difference(shapely.union_all(zones).buffer(0.5 * NARROW)) if zones else area
+    return area if rest.is_empty else rest
+
+
 def _flight(
     site: Outline, free: shapely.Polygon, terrain: plan_terrain.EstimatedGround | None, path: Path, notes: list[str]
 ) -> dict[str, Any]:
@@ -143,7 +168,7 @@ def _flight(
     pad = _pad(free, site.inside or site.fields[0].shape.exterior.coords[0], drones, path)
     altitude = surveys.start_altitude(site.fields)
     spawn = {
-        "polygon_m": _corners(pad),
+        "polygon_m": corners_of(pad),
         "spacing_m": drones.spacing,
         "altitude_m": altitude if terrain is None else round(altitude + terrain.highest(pad), 2),
     }
@@ -156,23 +181,24 @@ def _flight(
     return sections
 
 
-def map_sections(
-    spec: MapFile, paths: Sequence[Path], origin: Origin | None, own: Mapping[str, Any]
-) -> tuple[dict[str, Any], list[str]]:
+def map_sections(spec: MapFile, origin: Origin | None, own: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
     """Return the keys that a map gives to a world file, and notes.
 
-    `paths` are the map and then its masks, and `own` is the unvalidated content of the world file.
+    The paths in `spec` start at the working directory, and `own` is the unvalidated content of the world file.
     """
-    site = _site(paths[0], spec.tolerance_m, origin, spec.inside_m, paths[1:], None, own.get("bounds_m"))
-    _check_band(own.get("altitude_m", list(_USUAL_BAND)), site, paths[0])
-    bounds, obstacles = _geometry(site, paths[0])
+    path = Path(spec.file)
+    site, traffic = _site(spec, origin, None, own.get("bounds_m"))
+    _check_band(own.get("altitude_m", list(_USUAL_BAND)), site, path)
+    bounds, obstacles = _geometry(site, path)
     obstacles = [msgspec.structs.replace(each, known=spec.known or each.keep_out) for each in obstacles]
     sections = {"bounds_m": bounds, "obstacles": obstacles, "origin": site.origin}
-    sections["floor_plan"] = str(paths[0].absolute()) * site.is_image
+    sections["floor_plan"] = str(path.absolute()) * site.is_image
     unused = ["its surveys are left out; `swarm import` makes tasks of them"] * bool(site.fields)
     if site.unflyable:
         unused = ["its mission is left out; `swarm import` says why it cannot be flown"]
-    return msgspec.to_builtins(sections), [*site.notes, *unused]
+    notes = [*site.notes, *unused]
+    rules = traffic_sections(site._replace(origin=origin or site.origin), traffic, spec, own, notes)
+    return msgspec.to_builtins(sections) | rules, notes
 
 
 def _check_band(band: Any, site: Outline, path: Path) -> None:
@@ -191,7 +217,7 @@ def _geometry(site: Outline, path: Path) -> tuple[list[list[float]], list[Obstac
     corners = len(site.fence.exterior.coords) + sum(len(obstacle.polygon_m) for obstacle in obstacles)
     at_most(len(obstacles), OBSTACLES, "obstacles", path)
     at_most(corners, CORNERS, "corners after simplification", path, "raise --tolerance, or cut the map to your site")
-    return _corners(polygons_of(shapely.set_precision(site.fence, GRID))[0]), obstacles
+    return corners_of(polygons_of(shapely.set_precision(site.fence, GRID))[0]), obstacles
 
 
 def origin_at(latitude: float, longitude: float) -> Origin:
@@ -204,22 +230,49 @@ def origin_at(latitude: float, longitude: float) -> Origin:
 
 
 def _site(
-    path: Path,
-    tolerance: float,
-    origin: Origin | None,
-    inside: Place | None,
-    masks: Sequence[Path],
-    swath: float | None,
-    bounds: Any = None,
-    *,
-    flies: bool = False,
-) -> Outline:
+    spec: MapFile, origin: Origin | None, swath: float | None, bounds: Any = None, *, is_import: bool = False
+) -> tuple[Outline, MapTraffic]:
+    path, traffic = Path(spec.file), MapTraffic()
     content = read_map(path)
+    _check_keys(spec, content)
     if isinstance(content, Features):
-        if masks:
-            raise InputError([f"{path}: --keep-out is for Nav2 maps, and this is a map in degrees"])
-        return geographic(content, tolerance, origin, inside, swath, bounds, flies=flies)
-    return floor_plan(read_cells(content, path), [_mask(mask) for mask in masks], path, tolerance, inside)
+        site = geographic(content, spec.tolerance_m, origin, spec.inside_m, swath, bounds, flies=is_import)
+        if content.graph is not None and not (spec.route_graph and path.samefile(spec.route_graph)):
+            # Places would change the fingerprints of the worlds that have such a map.
+            add_route_graph(MapEntry(content.graph, path), traffic, places=is_import)
+            repair = "for walls and named nodes, use the Nav2 map, and pass --route-graph"
+            site = site._replace(notes=[*site.notes, f"a route graph has no walls; {repair}"])
+    elif is_import and (origin is not None or swath):
+        option = "--swath" if swath else "--origin"
+        raise InputError([f"{path}: {option} is for maps in degrees, and this is a floor plan in metres"])
+    elif isinstance(content, MapEntry):
+        site = building_site(content, spec, traffic)
+    else:
+        free = read_cells(content, path)
+        masks = [read_cells(read_mask(mask, "--keep-out"), mask, keep_out=True) for mask in map(Path, spec.keep_out)]
+        site = floor_plan(free, masks, path, spec.tolerance_m, spec.inside_m)
+    if spec.route_graph:
+        add_route_graph(read_route_graph(Path(spec.route_graph)), traffic, places=True)
+    return site, traffic
+
+
+def _check_keys(spec: MapFile, content: Features | MapEntry | dict[str, Any]) -> None:
+    """Raise `InputError` for a key that would have no effect on this map, or the wrong one."""
+    is_building, default = isinstance(content, MapEntry), MapFile(spec.file)
+    has_lanes = is_building or spec.route_graph or (isinstance(content, Features) and content.graph)
+    kind = "a building of Open-RMF" if is_building else "a map in degrees"
+    for keys, applies, why in (
+        ("keep_out", isinstance(content, dict), f"is for Nav2 maps, and this is {kind}"),
+        ("level graph", is_building, "is for buildings of Open-RMF, and this is another kind of map; remove it"),
+        ("lane_width_m", has_lanes, "is given, but the map has no lanes; remove it, or pass --route-graph"),
+        ("speed_type speed_base speed_multiplier", spec.speed_mask, "is given without a mask; pass --speed-mask"),
+    ):
+        for key in keys.split():
+            if not applies and getattr(spec, key) != getattr(default, key):
+                raise InputError([f"{spec.file}: {_option(key)} {why}"])
+    if spec.speed_mask and isinstance(content, dict) and (yaw := yaw_of(content, Path(spec.file))):
+        why = "which rotates the walls but not the speed mask; set it to 0, since Nav2 ignores it"
+        raise InputError([f"{spec.file}: origin has a yaw of {yaw:g} rad, {why}"])
 
 
 def _recorded(path: Path, out: Path | None) -> str:
@@ -230,25 +283,14 @@ def _recorded(path: Path, out: Path | None) -> str:
     return str(path)
 
 
-def _mask(path: Path) -> Cells:
-    content = read_map(path)
-    if isinstance(content, Features):
-        raise InputError([f"--keep-out {path}: is a map in degrees, must be the YAML file of a Nav2 mask"])
-    return read_cells(content, path, keep_out=True)
-
-
 def _obstacles(barrier: Barrier) -> Iterator[Obstacle]:
-    for corners in map(_corners, without_holes(barrier.shape)):
+    for corners in map(corners_of, without_holes(barrier.shape)):
         if barrier.keep_out:
             yield Obstacle(polygon_m=corners, keep_out=True)
         elif barrier.height is None:
             yield Obstacle(polygon_m=corners, fly_over=False)
         else:
             yield Obstacle(polygon_m=corners, height_m=barrier.height)
-
-
-def _corners(shape: shapely.Polygon) -> list[list[float]]:
-    return [[round(x, 3), round(y, 3)] for x, y in shapely.get_coordinates(shape.exterior)[:-1].tolist()]
 
 
 def _robots(area: shapely.Polygon, near: Place | None, path: Path) -> Robot:
@@ -265,7 +307,7 @@ def _robots(area: shapely.Polygon, near: Place | None, path: Path) -> Robot:
         return Robot(name="rover", vehicle="rover", position_m=[round(x, 3), round(y, 3)])
     half = min(free / math.sqrt(2.0), 3.0)
     about = shapely.box(x - half, y - half, x + half, y + half)
-    return Robot(group="rover", vehicle="rover", count=3, spawn=Spawn(polygon_m=_corners(about), spacing_m=SPACING))
+    return Robot(group="rover", vehicle="rover", count=3, spawn=Spawn(polygon_m=corners_of(about), spacing_m=SPACING))
 
 
 def _pad(area: shapely.Polygon, near: Place, drones: Drones, path: Path) -> shapely.Polygon:

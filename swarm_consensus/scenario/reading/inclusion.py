@@ -1,4 +1,4 @@
-"""Replaces the key ``map`` of a world file by the geometry of that map.
+"""Replaces the key ``map`` of a world file by the geometry, zones and places of that map.
 
 A parsed world therefore needs no other file: its copies in fleet folders, run folders and flight records are complete,
 and robots do not repeat a computation whose result depends on their version of GEOS.
@@ -23,8 +23,9 @@ from swarm_consensus.scenario.syntax.form import problems, spell
 from swarm_consensus.scenario.syntax.text import read, write
 
 FLOOR_PLAN = "floor_plan.yaml"
-_OPTION = re.compile(r"(pass )?--(inside|tolerance|keep-out|origin)(?: ([-+.\de]+|X) ([-+.\de]+|Y)\b| LAT LON)?")
-_KEYS = {"inside": "map.inside_m", "tolerance": "map.tolerance_m", "keep-out": "map.keep_out", "origin": "origin"}
+_KEYS = {key.removesuffix("_m").replace("_", "-"): f"map.{key}" for key in MapFile.__struct_fields__}
+_KEYS["origin"] = "origin"
+_OPTION = re.compile(rf"(pass )?--({'|'.join(_KEYS)})(?: ([-+.\de]+|X) ([-+.\de]+|Y)\b| LAT LON)?")
 
 
 def with_map(content: dict[str, Any], given: Any, folder: Path) -> dict[str, Any]:
@@ -36,16 +37,13 @@ def with_map(content: dict[str, Any], given: Any, folder: Path) -> dict[str, Any
     if found:
         raise InputError(found)
     spec = msgspec.convert(given, MapFile)
-    files = {"map.file": spec.file} | {f"map.keep_out[{index}]": name for index, name in enumerate(spec.keep_out)}
-    paths = {key: folder / os.path.expanduser(name) for key, name in files.items()}
-    if found := [missing_file(key, files[key], path) for key, path in paths.items() if not os.path.isfile(path)]:
-        raise InputError(found)
+    located = _located(spec, folder)
     sound = next(problems(content.get("origin"), inspect.type_info(Origin), ""), None) is None
     try:
         from swarm_consensus.scenario.maps.worlds import map_sections  # noqa: PLC0415 - needs pillow
 
         origin = Origin(**content["origin"]) if sound else None
-        sections, notes = map_sections(spec, [*paths.values()], origin, content)
+        sections, notes = map_sections(located, origin, content)
     except InputError as error:
         raise InputError(f"map: {_in_keys(problem)}" for problem in error.problems) from None
     except OSError as error:
@@ -53,11 +51,36 @@ def with_map(content: dict[str, Any], given: Any, folder: Path) -> dict[str, Any
     except ModuleNotFoundError:
         raise InputError(["map needs pillow, which is not installed; deploy with `swarm fleet make`"]) from None
     own, walls = content.get("obstacles", []), sections.pop("obstacles")
-    digest = blake2b(msgspec.json.encode([sections["bounds_m"], walls]), digest_size=8).hexdigest()
+    added = {key: sections.pop(key) for key in ("zones", "places") if key in sections}
+    digest = blake2b(msgspec.json.encode([sections["bounds_m"], walls, *added.values()]), digest_size=8).hexdigest()
+    for key, entries in added.items():
+        if isinstance(content.get(key, []), list):
+            content = content | {key: content.get(key, []) + entries}
     if isinstance(own, list):  # they come first, so that messages count them as the file does
         included = {"file": spec.file, "digest": digest, "obstacles": [len(own), len(own) + len(walls)]}
         content = content | {"obstacles": own + walls, "included_map": included | {"notes": [*map(_in_keys, notes)]}}
     return sections | content
+
+
+def _located(spec: MapFile, folder: Path) -> MapFile:
+    """Return the section with the paths of its files from the working directory; else raise `InputError`."""
+    missing = []
+
+    def path_of(key: str, name: str) -> str:
+        if not os.path.isfile(path := folder / os.path.expanduser(name)):
+            missing.append(missing_file(f"map.{key}", name, path))
+        return str(path)
+
+    located = msgspec.structs.replace(
+        spec,
+        file=path_of("file", spec.file),
+        keep_out=[path_of(f"keep_out[{index}]", name) for index, name in enumerate(spec.keep_out)],
+        speed_mask=spec.speed_mask and path_of("speed_mask", spec.speed_mask),
+        route_graph=spec.route_graph and path_of("route_graph", spec.route_graph),
+    )
+    if missing:
+        raise InputError(missing)
+    return located
 
 
 def with_floor_plan(scenario: Scenario) -> tuple[Scenario, dict[str, bytes]]:
