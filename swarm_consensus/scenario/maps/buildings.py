@@ -88,7 +88,9 @@ def _shafts(building: MapEntry, level: BuildingLevel) -> Iterator[shapely.Polygo
     named = cache(partial(BuildingLevel, building))
 
     def elevation(name: MapEntry, default: float) -> float:
-        return building["levels"][name.text()]["elevation"].number(default=default)
+        return (
+            building["levels"][level_name(building, name)]["elevation"].number(default=0.0) if name.text() else default
+        )
 
     for lift in building["lifts"].by_name().values():
         low, high = elevation(lift["lowest_floor"], -math.inf), elevation(lift["highest_floor"], math.inf)

@@ -85,6 +85,8 @@ def _collect(node: Any, properties: Mapping[str, Any], into: Features, depth: in
     elif kind == "Feature":
         given = mapping(node.get("properties"))
         if into.is_metric and "startid" in given:
+            if depth != 1 or into.graph is None:
+                raise InputError([f"{into.path}: has a route graph's edge outside its list of features; move it there"])
             return  # an edge of a route graph is no wall
         tags = mapping(given.get("tags"))  # where some exports of OpenStreetMap put the properties
         _collect(node.get("geometry"), {**given, **tags, **properties}, into, depth + 1)

@@ -14,6 +14,7 @@ from typing import Any
 
 import numpy as np
 import shapely
+from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
@@ -51,8 +52,8 @@ def speed_zones(
         if (areas := _fitted(grid, levels, ratio, tolerance, free, room)) is not None:
             break
     if attempt or grid.cell > cell:
-        lowered = f"limits are lowered by up to {1.0 - 1.0 / ratio:.0%}"
-        notes.append(f"{path.name}: to fit a world, {lowered}, and zones grow by about {tolerance + grid.cell:.2g} m")
+        lowered = f", and limits are lowered by up to {100.0 - 100.0 / ratio:.0f} %" * (attempt > 0)
+        notes.append(f"{path.name}: to fit a world, slow areas grow by about {tolerance + grid.cell:.2g} m{lowered}")
     if not areas:
         repair = "check its mode, origin and negate, and --speed-base and --speed-multiplier"
         raise InputError([f"{path}: the mask limits the speed nowhere in the site's free space; {repair}"])
@@ -73,7 +74,7 @@ def _limits(spec: MapFile) -> Array:
     return np.where(applies, limits, math.inf)
 
 
-def _remarks(spec: MapFile, limits: Array, pixels: Array) -> Iterator[str]:
+def _remarks(spec: MapFile, limits: Array, pixels: NDArray[np.intp]) -> Iterator[str]:
     """Yield notes on the values that occur, given their numbers of `pixels`; raise `InputError` for too low a limit."""
     path, lowest = Path(spec.speed_mask), limits[pixels > 0].min(initial=math.inf)
     least, factor, unit = (SLOWEST, 1.0, "m/s") if spec.speed_type == "absolute" else (LEAST_SHARE, 100.0, "%")

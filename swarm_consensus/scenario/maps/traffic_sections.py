@@ -40,7 +40,7 @@ def traffic_sections(
     fence = fence if fence.area else site.fence
     places = [place for place in traffic.places if shapely.contains_xy(fence, *place.at_m)]
     traffic.counts["not imported: places outside the geofence"] += len(traffic.places) - len(places)
-    traffic.counts["robots obey the rules of the graph's edges, but do not keep to them"] += len(traffic.lanes)
+    notes += ["robots obey the rules of the graph's edges, but plan their own paths"] * bool(traffic.lanes)
     chargers = [place.name for place in places if place.name in traffic.chargers]
     places = _unreplaced(places, own, "places", notes)
     room = max(MOST - len(listed(own.get("places"))), 0)
@@ -94,12 +94,13 @@ def _zones(
 
 def _docks(chargers: list[str], own: Mapping[str, Any], traffic: MapTraffic) -> list[Any]:
     if own.get("battery") is None or "docks" in own:
-        traffic.counts["chargers are places; they are docks in a world with map and battery, but no docks"] += len(
-            chargers
-        )
+        note = "chargers are places; the key map makes them docks in a world with a battery and no docks of its own"
+        traffic.counts[note] += len(chargers)
         return []
     if chargers and own.get("claims") is None and mapping(own.get("agreement")).get("permits") is None:
-        raise InputError(["its chargers are docks, which need leases; add `claims: {}`, or `docks: []` to use none"])
+        raise InputError(
+            ["its chargers are docks, which need leases; add claims or agreement.permits, or `docks: []` to use none"]
+        )
     names = UniqueNames()
     identifiers = [re.sub(r"^(?![A-Za-z])", "dock_", re.sub(r"[^A-Za-z0-9]+", "_", name)) for name in chargers]
     return [{"name": names.add(name), "place": place} for name, place in zip(identifiers, chargers, strict=True)]

@@ -19,7 +19,7 @@ from swarm_consensus.scenario.limits import PROBLEMS, shortened
 from swarm_consensus.scenario.partly import path_of, without
 from swarm_consensus.scenario.places import locate, unlocate
 from swarm_consensus.scenario.reading.inclusion import with_map
-from swarm_consensus.scenario.reading.map_places import with_usable_places
+from swarm_consensus.scenario.reading.map_places import of_places, with_usable_places
 from swarm_consensus.scenario.reading.terrain_file import include_terrain
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
@@ -100,11 +100,11 @@ def examine(
     if _other_version(content):
         raise InputError(_located([_version_problem(content)], source, node))
     content, problems = take_system_keys(content)
-    unread, map_places = [], 0
+    unread, map_places = [], range(0)
     if isinstance(content, dict) and (given := content.pop("map", None)) is not None:
         try:
             own, content = content.get("places", []), with_map(content, given, folder)
-            map_places = len(content.get("places", [])) - len(own) if isinstance(own, list) else 0
+            map_places = range(len(own), len(content.get("places", []))) if isinstance(own, list) else map_places
         except InputError as error:
             problems += error.problems
             unread = [key for key in ("bounds_m", "origin") if key not in content]
@@ -119,8 +119,7 @@ def examine(
         raise InputError(_located(problems, source, node))
     scenario = valid_part(metres.content) if problems else msgspec.convert(metres.content, Scenario)
     if map_places and not (problems or unread or metres.unread) and scenario.included_map is not None:
-        first = len(scenario.places) - map_places
-        scenario, unusable = with_usable_places(scenario, first, scenario.included_map.notes)
+        scenario, unusable = with_usable_places(scenario, map_places.start, scenario.included_map.notes)
         if unusable:
             return staged(scenario)[1], _located(unusable, source, node)
     cautious = scenario if problems else _with_cautious_presets(scenario)
@@ -128,6 +127,8 @@ def examine(
     for path in (*unread, *metres.unread, *unplaced):
         scenario = without(scenario, path_of(path))
     found, formed = staged(scenario)
+    if map_places and problems:  # which of them are left out is only known once the file is valid
+        found = [each for each in found if not of_places([each], map_places.start)]
     if found and not (problems or metres.unread) and cautious != scenario and not staged(cautious)[0]:
         return cautious, []  # a file that earlier releases accepted still opens, and `speed_warnings` names the risk
     return formed, _located([*problems, *map(metres.worded, found)], source, node)

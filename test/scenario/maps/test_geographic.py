@@ -351,9 +351,6 @@ def test_an_obstacle_is_kept_however_it_is_drawn(tmp_path: Path, content: Any, f
     assert (_at(world, IN_BARN), len(world.obstacles)) == (found, found != "free")
 
 
-_EDGE = _drawn("LineString", [[0, 0], [9, 0]], id=7, startid=0, metadata={"speed_limit": 40})
-
-
 @pytest.mark.parametrize(
     ("content", "words"),
     [
@@ -367,7 +364,6 @@ _EDGE = _drawn("LineString", [[0, 0], [9, 0]], id=7, startid=0, metadata={"speed
         (_gml(_polygon(FIELD, "<interior><LinearRing><pos>8 47</pos></LinearRing></interior>")), "has a <pos>"),
         (_gml(_polygon(FIELD), system="http://www.opengis.net/def/crs/EPSG/0/4230"), "in EPSG:4230, must be WGS 84"),
         (_feature(FIELD) | {"crs": {"properties": {"name": "urn:ogc:def:crs:EPSG:6.6:4267"}}}, "in EPSG:4267"),
-        (_collection(_EDGE) | {"crs": "EPSG:3857"}, "the edge 7 has the speed_limit 40"),
         ("QGC WPL 110\n1 0 3 5005 50 0 0 0 0 0 0 1\n", "the fence command 5005 is not supported"),
     ],
     ids=lambda value: value if len(value) < 50 and isinstance(value, str) else "",
