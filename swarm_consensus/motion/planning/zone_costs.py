@@ -58,8 +58,8 @@ class ZoneSpot(NamedTuple):
     """What applies at one point."""
 
     extra: float  # cost per metre, beyond 1
-    lanes: tuple[tuple[int, float, float, bool], ...]  # that are near: zone, direction, and whether the point is inside
-    zones: frozenset[int]  # that the body may overlap
+    zones: dict[int, float]  # the distance to each zone that the body may overlap, m
+    lanes: tuple[tuple[int, float, float], ...]  # those that are lanes, each with its unit vector
 
 
 class ZoneLayout:
@@ -117,6 +117,16 @@ class ZoneLayout:
                 costs[batch] += np.where(back > against, math.inf, _AGAINST * back).sum(axis=1)
         return costs
 
+    def avoidance(self, starts: Array, ends: Array, avoided: frozenset[int]) -> Array:
+        """Return the part of `costs` that is due to the avoided zones. It is quick for the edges of a whole map."""
+        costs, low, high = np.zeros(len(starts)), np.minimum(starts, ends).T, np.maximum(starts, ends).T
+        for zone in sorted(avoided):
+            west, south, east, north = self.grown[zone].bounds
+            near = np.flatnonzero((low[0] < east) & (high[0] > west) & (low[1] < north) & (high[1] > south))
+            steps = ends[near] - starts[near]
+            costs[near] += _AVOIDED * length(steps) * Regions([self.grown[zone]]).shares(starts[near], steps)[:, 0]
+        return costs
+
     def leeway(self, place: Array) -> Array:
         """Return `against` for a segment from or to a place, (2,) m: more for the lanes that it is in."""
         return np.where(shapely.contains_xy(self.regions.shapes[self._lanes], *place), REVERSING, ACROSS)
@@ -131,12 +141,16 @@ class ZoneLayout:
         back = self._against(steps, self.regions.shares(way[:-1], steps)).sum(axis=0)
         return [name for name, distance in zip(names, back, strict=True) if distance > ACROSS]
 
+    def crosses(self, zone: int, x: float, y: float, u: float, v: float) -> bool:
+        return bool(shapely.intersects(self.polygons[zone], shapely.linestrings([(x, y), (u, v)])))
+
     def _spot(self, x: float, y: float, avoided: frozenset[int]) -> ZoneSpot:
         within = shapely.contains_xy(self.regions.shapes, x, y)
-        zones = frozenset(within[: len(self.zones)].nonzero()[0].tolist())
-        every = zip(self._lane_zones, self._directions.tolist(), within[self._lanes].tolist(), strict=True)
-        lanes = tuple([(zone, east, north, is_inside) for zone, (east, north), is_inside in every if zone in zones])
-        return ZoneSpot(float(within @ self._extra(avoided)), lanes, zones)
+        near = within[: len(self.zones)].nonzero()[0].tolist()
+        zones = {zone: float(shapely.distance(self.polygons[zone], shapely.points(x, y))) for zone in near}
+        angles = [(zone, self.zones[zone].direction) for zone in near]
+        lanes = tuple([(zone, math.cos(angle), math.sin(angle)) for zone, angle in angles if angle is not None])
+        return ZoneSpot(float(within @ self._extra(avoided)), zones, lanes)
 
 
 layout_of = lru_cache(maxsize=16)(ZoneLayout)  # shared by the robots of a process
@@ -167,23 +181,24 @@ class ZoneTraffic:
 
     def toll(self, x: float, y: float, u: float, v: float) -> float:
         """Return the cost of a short move from (x, y) to (u, v) beyond its length, m; infinite against a lane."""
-        start, end = self.layout.spot(x, y, self.avoided), self.layout.spot(u, v, self.avoided)
+        layout = self.layout
+        start, end = layout.spot(x, y, self.avoided), layout.spot(u, v, self.avoided)
         distance = math.hypot(u - x, v - y)
-        for zone, east, north, is_inside in start.lanes + end.lanes:
-            is_backwards = east * (u - x) + north * (v - y) < -_SKEW * distance
-            if is_backwards and (
-                is_inside or self.layout.polygons[zone].intersects(shapely.linestrings([x, u], [y, v]))
-            ):
-                return math.inf
+        for zone, east, north in start.lanes + end.lanes:
+            if east * (u - x) + north * (v - y) < -_SKEW * distance:
+                before, after = start.zones.get(zone, layout.clearance), end.zones.get(zone, layout.clearance)
+                if not before * after or (before + after < distance and layout.crosses(zone, x, y, u, v)):
+                    return math.inf
         return 0.5 * (start.extra + end.extra) * distance
 
     def bars(self, x: float, y: float, u: float, v: float) -> bool:
         """Return whether a short move from (x, y) to (u, v) leads into a barred zone, or deeper into one."""
-        for zone in self.barred & self.layout.spot(u, v, self.avoided).zones:
-            before, after = shapely.distance(self.layout.polygons[zone], shapely.points([(x, y), (u, v)]))
-            if after < min(before, self.layout.clearance):
-                return True
-        return False
+        layout = self.layout
+        return any(
+            after < min(layout.spot(x, y, self.avoided).zones.get(zone, math.inf), layout.clearance)
+            for zone, after in layout.spot(u, v, self.avoided).zones.items()
+            if zone in self.barred
+        )
 
     def are_dearer(self, points: Array) -> NDArray[np.bool_]:
         """Return which shortcuts from the first point of a path, (k, 2) m, cost more than the path does, (k - 1,)."""

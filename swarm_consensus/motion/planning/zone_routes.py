@@ -17,13 +17,13 @@ from scipy.sparse.csgraph import dijkstra
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.visibility import Places
-from swarm_consensus.motion.planning.visibility_graph import VisibilityGraph
+from swarm_consensus.motion.planning.visibility_graph import VisibilityGraph, _crossing
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 
 IsClear: TypeAlias = Callable[[float, float, float, float], bool]  # of the segment from (x, y) to (u, v)
 _SPACING: Final = 2.0  # m, least distance between the vertices along the side of a zone
 _SAMPLES: Final = 300  # of those, at most
-_JOINED: Final = 150  # nearest vertices of outlines, to which each of them is joined
+_JOINED: Final = 150  # nearest vertices of outlines, to which a vertex is joined
 _KEPT: Final = 128  # goals
 _WEIGHTS: Final = 4  # sets of avoided zones
 _MOVED: Final = 0.25  # m, after which a robot plans again
@@ -58,17 +58,28 @@ class ZoneGraph:
         count = len(self._bends)
         self._at = np.concatenate((self._bends, walls.corners.at))
         self._points: list[list[float]] = self._at.tolist()
-        known = count if before is None else len(before._at)
-        pairs = [self._among_bends() if before is None else before._pairs]
-        for bend, place in enumerate(self._bends):
-            corners = known + np.flatnonzero(walls.corners.bend(slice(known - count, None), place - self._at[known:]))
-            pairs.append(np.column_stack((np.full(len(corners), bend), corners)))
-        self._pairs: Places = self._visible(np.concatenate(pairs))
-        edges = np.concatenate((self._pairs, count + np.column_stack((walls.links.first, walls.links.second))))
-        self._from, self._to = np.concatenate((edges, edges[:, ::-1])).T
+        known = 0 if before is None else len(before._corners.at)
+        links = walls.links.some(walls.links.second >= known)
+        pairs = [self._among_bends()] if before is None else []
+        pairs += [self._to_bends(corner) for corner in range(known, len(walls.corners.at))]
+        new = np.concatenate([count + np.column_stack((links.first, links.second)), *map(self._visible, pairs)])
+        edges = np.concatenate((new, new[:, ::-1]))
+        costs = layout.costs(self._at[edges[:, 0]], self._at[edges[:, 1]], frozenset()) + _LEAST
+        self._edges: Places = edges[np.isfinite(costs)]  # (m, 2), from and to
+        self._costs: Array = costs[np.isfinite(costs)]
+        if before is not None:
+            kept = ~_crossing(walls._closed[-1], self._at[before._edges[:, 0]], self._at[before._edges[:, 1]])
+            self._edges = np.concatenate((before._edges[kept], self._edges))
+            self._costs = np.concatenate((before._costs[kept], self._costs))
         self._weights: dict[frozenset[int], Any] = {}  # by the avoided zones
         self._fields: dict[tuple[bytes, frozenset[int]], tuple[Array, Places]] = {}
         self._reversed(frozenset())
+
+    def _to_bends(self, corner: int) -> Places:
+        towards = self._bends - self._corners.at[corner]
+        bends = np.flatnonzero(self._corners.bend(slice(corner, corner + 1), towards))
+        bends = bends[length(towards[bends]).argsort(kind="stable")[:_JOINED]]
+        return np.column_stack((bends, np.full(len(bends), len(self._bends) + corner)))
 
     def _among_bends(self) -> Places:
         nearest = length(self._bends[:, None] - self._bends).argsort(axis=1, kind="stable")[:, 1 : _JOINED + 1]
@@ -83,9 +94,9 @@ class ZoneGraph:
         """Return the matrix of the reversed edges, for searches from a goal."""
         if avoided not in self._weights:
             _make_room(self._weights, _WEIGHTS)
-            costs = self._layout.costs(self._at[self._from], self._at[self._to], avoided) + _LEAST
-            kept, count = np.isfinite(costs), len(self._at)
-            self._weights[avoided] = csr_array((costs[kept], (self._to[kept], self._from[kept])), (count, count))
+            (starts, ends), count = self._edges.T, len(self._at)
+            costs = self._costs + self._layout.avoidance(self._at[starts], self._at[ends], avoided)
+            self._weights[avoided] = csr_array((costs, (ends, starts)), (count, count))
         return self._weights[avoided]
 
     def _candidates(self, place: Array) -> Places:

@@ -206,10 +206,10 @@ class Roadmap:
         return vertex
 
     def toll(self, vertex: Vertex, other: Vertex) -> float:
-        """Return what zones add to the length of an edge, m. The step onto the lattice, or off it, is free."""
-        if self.zones is None or vertex.part is None or other.part is None:
+        """Return what zones add to the length of an edge, m. The step from the lattice to a goal is free."""
+        if self.zones is None or other.part is None:
             return 0.0
-        self.budget.spent += 1
+        self.budget.spent += 2
         return self.zones.toll(vertex.x, vertex.y, other.x, other.y)
 
     def is_free(self, x: float, y: float) -> bool:

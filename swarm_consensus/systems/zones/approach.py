@@ -86,6 +86,8 @@ class ZoneApproach:
         if self.awaited is not None and is_stale:
             self._place = self._choose_place(context, gated - touched, apart)
             self._chosen = now
+        if exit_place is None and way is not None and task.behaviour == "flocking" and crossing.distance < reach:
+            exit_place = way[-1]  # cohesion would keep it with those that wait
         traffic.diversion = exit_place if self._place is None else self._place
         traffic.barred = gated - touched - (ahead | crossing.later if self.awaited is None else set())
 

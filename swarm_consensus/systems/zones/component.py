@@ -40,7 +40,7 @@ _MEAN_S: Final = 1.0  # time constant of that mean
 _ALARM_S: Final = 60.0  # for which it is reported
 _SHUT: Final = "shut"  # the topic of a note with the doors that have stayed shut, sent once a second
 _HEARD_S: Final = 5.0  # for which such a note counts
-_shut_decoder = msgspec.msgpack.Decoder(list[int])
+_shut_decoder: msgspec.msgpack.Decoder[list[int]] = msgspec.msgpack.Decoder(list[int])
 _json_decoder = msgspec.json.Decoder(DoorResult)
 _packet_decoder = msgspec.msgpack.Decoder(DoorResult)
 
@@ -80,8 +80,8 @@ class ZonesComponent(SystemComponent):
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         if isinstance(message, Note) and message.topic == _SHUT:
-            doors = self._approach.limited.intersection(try_decode(_shut_decoder, message.words) or ())
-            self._heard_shut |= dict.fromkeys(doors, self._tick)
+            doors = try_decode(_shut_decoder, message.words)
+            self._heard_shut |= dict.fromkeys(self._approach.limited.intersection(doors or ()), self._tick)
 
     @property
     def _shut(self) -> set[int]:
