@@ -207,6 +207,8 @@ class ZoneTraffic:
 
     def is_closed(self, way: Array) -> bool:
         """Return whether a path, (k, 2) m, enters an avoided zone from outside."""
+        if not self.avoided:
+            return False
         start, line = shapely.points(way[0]), shapely.linestrings(way)
         polygons = [self.layout.polygons[zone] for zone in self.avoided]
         before, least = shapely.distance(polygons, start), shapely.distance(polygons, line)

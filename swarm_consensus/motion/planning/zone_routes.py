@@ -19,6 +19,7 @@ from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.visibility import Places
 from swarm_consensus.motion.planning.visibility_graph import VisibilityGraph, _crossing
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
+from swarm_consensus.safety.trail import distance_to_segment
 
 IsClear: TypeAlias = Callable[[float, float, float, float], bool]  # of the segment from (x, y) to (u, v)
 _SPACING: Final = 2.0  # m, least distance between the vertices along the side of a zone
@@ -26,7 +27,9 @@ _SAMPLES: Final = 300  # of those, at most
 _JOINED: Final = 150  # nearest vertices of outlines, to which a vertex is joined
 _KEPT: Final = 128  # goals
 _WEIGHTS: Final = 4  # sets of avoided zones
-_MOVED: Final = 0.25  # m, after which a robot plans again
+_MOVED: Final = 0.25  # m, after which a robot updates its path
+_STRAYED: Final = 0.6  # m from that, at which it plans anew
+_STARTS: Final = 3  # paths that are kept for each goal
 _PASSED: Final = 0.15  # m from a vertex, within which a robot heads for the next
 _BATCH: Final = 12  # candidates for the first vertex
 _LEAST: Final = 1e-9  # m, since a cost of zero means no edge
@@ -158,26 +161,61 @@ class ZoneGraph:
         return best, least
 
 
+class KeptRoute(NamedTuple):
+    route: ZoneRoute  # from the last start
+    origin: Array  # (2,) m, at which its first segment began
+
+
 class ZoneRoutes:
-    """One robot's paths on a graph. It keeps a path while it is near to where it planned that."""
+    """One robot's paths on a graph.
+
+    It keeps to a path while it is near that. Costs jump at the border of a zone, so a robot that planned anew whenever
+    it has drifted across one could turn back again and again.
+    """
 
     def __init__(self, graph: ZoneGraph, traffic: ZoneTraffic) -> None:
         self.graph = graph
         self.traffic = traffic
-        self._routes: dict[tuple[bytes, frozenset[int]], ZoneRoute] = {}  # by the goal and the avoided zones
+        self._routes: dict[tuple[bytes, frozenset[int]], list[KeptRoute]] = {}  # by the goal and the avoided zones
 
     def route(self, start: Array, goal: Array) -> ZoneRoute:
-        """Return `ZoneGraph.route`, from a point near the `start`."""
-        key = goal.tobytes(), self.traffic.avoided
-        route = self._routes.get(key)
-        if route is not None:
-            (x, y), (origin, (u, v)) = start.tolist(), route.points[:2].tolist()
-            moved = math.dist(origin, (x, y))
-            if not moved or (moved < min(_MOVED, 0.5 * math.hypot(u - x, v - y)) and self.graph.is_clear(x, y, u, v)):
-                return route
+        """Return `ZoneGraph.route`, or the rest of an earlier result. It begins at or near the `start`."""
+        key, (x, y) = (goal.tobytes(), self.traffic.avoided), start.tolist()
+        routes = self._routes.pop(key, [])
         _make_room(self._routes, _KEPT)
-        route = self._routes[key] = self.graph.route(start, goal, self.traffic.avoided)
-        return route
+        self._routes[key] = routes
+        found = None
+        for index, kept in enumerate(routes):
+            last, (u, v) = kept.route.points[:2].tolist()
+            moved = math.dist(last, (x, y))
+            if not moved or (moved < min(_MOVED, 0.5 * math.hypot(u - x, v - y)) and self.graph.is_clear(x, y, u, v)):
+                return kept.route
+            if moved < _STRAYED:
+                found = self._continued(routes.pop(index), start)
+                break
+        found = found or KeptRoute(self.graph.route(start, goal, self.traffic.avoided), start.copy())
+        routes[:] = [found, *routes[: _STARTS - 1]]
+        return found.route
+
+    def _continued(self, kept: KeptRoute, start: Array) -> KeptRoute | None:
+        """Return the rest of a path from a start beside it; None if the robot cannot keep to it."""
+        origin, ahead, layout = kept.origin, kept.route.points[1:], self.traffic.layout
+        if math.isinf(kept.route.cost) or distance_to_segment(start, origin, ahead[0]) > _STRAYED:
+            return None
+        direct = layout.costs(start, ahead, frozenset(), layout.leeway(start))
+        along = layout.costs(ahead[:-1], ahead[1:], frozenset(), math.inf)
+        first = 0
+        while first < len(along) and direct[first + 1] < math.inf and self.graph.is_clear(*start, *ahead[first + 1]):
+            step = ahead[first] - origin
+            is_passed = (ahead[first] - start) @ step <= _PASSED * length(step)
+            is_shortcut = direct[first + 1] <= direct[first] + along[first] and not self.traffic.avoided
+            if not (is_passed or is_shortcut):
+                break
+            origin, first = ahead[first] if is_passed else start.copy(), first + 1
+        points = np.vstack((start, ahead[first:]))
+        is_open = self.graph.is_clear(*start, *ahead[first]) and not self.traffic.is_closed(points[:2])
+        cost = float(direct[first] + along[first:].sum())
+        return KeptRoute(ZoneRoute(points, cost), origin) if is_open and cost < math.inf else None
 
 
 def _on_outlines(layout: ZoneLayout, free: shapely.Geometry) -> Array:

@@ -34,6 +34,11 @@ class ZoneAccess:
         self.admitted: frozenset[int] = frozenset()
         self.shut: dict[int, int] = {}
 
+    @property
+    def is_opening(self) -> bool:
+        """Whether the robot waits for a door that may yet open."""
+        return any(not (self.doors.is_open(door) or self.doors.stays_shut(door)) for door in self.doors.in_use)
+
     def update(self, context: TickContext, touched: set[int], needed: set[int], near: set[int]) -> None:
         """Keep the zones that the body may touch, acquire the `needed` ones, and open the doors of those `near`."""
         leases, doors, wanted = self.leases, self.doors, touched.union(filter(self.leases.is_granted, needed))

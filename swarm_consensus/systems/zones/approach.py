@@ -18,13 +18,13 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.zones.access import ZoneAccess
 from swarm_consensus.systems.zones.crossing import Crossing, next_crossing, place_to_wait
+from swarm_consensus.systems.zones.retreat import ZoneRetreat
 
 EVERY_S: Final = 0.3  # between two reviews
 _MARGIN: Final = 0.2  # m beyond their separation, at which robots pass each other
 _ASKS_S: Final = 2.0  # before it would have to wait, at which a robot asks for a lease
 _STALLED_S: Final = 10.0  # without progress, after which a holder that is still outside gives up its turn
-_PAUSE_S: Final = 2.0  # until it asks again
-_DEADLOCKED_S: Final = 6.0  # after which a robot leaves its zones to break a circular wait
+_PAUSE_S: Final = 1.0  # from the release of its leases until it asks again
 _CHOSEN_S: Final = 6.0  # after which a waiting place that was not reached is chosen again
 _THERE: Final = 0.4  # m
 
@@ -52,9 +52,7 @@ class ZoneApproach:
         self.awaited: int | None = None
         self._watch = ProgressWatch(_THERE)
         self._paused = -math.inf  # s, until which it asks for no lease
-        self._deadlocked = 0.0  # s
-        self._outside: Array | None = None  # (2,) m, where it last was well clear of the zones with a capacity
-        self._retreats = False
+        self._retreat = None if access is None else ZoneRetreat(robot, traffic.layout, access, EVERY_S)
         self._place: Array | None = None  # (2,) m, where it waits
         self._is_next = False  # in a queue
         self._chosen = 0.0  # s, when that was chosen
@@ -64,28 +62,22 @@ class ZoneApproach:
         traffic, here, now = self._traffic, context.reference[:2], context.tick / self._robot.config.rate
         apart, gated = self._apart(context), self.limited | closed
         task = self._robot.active_orders.task
-        has_no_work = task.stay is None and self._robot.components.aim() is None
-        is_idle = has_no_work and (way is None or (task.behaviour == "tasks" and math.dist(here, way[-1]) < _THERE))
-        exit_place = self._retreat(here, touched & self.limited, is_idle)
+        waits, retreat = self.awaited is not None, self._retreat
+        if retreat is not None and retreat.is_active and not touched & self.limited:
+            self._paused = now + _PAUSE_S
+        exit_place = None if retreat is None else retreat.update(context, way, touched & self.limited, waits)
         way = way if exit_place is None else self._robot.planner.guidance.way(here, exit_place)
         crossing = Crossing() if way is None else next_crossing(traffic.layout, gated, way, 3.0 * apart, self.needed)
         self.crossing = crossing
         ahead = set(crossing.distances) - touched
         reach = 3.0 * apart + _ASKS_S * self._speed
-        is_near = crossing.distance < reach * (2.0 if self.needed & ahead or self.awaited is not None else 1.0)
+        is_near = crossing.distance < reach * (2.0 if self.needed & ahead or waits else 1.0)
         is_passable = not ahead & closed and not _is_obstructed(context, crossing)
         self._give_up_turn(now, ahead, touched)
         self.needed = ahead & self.limited if is_near and is_passable and now > self._paused else set()
         missing = ahead - (self._access.held if self._access is not None and self.needed else set())
         self.awaited = min(missing & closed or missing) if missing and is_near else None
-        was_next = self._is_next
-        self._is_next = self._access is not None and any(map(self._access.leases.is_next, self.needed))
-        if self.awaited is None or (self._is_next and not was_next):  # it moves up
-            self._place = None
-        is_stale = self._place is None or (now - self._chosen > _CHOSEN_S and math.dist(here, self._place) > _THERE)
-        if self.awaited is not None and is_stale:
-            self._place = self._choose_place(context, gated - touched, apart)
-            self._chosen = now
+        self._find_place(context, gated - touched, now)
         if exit_place is None and way is not None and task.behaviour == "flocking" and crossing.distance < reach:
             exit_place = way[-1]  # cohesion would keep it with those that wait
         traffic.diversion = exit_place if self._place is None else self._place
@@ -94,49 +86,35 @@ class ZoneApproach:
     def _apart(self, context: TickContext) -> float:
         return max(context.neighbours.widest, 2.0 * self._traffic.layout.clearance) + _MARGIN
 
-    def _choose_place(self, context: TickContext, gated: frozenset[int], apart: float) -> Array:
+    def _find_place(self, context: TickContext, gated: frozenset[int], now: float) -> None:
+        """Choose where to wait; again if the robot does not get there, and when it becomes the head of the queue."""
+        was_next, here, apart = self._is_next, context.reference[:2], self._apart(context)
+        self._is_next = self._access is not None and any(map(self._access.leases.is_next, self.needed))
+        if self.awaited is None or (self._is_next and not was_next):
+            self._place = None
+        is_stale = self._place is None or (now - self._chosen > _CHOSEN_S and math.dist(here, self._place) > _THERE)
+        if self.awaited is None or not is_stale:
+            return
         neighbours, layout, points = context.neighbours, self._traffic.layout, self.crossing.points
         is_gated = np.any([shapely.contains_xy(layout.grown[each], *points.T) for each in gated], axis=0)
         others = neighbours.positions(list(neighbours.placed))[:, :2]
-        here, guide = context.reference[:2], self._robot.planner.guidance
-        return place_to_wait(layout, gated, here, points[is_gated.argmax()], others, apart, guide, self._is_next)
+        entrance, guide = points[is_gated.argmax()], self._robot.planner.guidance
+        self._place = place_to_wait(layout, gated, here, entrance, others, apart, guide, self._is_next)
+        self._chosen = now
 
     def _give_up_turn(self, now: float, ahead: set[int], touched: set[int]) -> None:
         """Go to the end of the queue if the robot holds others up: in a circular wait, or because they block it."""
         access = self._access
         if access is None:
             return
-        leases, doors = access.leases, access.doors
+        leases = access.leases
         holds_up = any(leases.is_granted(zone) and leases.is_awaited(zone) for zone in ahead & self.limited)
-        is_opening = any(not (doors.is_open(door) or doors.stays_shut(door)) for door in doors.in_use)
-        if not holds_up or is_opening or (touched & self.limited and self.awaited is None):
+        if not holds_up or access.is_opening or (touched & self.limited and self.awaited is None):
             self._watch.restart()
         self._watch.elapse(EVERY_S)
         self._watch.approach(self.crossing.distance)
-        if holds_up and (self._watch.idle > _STALLED_S or leases.is_deadlocked):
+        if holds_up and (now <= self._paused or self._watch.idle > _STALLED_S or leases.is_deadlocked):
             self._paused = now + _PAUSE_S
-
-    def _retreat(self, here: Array, occupied: set[int], is_idle: bool) -> Array | None:
-        """Return where to leave to, (2,) m, if the robot is idle in a zone that others need, or in a circular wait."""
-        access, layout = self._access, self._traffic.layout
-        if access is None:
-            return None
-        if not occupied:
-            self._retreats = False
-            self._deadlocked = 0.0
-            if not shapely.dwithin([layout.grown[zone] for zone in self.limited], shapely.points(here), _THERE).any():
-                self._outside = here.copy()
-            return None
-        self._deadlocked += EVERY_S * access.leases.is_deadlocked
-        is_in_the_way = is_idle and any(map(access.leases.is_awaited, occupied))
-        self._retreats = self._retreats or is_in_the_way or self._deadlocked > _DEADLOCKED_S
-        if not self._retreats:
-            return None
-        if self._outside is None:  # it has started inside
-            zones = shapely.union_all([layout.grown[zone] for zone in self.limited]).buffer(_THERE)
-            line = shapely.shortest_line(self._robot.planner.guidance.free.difference(zones), shapely.points(here))
-            self._outside = here.copy() if line is None else shapely.get_coordinates(line)[0]
-        return self._outside
 
 
 def _is_obstructed(context: TickContext, crossing: Crossing) -> bool:

@@ -96,3 +96,14 @@ def test_the_fleet_works_on_while_orders_wait_for_a_closed_zone() -> None:
     assert [row.name for row in sim.tasks() if row.state == "done"] == ["outside"]
     assert judged(sim)["entries"] == {}
     until(sim, lambda _: all(row.state == "done" for row in sim.tasks()))
+
+
+@pytest.mark.slow
+def test_a_holder_backs_out_of_a_door_for_the_robot_in_the_closet_behind_it() -> None:
+    world = halls([[-2.5, 0], [0.9, 0]], [[0.9, 0], [-5, 3]], (0.0,), 1.5)
+    world["obstacles"].append({"polygon_m": box(1.5, -1, 2, 1)})
+    world["zones"] = [{"name": "door", "polygon_m": box(-1.5, -0.7, -0.5, 0.7), "door": True}]
+    world["mission"] |= {"goals_m": {"r0": [0.9, 0]}, "routes_m": {"r1": [[0.9, 0], [-5, 3]]}, "stay_s": 6}
+    sim = Simulation(world)
+    until(sim, lambda state: state.positions[0, 0] > 0.7)
+    assert judged(sim)["entries"] == {"door": 3}

@@ -1,0 +1,78 @@
+"""When a robot leaves a zone with a capacity because others need it, and where to."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import numpy as np
+import shapely
+
+from swarm_consensus.arrays import Array, length
+from swarm_consensus.motion.planning.progress import ProgressWatch
+from swarm_consensus.motion.planning.zone_costs import ZoneLayout
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.zones.access import ZoneAccess
+
+_DEADLOCKED_S: Final = 4.0  # in a circular wait for leases
+_BLOCKED_S: Final = 15.0  # without progress, as when a robot that waits for the zone has no room to make way
+_THERE: Final = 0.4  # m
+
+
+class ZoneRetreat:
+    """A robot backs out if it is idle, in a circular wait, or blocked. Call `update` once per `period`, s."""
+
+    def __init__(self, robot: RobotContext, layout: ZoneLayout, access: ZoneAccess, period: float) -> None:
+        self._robot = robot
+        self._access = access
+        self._period = period
+        limited = [area for area, zone in zip(layout.grown, layout.zones, strict=True) if zone.capacity]
+        self._zones = shapely.union_all(limited).buffer(_THERE, quad_segs=2)
+        shapely.prepare(self._zones)
+        self._outside: Array | None = None  # (2,) m, where it last was clear of these
+        self._watch = ProgressWatch(_THERE, 2.0 * _THERE)
+        self._deadlocked = 0.0  # s
+        self.is_active = False
+
+    def update(self, context: TickContext, way: Array | None, occupied: set[int], waits: bool) -> Array | None:
+        """Return where to go, (2,) m, or None. `way` is the path to the goal, (k, 2) m; it `waits` for a lease."""
+        here, leases = context.reference[:2], self._access.leases
+        if not shapely.contains_xy(self._zones, *here):
+            self._outside = here.copy()
+        if not occupied:
+            self.is_active = False
+            self._deadlocked = 0.0
+            self._watch.restart()
+            return None
+        remaining = 0.0 if way is None or context.corridor else float(length(np.diff(way, axis=0)).sum())
+        is_awaited = any(map(leases.is_awaited, occupied))
+        if not is_awaited or waits or remaining < _THERE or self._access.is_opening:
+            self._watch.restart()
+        self._watch.elapse(self._period)
+        self._watch.approach(-remaining if self.is_active else remaining, context.here.numbers)
+        self._deadlocked += self._period * leases.is_deadlocked
+        must_leave = self._deadlocked > _DEADLOCKED_S or (is_awaited and self._is_idle(way, remaining))
+        if self._watch.idle > _BLOCKED_S or (must_leave and not self.is_active):  # a retreat may be blocked too
+            self.is_active = not self.is_active
+            self._deadlocked = 0.0
+            self._watch.restart()
+        return self._exit(here) if self.is_active else None
+
+    def _is_idle(self, way: Array | None, remaining: float) -> bool:
+        task = self._robot.active_orders.task
+        is_parked = way is None or (task.behaviour == "tasks" and remaining < _THERE)
+        return is_parked and task.stay is None and self._robot.components.aim() is None
+
+    def _exit(self, here: Array) -> Array:
+        if self._outside is None:  # it has started inside
+            free = self._robot.planner.guidance.free
+            part = min(shapely.get_parts(free), key=shapely.Point(here).distance, default=free)
+            exits = shapely.intersection(self._zones.boundary, part)
+            ends = [
+                each.interpolate(each.project(shapely.Point(here))) for each in shapely.get_parts(exits) if each.length
+            ]
+            places = list(shapely.get_coordinates(ends))
+            self._outside = min(
+                places, key=lambda place: self._robot.planner.distance(here, place), default=here.copy()
+            )
+        return self._outside
