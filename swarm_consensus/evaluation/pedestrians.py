@@ -10,9 +10,11 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.pedestrians import Crowd
+from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
 
 STANDING = 0.05  # m/s; a robot that holds its position on noisy odometry is slower
@@ -42,6 +44,8 @@ class PedestrianJudge(Judge):
         self._crowd, self._tell = Crowd(scenario.pedestrians), tell
         self._names = [robot.name for robot in robots]
         self._radius = np.array([robot.model.radius for robot in robots])
+        self._footprints = [robot.model.footprint for robot in robots]
+        self._truth: Truth | None = None  # at the start of the period
         self._people, self._most = scenario.people, scenario.expect.pedestrian_contacts or 0
         self._period = 1.0 / scenario.control.rate_hz
         self._alive = np.ones(len(robots), dtype=bool)
@@ -50,6 +54,7 @@ class PedestrianJudge(Judge):
 
     def look(self, record: TickRecord) -> None:
         self._alive, self._start = record.alive, record.truth.position
+        self._truth = record.truth
 
     def observe(self, path: Array, time: float) -> None:
         crowd, step, flat = self._crowd, self._period / len(path), path[..., 0] + 1j * path[..., 1]
@@ -63,6 +68,7 @@ class PedestrianJudge(Judge):
             aside = np.maximum(np.abs(towards) - crowd.radius[person], 0.0)
             above = np.maximum(path[:, robot, 2] - crowd.height[person], 0.0)
             touches = np.hypot(aside, above) <= self._radius[robot]
+            touches &= self._from_footprint(robot, towards) <= crowd.radius[person]
             if touches[-1]:
                 touching.add((robot, person))
             begins = touches & ~np.append((robot, person) in self._touching, touches[:-1]) & self._alive[robot]
@@ -75,6 +81,15 @@ class PedestrianJudge(Judge):
             self.touches.append(touch)
             if len(self.touches) <= _TOLD:
                 self._tell(touch.time, self._text(touch))
+
+    def _from_footprint(self, robot: int, offsets: NDArray[np.complex128]) -> Array | float:
+        """Return the distance of a point from a rectangular robot in each step, m; 0 for a round robot."""
+        footprint, truth = self._footprints[robot], self._truth
+        if footprint is None or truth is None:
+            return 0.0
+        turns = truth.angular_velocity[robot, 2] * np.linspace(0.0, self._period, len(offsets) + 1)[1:]
+        seen = offsets * np.exp(-1j * (heading_of(truth.orientation[robot]) + turns))
+        return length(np.maximum(np.abs(np.column_stack((seen.real, seen.imag))) - 0.5 * np.array(footprint), 0.0))
 
     def _is_at_fault(self, velocity: Array, towards: complex, aside: float, above: float) -> bool:
         """`towards` leads to the person's axis; their nearest point is `aside` m that way and `above` m lower."""

@@ -24,7 +24,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.radio.transceiver import Transceiver
 from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tracking.tracking import VehicleTracking
-from swarm_consensus.safety.filter import wall_clearance
+from swarm_consensus.safety.filter import turning_clearance, wall_clearance
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.territories import Territories
 
@@ -41,7 +41,7 @@ class Parts:
         self.names: tuple[str, ...] = config.names
         clearance, fleet = wall_clearance(config), self.admission.fleet
         orders = self.orders = ActiveOrders(config.task)
-        geofence = self.geofence = Geofence(config, clearance)
+        geofence = self.geofence = Geofence(config, turning_clearance(config))
         planner = self.planner = PathPlanner(config, clearance)
         systems = self.systems = Components()
         self.neighbours = Neighbours(config, 0, planner.map, fleet if config.anywhere else None)

@@ -15,7 +15,7 @@ from typing import Final
 
 from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.filter import CLEARANCE, SafetyFilter, wall_clearance
+from swarm_consensus.safety.filter import CLEARANCE, SafetyFilter, turning_clearance
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.terrain import ground_at
@@ -46,7 +46,7 @@ class BaseCase:
         self._peers = peers
         self._filter = safety_filter
         self._territories = territories
-        self._clearance: float = wall_clearance(config) - CLEARANCE
+        self._clearance: float = turning_clearance(config) - CLEARANCE
         # m; the others allow for `reach` about the old setpoint, and the new one may lead the vehicle by its leash
         self._spare: float = vehicle.reach - vehicle.offset - LEASH * vehicle.tracking
         self._is_due = False
@@ -107,7 +107,7 @@ class BaseCase:
 
     def _check_walls(self) -> None:
         wall = self._filter.nearest_obstacle(self._peers.here, self._clearance)
-        if wall is not None and self._filter.corridor.active is None:
+        if wall is not None and self._filter.corridor.active is None and not self._filter.is_in_passage:
             self._note(self._clearance - wall.distance, wall.offset, wall.limit.name, "")
 
     def _check_borders(self) -> None:

@@ -19,6 +19,8 @@ from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.obstacles import FreeSpace
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.rectangle.rule import PassageRule
+from swarm_consensus.safety.rectangle.shape import NOISE, STEERING, Rectangle
 from swarm_consensus.safety.sensing.outline import UNSEEN, FreeOutline
 from swarm_consensus.safety.sensing.perception import Perception
 from swarm_consensus.safety.sensing.scan import Scan
@@ -75,7 +77,26 @@ def keep_others(into: Constraints, peers: PeerTable, horizon: float, step: float
 
 
 def wall_clearance(config: SafetyConfig) -> float:
-    """Return the least distance from the setpoint to walls and the fence, m: that of a creeping robot."""
+    """Return the least distance from the setpoint to walls and the fence at which a robot can drive, m.
+
+    Only a rectangular rover needs less than its `turning_clearance`.
+    """
+    vehicle, turning = config.vehicle, turning_clearance(config)
+    if vehicle.footprint is None or config.senses_walls:
+        return turning
+    shape = Rectangle(vehicle)
+    noise: float = max(NOISE - max([0.0, *[each.error for each in vehicle.scanners]]), 0.0)  # unless scans need it too
+    beside: float = max(shape.half_width + shape.margin + noise, _sight_clearance(config)) + STEERING
+    return min(beside, turning) if shape.radius + shape.margin < turning + STEERING else turning
+
+
+def uses_passages(config: SafetyConfig) -> bool:
+    """Return whether a robot drives where its bounding circle does not fit."""
+    return wall_clearance(config) < turning_clearance(config)
+
+
+def turning_clearance(config: SafetyConfig) -> float:
+    """Return the distance from the setpoint to walls and the fence that the bounding circle needs to creep, m."""
     me, vehicle = config.roster[config.index], config.vehicle
     full: float = me.radius + me.reach + vehicle.uncertainty + CLEARANCE
     if not vehicle.on_axle:
@@ -85,9 +106,13 @@ def wall_clearance(config: SafetyConfig) -> float:
         return max(creeping, sight_room(config.roster, me) + vehicle.uncertainty)
     if not config.blocking:
         return creeping
-    # the ends of a link must stay farther from walls than its line of sight
+    return min(max(creeping, _sight_clearance(config)), full)
+
+
+def _sight_clearance(config: SafetyConfig) -> float:
+    """The ends of a link must stay farther from walls than its line of sight."""
     sight: float = max([peer.reach + math.hypot(*peer.localisation) for peer in config.roster]) + 2.0 * CLEARANCE
-    return min(max(creeping, sight), full)
+    return sight if config.blocking else 0.0
 
 
 def parking_clearance(config: SafetyConfig) -> float:
@@ -103,7 +128,11 @@ class SafetyFilter:
         self._config = config
         self._speed: float = me.speed
         self._dims: int = vehicle.dims
-        self.clearance: float = wall_clearance(config)
+        self.clearance: float = turning_clearance(config)
+        self.passage = PassageRule(config, self.clearance) if uses_passages(config) else None
+        self._narrowest: float = 0.0  # m, from the setpoint to mapped walls in passage mode
+        if self.passage is not None:
+            self._narrowest = max(0.5 * min(vehicle.footprint or ()), _sight_clearance(config))
         self.margin = WallMargin(vehicle, config.period) if vehicle.on_axle else None
         self._walls: list[WallPiece] = []  # those near a robot that has a `margin`
         self._space = FreeSpace(config.obstacles, config.fence)
@@ -161,6 +190,28 @@ class SafetyFilter:
         is_leaving = corridor.active is not None and corridor.requested != corridor.active
         corridor.update(own, not is_leaving or outline is None or outline.measure(own, 2.0 * room) >= room)
 
+    def follow_passages(self, own: RobotPlace, pose: tuple[complex, float] | None, is_tracking: bool) -> None:
+        """Enter or leave passage mode. Call it for a rectangular rover in every tick, between `see` and `limits`."""
+        passage, margin = self.passage, self.margin
+        assert passage is not None
+        assert margin is not None
+        passage.observe(pose, self.perception.newest, self._error)
+        passage.requested = passage.requested or self.corridor.active is not None
+        was_active = passage.is_active
+        passage.update(own, self.clearance + margin.needed - CLEARANCE, is_tracking)
+        if was_active and not passage.is_active and self.outline is not None:
+            self.perception.retrace(own, self.clearance)
+
+    @property
+    def is_in_passage(self) -> bool:
+        return self.passage is not None and self.passage.is_active
+
+    @property
+    def close_speed(self) -> float:
+        """The speed limit of the setpoint and of commands in a corridor or a passage, m/s; elsewhere infinite."""
+        passage, speed = self.passage, self.corridor.speed
+        return min(speed, passage.speed) if passage is not None and passage.is_active else speed
+
     @property
     def excess_error(self) -> float:
         """The tracking and position error beyond the stated bounds, m."""
@@ -169,7 +220,7 @@ class SafetyFilter:
     @property
     def speed(self) -> float:
         """The speed limit, m/s."""
-        return min(self._speed, self.corridor.speed)
+        return min(self._speed, self.close_speed)
 
     def off_walls(self, velocity: Vector) -> Vector:
         """Turn a preferred velocity, m/s, away from walls that would slow the robot down. Call it after `limits`."""
@@ -187,6 +238,8 @@ class SafetyFilter:
         """
         perception, is_off = self.perception, off is not None
         usable = perception.receive(tick, scans)
+        if self.passage is not None and (is_void or (is_off and self.outline is not None)):
+            self.passage.note_jump()
         if is_void or is_off != (self.outline is None) or (is_off and usable):
             perception.forget()
         clearance = self.clearance if self.corridor.active is None else self.corridor.clearance
@@ -196,7 +249,8 @@ class SafetyFilter:
     def scanned(self, own: RobotPlace) -> Constraints:
         """Return the constraints of the scans alone, for a vehicle at `own` that is away from its setpoint."""
         into = Constraints(self._dims, self._speed)
-        self._keep_inside(into, self.perception.outline, own, self.clearance)
+        if not self.is_in_passage:
+            self._keep_inside(into, self.perception.outline, own, self.clearance)
         return into
 
     def _keep_inside(self, into: Constraints, outline: FreeOutline, own: RobotPlace, clearance: float) -> None:
@@ -237,7 +291,9 @@ class SafetyFilter:
 
     def keep_on_site(self, into: Constraints, own: RobotPlace) -> None:
         """Keep the segment `own` clear of walls, fences and unseen space."""
-        if self.corridor.active is not None:
+        if self.is_in_passage:
+            self._keep_in_passage(into, own)
+        elif self.corridor.active is not None:
             self.corridor.keep(into, own, self._gain)
             self._keep_clearance(into, own, self.corridor.clearance)
             if self.margin is not None:
@@ -246,6 +302,20 @@ class SafetyFilter:
             self._keep_margin(into, own, self.margin)
         else:
             self._keep_clearance(into, own, self.clearance)
+
+    def _keep_in_passage(self, into: Constraints, own: RobotPlace) -> None:
+        """The gate keeps the body from walls. The setpoint keeps from mapped ones only what line of sight needs."""
+        is_fenced = self.passage is not None and self.passage.is_fenced
+        self._walls = []
+        for wall in self._space.within(own, self.clearance + self.horizon):
+            is_gated = is_fenced or wall.limit.kind != "fence"
+            wall.keep_clear(into, own, self._narrowest if is_gated else self.clearance, self._gain)
+        if self._ordered is not None:
+            self._ordered.keep_clear(into, own, self.clearance, self.horizon, self._gain)
+        if self.corridor.active is not None:
+            self.corridor.keep(into, own, self._gain)
+        if self.margin is not None:
+            self.margin.update(0.0)
 
     def _keep_clearance(self, into: Constraints, own: RobotPlace, clearance: float) -> None:
         """An ordered fence keeps the full clearance, since no station was built to touch it."""

@@ -1,7 +1,8 @@
 """The last gate: every command to the vehicle passes `CommandGate.share`, whichever controller has made it.
 
 The proofs assume of a command only that it ends in time, that it is no faster than the vehicle may be, and that it is
-zero while the shield keeps the vehicle standing. That the vehicle then stays near its segment is A1.
+zero while the shield keeps the vehicle standing. That the vehicle then stays near its segment is A1. In a passage,
+the gate also keeps a rectangular rover from the walls.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from typing import Final
 
 from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.rectangle.rule import PassageRule
 from swarm_consensus.safety.vehicle import RESERVE
 
 _ROUNDING: Final = 1e-9  # relative
@@ -19,7 +21,8 @@ _ROUNDING: Final = 1e-9  # relative
 class CommandGate:
     """The shield calls `open` or `close` in each step. The gate is closed before the first."""
 
-    def __init__(self, config: SafetyConfig) -> None:
+    def __init__(self, config: SafetyConfig, passage: PassageRule | None = None) -> None:
+        self._passage = passage
         self._flies: bool = config.vehicle.dims == 3
         self._fastest: float = config.roster[config.index].speed
         self._speed = RESERVE * self._fastest  # m/s, of a command
@@ -46,4 +49,8 @@ class CommandGate:
         if now != self._tick or not is_possible:
             return 0.0
         excess = max(speed / self._speed, abs(yaw_rate) / self._yaw_rate)
-        return 1.0 if excess <= 1.0 + _ROUNDING else 1.0 / excess
+        share = 1.0 if excess <= 1.0 + _ROUNDING else 1.0 / excess
+        if self._passage is not None:
+            share *= self._passage.share(share * forward, share * yaw_rate)
+            self._passage.momentum.note(share * forward, share * yaw_rate)
+        return share

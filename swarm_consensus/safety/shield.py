@@ -89,7 +89,7 @@ class Shield:
         self.filter = SafetyFilter(config)
         self.territories = territories or Territories(config, peers, (), lambda _: None)  # then none can be stored
         self.base_case = BaseCase(config, peers, self.filter, self.territories)
-        self.gate = CommandGate(config)
+        self.gate = CommandGate(config, self.filter.passage)
         self.blind_landing = BlindLanding(config)
         self._odometer = Odometer(config)
         self._peer = config.roster[config.index]
@@ -136,6 +136,8 @@ class Shield:
             self.peers.placed_at = self._tick + 1 if self.is_placed else self.peers.liveness.boot
         self.base_case.note_placement()
         self.filter.corridor.note_placement()
+        if self.filter.passage is not None:
+            self.filter.passage.note_placement()
         self._setpoint = setpoint
         self._tail = tail
         self._drift = drift
@@ -290,7 +292,7 @@ class Shield:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
         start, drift, tail = self._setpoint, self._drift, self._tail
         if self.admitted and self.base_case.hold is None and (stop is None or not stop.idle):
-            self.gate.open(self._tick, min(self.filter.corridor.speed, self.command_limit))
+            self.gate.open(self._tick, min(self.filter.close_speed, self.command_limit))
         else:
             self.gate.close()
         request = self._permitted(request, stop)

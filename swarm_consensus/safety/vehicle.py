@@ -55,12 +55,13 @@ class VehicleModel:
     localisation: tuple[float, float] = (0.0, 0.0)  # m, bound on the position error: horizontal, vertical
     creep_tracking: float | None = None  # m, a rover's tracking error bound at creeping speed; None: the default
     scanners: tuple[ScannerModel, ...] = ()  # none: it senses no obstacles
+    footprint: tuple[float, float] | None = None  # m, length and width of a rectangular rover about its axle's middle
 
     @property
     def on_axle(self) -> bool:
         """Whether it is a differential drive whose tracked point is the middle of its axle."""
         turns_on_the_spot = self.trails or not self.lookahead or self.creep_tracking is not None or bool(self.scanners)
-        return self.kind == "rover" and turns_on_the_spot
+        return self.kind == "rover" and (turns_on_the_spot or self.footprint is not None)
 
     @property
     def offset(self) -> float:

@@ -41,6 +41,11 @@ class WallMargin:
         """Set the measured distance from the vehicle to its segment, m; infinite if it is unknown."""
         self._error = error
 
+    @property
+    def needed(self) -> float:
+        """The least `extra` that covers the tracking error in this tick, m."""
+        return max(self.extra, min(self._error - self._least, self.widest))
+
     def update(self, spare: float) -> None:
         """Choose this tick's bound. `spare` is the distance from the nearest wall beyond the creeping clearance, m."""
         width = self._most - self._least

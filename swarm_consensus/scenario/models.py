@@ -32,6 +32,7 @@ FIELDS = {  # world-file key: attribute of the model
 }
 # Tracking error per metre by which a stopping distance is shorter or longer than a preset's. Wind does not shrink.
 _ERROR_PER_M = {"rover": (2.0 / 7.0, 0.15), "multirotor": (0.0, 0.08)}
+RECTANGLE_ERROR = 0.05  # m, default position error of a rectangle: in a passage, no tracking error bound covers it
 
 
 def model_of(scenario: Scenario, vehicle: str) -> VehicleModel:
@@ -73,6 +74,9 @@ def _derived(vehicle: Vehicle, rate: int, noisy: bool) -> VehicleModel:
 def _described(vehicle: Vehicle) -> VehicleModel:
     base = presets()[vehicle.like or CAUTIOUS[vehicle.kind]]
     given = {name: getattr(vehicle, field) for field, name in FIELDS.items() if getattr(vehicle, field) is not None}
+    if vehicle.footprint_m is not None and base.dims == 2:
+        given |= {"footprint": vehicle.footprint_m, "radius": 0.5 * math.hypot(*vehicle.footprint_m)}
+        given.setdefault("localisation", (RECTANGLE_ERROR, 0.0))
     return replace(base, **given, scanners=tuple(map(_scanner, scanners_of(vehicle))))
 
 

@@ -16,6 +16,7 @@ ScannerName = Literal[
 ]
 FASTEST = 50.0  # m/s
 ErrorBound = Annotated[float, Meta(ge=0.0, le=50.0)]  # m
+Side = Annotated[float, Meta(ge=0.05, le=10.0)]  # m
 
 
 class Scanner(Strict, frozen=True):
@@ -72,6 +73,7 @@ class Vehicle(Strict, frozen=True):
     localisation_m: tuple[ErrorBound, ErrorBound] | None = None  # bound on the position error: horizontal, vertical
     creep_tracking_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # rover: tracking_m at a quarter speed
     scanner: Scanner | tuple[Scanner, ...] | None = None  # one scanner, or up to 8; default: no obstacle sensing
+    footprint_m: tuple[Side, Side] | None = None  # rover: length and width, centred on its axle; instead of radius_m
 
 
 class Origin(Strict, frozen=True):

@@ -21,6 +21,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.robot.presets import SCANNERS
 from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.safety.rectangle.shape import corners_at
 from swarm_consensus.safety.sensing.scan import MOST_BEAMS, Scan, masked_beams
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY
@@ -48,6 +49,8 @@ class Scene:
         self._temporary = [(index, each) for index, each in enumerate(solid) if is_temporary(each)]
         self._crowd = Crowd(scenario.pedestrians) if scenario.pedestrians else None
         self._radii = np.array([robot.model.radius for robot in robots])
+        self._footprints = {row: robot.model.footprint for row, robot in enumerate(robots) if robot.model.footprint}
+        self._corners: dict[int, Any] = {}  # of these robots
         self._centres, self._altitudes = np.zeros(0, dtype=complex), np.zeros(0)
         self._parts: list[Any] = []  # polygons of devices
         self._part_outlines: Outlines | None = None
@@ -57,8 +60,11 @@ class Scene:
             self._parts = polygons
             self._part_outlines = Outlines(polygons) if polygons else None
 
-    def update(self, time: float, position: Array) -> None:
-        """Move to a time, s, at which the robots are at `position`, (n, 3) m."""
+    def update(self, time: float, truth: Truth) -> None:
+        """Move to a time, s, and to the robots' poses at that time."""
+        position = truth.position
+        for row, footprint in self._footprints.items():
+            self._corners[row] = corners_at(footprint, complex(*position[row, :2]), heading_of(truth.orientation[row]))
         for index, each in self._temporary:
             self._tops[index] = each.height_m if is_present(each, time) else -math.inf
         self._centres, self._altitudes = position[:, 0] + 1j * position[:, 1], position[:, 2]
@@ -77,6 +83,10 @@ class Scene:
         if self._crowd is not None:
             radii = np.concatenate((radii, self._crowd.radius * (self._crowd.height >= altitude)))
         near = (radii > 0.0) & (np.abs(self._centres - fan.origin) <= beam_range + radii)
+        for row, corners in self._corners.items():
+            if near[row]:
+                near[row] = False
+                fan.add_edges(corners, np.roll(corners, -1))
         if near.any():
             fan.add_discs(self._centres[near], radii[near])
 
@@ -255,7 +265,7 @@ class Scanners:
             scanner.follow(tick, truth, tick_input.odometry)
             if tick_input.odometry is not None and scanner.is_due(tick):
                 if not is_current:
-                    self._scene.update(tick / self._rate, truth.position)
+                    self._scene.update(tick / self._rate, truth)
                     is_current = True
                 scanner.sweep(tick, self._scene, truth, tick_input.odometry)
             if (scan := scanner.arrived(tick)) is not None:

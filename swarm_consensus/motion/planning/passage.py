@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import math
 from functools import lru_cache
 
 import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.planning.free_space import walls_of
+from swarm_consensus.motion.planning.straight_passages import Clearances, StraightPassages, passages_among
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.filter import wall_clearance
+from swarm_consensus.safety.filter import turning_clearance, uses_passages, wall_clearance
 from swarm_consensus.safety.obstacles import Prism, convex_pieces
+from swarm_consensus.safety.rectangle.shape import STEERING, Rectangle
 
 
 def scan_margin(config: SafetyConfig) -> float:
@@ -30,12 +34,42 @@ def passage_width(config: SafetyConfig) -> float:
     return 2.0 * (wall_clearance(config) + scan_margin(config))
 
 
+def clearances(config: SafetyConfig) -> Clearances:
+    """Return the distances that a robot needs from solid walls. They differ only for a rectangular rover."""
+    beside = 0.5 * passage_width(config)
+    if not uses_passages(config):
+        return Clearances(beside, beside, beside)
+    shape = Rectangle(config.vehicle)
+    margin = beside - shape.half_width
+    turning = max(turning_clearance(config) + scan_margin(config), shape.radius + margin) + 0.25 * STEERING
+    return Clearances(beside, shape.half_length + margin, turning)
+
+
+def passages_of(config: SafetyConfig) -> StraightPassages:
+    """Return the mapped passages of a robot that `uses_passages`."""
+    walls = walls_of([wall.polygon for wall in config.obstacles], config.fence)
+    return passages_among(walls, shapely.Polygon(config.fence), clearances(config))
+
+
+def padding(config: SafetyConfig, radius: float) -> tuple[Prism, ...]:
+    """Return the walls that keep a path of this clearance, m, from where a rectangular rover cannot follow it."""
+    return _padding(passages_of(config), radius) if uses_passages(config) else ()
+
+
+@lru_cache(maxsize=16)
+def _padding(passages: StraightPassages, radius: float) -> tuple[Prism, ...]:
+    # the buffer closes the cracks that rounding leaves between the padding and the walls
+    shapes = shapely.get_parts(passages.padding(radius).buffer(1e-4, join_style="bevel"))
+    parts = [part for shape in shapes for part in (convex_pieces(shape) if shape.interiors else [shape])]
+    return tuple([Prism(shapely.get_coordinates(part)[:-1], math.inf) for part in parts if part.area])
+
+
 def planning_walls(config: SafetyConfig) -> tuple[Prism, ...]:
-    """Return the known obstacles, and a copy grown by the `scan_margin` of each one that reaches the scan plane."""
+    """Return the known obstacles, a copy grown by the `scan_margin` of each in the scan plane, and the `padding`."""
     margin = scan_margin(config)
     seen = [wall for wall in config.walls if margin and wall.height >= config.vehicle.height]
     grown = [Prism(part, wall.height) for wall in seen for part in _grown(wall.polygon.astype(float).tobytes(), margin)]
-    return (*config.obstacles, *grown)
+    return (*config.obstacles, *grown, *padding(config, wall_clearance(config)))
 
 
 @lru_cache(maxsize=2**14)

@@ -33,6 +33,7 @@ from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import APPROACH
+from swarm_consensus.safety.filter import turning_clearance
 from swarm_consensus.safety.obstacles import Prism
 
 SINKING: Final = 0.3  # share of its speed at which a multirotor lands
@@ -290,7 +291,7 @@ class BehaviourArbiter:
             period=config.period,
             speed=self._speed,
             link=self._link,
-            clearance=planner.clearance,
+            clearance=turning_clearance(config),
             fence=fence,
             obstacles=obstacles,
             guidance=planner.lasting_guidance,

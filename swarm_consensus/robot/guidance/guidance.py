@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
@@ -35,6 +35,9 @@ from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
 from swarm_consensus.safety.shield import STILL, MotionRequest, Shield, ShieldStep
+
+if TYPE_CHECKING:
+    from swarm_consensus.robot.guidance.passage_pilot import PassagePilot
 
 _STRAYED: Final = Limit("strayed")
 _STAYS: Final = Limit("near")  # the robot has announced a stop to the robots near it
@@ -76,6 +79,11 @@ class MotionGuidance:
         self.progress = ProgressMonitor(config)
         self._airspace = Airspace(config)
         self._pass_through = PassThrough(config, tracking.body.traits)
+        self._pilot: PassagePilot | None = None
+        if shield.filter.passage is not None:
+            from swarm_consensus.robot.guidance import passage_pilot  # noqa: PLC0415 - round robots start without it
+
+            self._pilot = passage_pilot.PassagePilot(config, shield.filter.passage)
         self._way_out: tuple[int, Vector] | None = None  # the drone that it gives way to, and the velocity to do so
         self._preferred: PreferredVelocity | None = None  # of this tick; None if the robot stops
         self._original: Vector | None = None  # m/s, before deadlock resolution; None if that did not apply
@@ -112,6 +120,8 @@ class MotionGuidance:
         self._preferred = None
         self._original = None
         self._shield.filter.corridor.requested = None
+        if self._shield.filter.passage is not None:
+            self._shield.filter.passage.requested = False
         self.decision, pose = TickDecision(None if stop is None else stop.hold), self._tracking.pose
         if self._tracking.body.is_parked:
             self._shield.announce_stop(self.deadlock.stay(now.tick))
@@ -132,7 +142,15 @@ class MotionGuidance:
         limit = self._shield.speed
         decision.desired = shortened(x, y, z, limit) if norm(x, y, z) > limit + TOLERANCE else (x, y, z)
         decision.note = preferred.note
-        if override is not None and override.command is not None and self._passes(override.command, now, pose):
+        command, pilot = None if override is None else override.command, self._pilot
+        if pilot is not None and command is not None:
+            command = pilot.limited(command, pose)
+        elif pilot is not None:
+            is_crowded = any(each.robot is not None for each in now.active)
+            command = pilot.command(complex(decision.desired[0], decision.desired[1]), pose, is_crowded)
+        if command is not None and self._passes(command, now, pose):
+            if pilot is not None and pilot.blocker is not None:
+                decision.active = (*decision.active, pilot.blocker)
             decision.pushing = preferred.pushing and bool(decision.active)
             return MotionRequest(decision.velocity)
         return self._steer(preferred, now)

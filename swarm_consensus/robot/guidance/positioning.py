@@ -38,12 +38,12 @@ class UnicycleSteering:
 
     def __init__(self, config: AgentConfig) -> None:
         self.gain: float = min(config.vehicle.gain, 1.0 / (config.period + config.vehicle.silence))  # 1/s
-        self._yaw_rate: float = 0.8 * config.vehicle.yaw_rate
+        self.yaw_rate: float = 0.8 * config.vehicle.yaw_rate
 
     def command(self, distance: float, angle: float, speed: float) -> VelocityCommand:
         """Return the command to turn by an angle, rad, and drive a distance, m, forwards or backwards, once aligned."""
         forward = min(max(self.gain * distance, -speed), speed) * max(1.0 - abs(angle) / _ALIGNED, 0.0)
-        rate = min(max(self.gain * angle, -self._yaw_rate), self._yaw_rate)
+        rate = min(max(self.gain * angle, -self.yaw_rate), self.yaw_rate)
         return VelocityCommand(np.array((forward, 0.0, 0.0)), rate)
 
     def towards(self, pose: VehiclePose, point: tuple[float, float]) -> VelocityCommand:

@@ -12,7 +12,7 @@ from swarm_consensus.motion.mapping.observations import RANGE
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.planning.budget import Budget
-from swarm_consensus.motion.planning.passage import scan_margin
+from swarm_consensus.motion.planning.passage import padding, scan_margin
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.motion.planning.sensed_paths import SensedPaths
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
@@ -41,6 +41,7 @@ class Mapper:
         """
         self._walls = [wall.polygon for wall in blocking_walls(self._config.obstacles, altitude, self._clearance)]
         self.site.set_static(self._walls, fence)
+        closed = (*closed, *padding(self._config, self.site.clearance))
         self._walls = [*self._walls, *[area.polygon for area in closed]]
         static = StaticLayer(self._walls, fence) if closed else self.site.static
         self.paths = SensedPaths(self.site, static, known, self._budget)

@@ -22,7 +22,7 @@ from swarm_consensus.robot.tracking.following import (
 from swarm_consensus.robot.tracking.odometry_checks import ASTRAY, Off, carried_off, first_reference, responds_late
 from swarm_consensus.robot.tracking.response_monitor import ResponseMonitor
 from swarm_consensus.robot.tracking.scan_match import ScanMatch
-from swarm_consensus.safety.filter import wall_clearance
+from swarm_consensus.safety.filter import turning_clearance
 from swarm_consensus.safety.obstacles import Enclosure
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.shield import STILL, Shield
@@ -60,7 +60,7 @@ class JumpRecovery:
         self._period: float = config.period
         self._slow: float = _PROGRESS * config.roster[config.index].speed
         self._tracking: float = vehicle.tracking
-        self._free: float = wall_clearance(config)  # m, radius of the free disc
+        self._free: float = turning_clearance(config)  # m, radius of the free disc
         self._most: float = max_extra_error(vehicle.reach)
         self._turn_rate: float = min(_TURN_RATE, vehicle.yaw_rate)
         self._stuck = 0.0  # s for which the setpoint has made no progress

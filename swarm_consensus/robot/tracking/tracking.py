@@ -234,6 +234,14 @@ class VehicleTracking(SetpointFollower):
         if self._perception.has_scanners:
             off = None if body.off is None else RobotPlace(*body.rest_point)
             shield.filter.see(given.tick, given.scans, shield.peers.here, off, bool(body.away) or not started)
+        passage = shield.filter.passage
+        if passage is not None:
+            if pose is not None:
+                odometry = pose.odometry
+                age = min(max(given.tick - odometry.tick, 0) * self._period, DEADMAN_S) if odometry.tick > 0 else 0.0
+                passage.momentum.observe(spatial(odometry.velocity)[0], spatial(odometry.angular_velocity)[2], age)
+            place = None if pose is None else (complex(pose.position[0], pose.position[1]), pose.heading)
+            shield.filter.follow_passages(shield.peers.here, place, body.off is None)
 
     @property
     def off(self) -> Hold | None:
@@ -284,6 +292,9 @@ class VehicleTracking(SetpointFollower):
             sensed.glance = None if self.gaze.glance(sensed.glance, pose.heading) else sensed.glance
         turned = self.gaze.turned(command)
         command = command if command is STOP else turned
+        if self._shield.filter.is_in_passage:  # the monitors must not expect a motion that the gate refuses
+            share = self._shield.gate.share(spatial(command.linear), command.yaw_rate, self._tick)
+            command = VelocityCommand(share * command.linear, share * command.yaw_rate) if share else STOP
         if not self.body.traits.flies:
             self.stall.command(command)
         self.body.response.command(command)

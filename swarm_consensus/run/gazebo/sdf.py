@@ -51,9 +51,12 @@ class Chassis:
 
 
 def chassis_of(model: VehicleModel) -> Chassis:
-    """Return a round chassis with the radius, braking and yaw rate of a vehicle model."""
+    """Return a chassis with the shape, braking and yaw rate of a vehicle model."""
     radius = model.radius
     limits = (math.inf, model.braking, model.yaw_rate, math.inf)
+    if model.footprint is not None:
+        (length, width), half = model.footprint, 0.5 * min(model.footprint)
+        return Chassis((length, width, 0.6 * radius), 100.0 * radius**2, 0.25 * half, 0.7 * width, limits=limits)
     return Chassis((radius, 0.6 * radius), 100.0 * radius**2, 0.25 * radius, 1.4 * radius, limits=limits)
 
 

@@ -170,6 +170,10 @@ class Perception:
             views = list(self._views.values()) if len(self._views) == len(self._models) else []
             people.update(views, own, self._now, clearance + margin)
 
+    def retrace(self, own: RobotPlace, clearance: float) -> None:
+        """Trace the outline again, because the last one began with a `clearance` that may not have been free, m."""
+        self._trace(own, clearance, self._sectors.horizon)
+
     def _add(self, scan: Scan, doubtful: list[bool], radius: float, horizon: float, clearance: float) -> None:
         """Keep a scan's view up to `radius`, m: `widened` if it is blurred, or must show a later near zone free."""
         model, people = self._models[scan.scanner], self.people

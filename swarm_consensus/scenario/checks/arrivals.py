@@ -23,7 +23,7 @@ from swarm_consensus.safety.tangents import pieces_of
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Point, Scenario
 from swarm_consensus.scenario.checks.apart import visit_reach, visit_repair
-from swarm_consensus.scenario.checks.paths import POCKET, free_regions, half_width, start_of
+from swarm_consensus.scenario.checks.paths import POCKET, free_regions, half_width, start_of, turning_room
 from swarm_consensus.scenario.checks.starts import nearest_parted
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import blocking, link_length, separation, start_gap
@@ -159,12 +159,13 @@ def _wall_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
     """Report goals that are too near a wall or the fence, or that no path leads to."""
     parts = {model: free_regions(scenario, model) for model in {end.model for end in ends}}
     halves = {model: half_width(scenario, model) for model in parts}
+    rooms = {model: turning_room(scenario, model) for model in parts}
     fence, checked = shapely.Polygon(fence_corners(scenario.bounds_m)), set()
     for end in ends:
         if (end.vehicle, end.start, end.goal) in checked:
             continue
         checked.add((end.vehicle, end.start, end.goal))
-        goal, needed = f"the goal of '{end.name}', [{end.goal[0]:g}, {end.goal[1]:g}]", halves[end.model]
+        goal, needed = f"the goal of '{end.name}', [{end.goal[0]:g}, {end.goal[1]:g}]", rooms[end.model]
         near = [part for part in parts[end.model] if part.distance(shapely.Point(end.goal)) <= end.slack]
         apart = [part for part in parts[end.model] if part not in near]
         if not near:
@@ -175,7 +176,9 @@ def _wall_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
             continue
         if not fence.intersects(end.start):
             continue  # the start is at fault, and is reported elsewhere
-        wide = f"no path that is {2 * needed:.2f} m wide, as a {end.vehicle} needs; move the goal or widen a passage"
+        bends = f", and {2 * needed:.2f} m in its bends" * (halves[end.model] < needed)
+        wide = f"no path that is {2 * halves[end.model]:.2f} m wide{bends}, as a {end.vehicle} needs"
+        wide += "; move the goal or widen a passage"
         if all(part.distance(end.start) > end.model.reach + needed - start_gap(end.model) for part in near):
             yield f"{goal}, is unreachable: there is {wide}"
         elif any(part.intersection(end.start).area > POCKET * end.start.area for part in apart):

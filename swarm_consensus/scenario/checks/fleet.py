@@ -50,7 +50,9 @@ def placeholders(scenario: Scenario) -> Iterator[str]:
         if not model.trails:
             yield f"the vehicle '{name}' is a placeholder that stops at once, as no real one does; {repair}"
         elif vehicle is not None and (
-            None in (vehicle.radius_m, vehicle.speed_m_s) if vehicle.like is None else (name, vehicle) == _IMPORTED
+            None in (vehicle.radius_m or vehicle.footprint_m, vehicle.speed_m_s)
+            if vehicle.like is None
+            else (name, vehicle) == _IMPORTED
         ):
             yield f"the vehicle '{name}' is a placeholder of radius {model.radius:g} m at {model.speed:g} m/s; {repair}"
     for index, entry in enumerate(scenario.robots):

@@ -9,7 +9,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.free_space import free_parts
-from swarm_consensus.motion.planning.passage import passage_width, planning_walls
+from swarm_consensus.motion.planning.passage import clearances, passage_width, planning_walls
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
@@ -34,6 +34,7 @@ class SiteConfig(SafetyConfig):
         self.roster = tuple(peer_of(PlacedRobot("", "", each, np.zeros(3), 0.0, 0.0, Sensors())) for each in models)
         self.index, self.vehicle, self.redundancy = models.index(model), model, scenario.control.redundancy
         self.obstacles, self.walls = tuple(prisms(scenario)), tuple(solids(scenario, known_only=True))
+        self.fence = fence_corners(scenario.bounds_m)
         self.walls_block = scenario.radio.walls == "block"
         self.blocking = self.walls if self.walls_block else ()
 
@@ -41,6 +42,11 @@ class SiteConfig(SafetyConfig):
 def half_width(scenario: Scenario, model: VehicleModel) -> float:
     """Return the distance that a vehicle keeps from solid walls, m. It may start nearer, at `start_gap`."""
     return 0.5 * passage_width(SiteConfig(scenario, model))
+
+
+def turning_room(scenario: Scenario, model: VehicleModel) -> float:
+    """Return the distance from solid walls at which a vehicle can turn, m: `half_width`, unless it is a rectangle."""
+    return clearances(SiteConfig(scenario, model)).turning
 
 
 def free_regions(scenario: Scenario, model: VehicleModel) -> list[shapely.Polygon]:
@@ -77,7 +83,7 @@ def start_regions(scenario: Scenario) -> list[tuple[bool, list[shapely.Polygon]]
     """Return for each entry whether walls divide its start area, and the components in which its robots start."""
     models = [model_of(scenario, entry.vehicle) for entry in scenario.robots]
     free = {model: free_regions(scenario, model) for model in set(models)}
-    slack, found = {model: model.reach + half_width(scenario, model) - start_gap(model) for model in free}, []
+    slack, found = {model: model.reach + turning_room(scenario, model) - start_gap(model) for model in free}, []
     for entry, model in zip(scenario.robots, models, strict=True):
         start = start_of(entry)
         if start.is_empty:

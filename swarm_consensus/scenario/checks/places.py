@@ -6,12 +6,15 @@ from collections.abc import Iterator
 
 import shapely
 
+from swarm_consensus.motion.planning.passage import clearances, passages_of
 from swarm_consensus.safety.corridor import HALF_WIDTH, ApproachCorridor
+from swarm_consensus.safety.filter import uses_passages
 from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.rectangle.shape import Rectangle
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import NamedPlace, Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems, point_problems
-from swarm_consensus.scenario.checks.paths import blocked, free_regions
+from swarm_consensus.scenario.checks.paths import SiteConfig, blocked, free_regions
 from swarm_consensus.scenario.models import models_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.places import SLACK, corridor_of
@@ -81,6 +84,8 @@ def objection(scenario: Scenario, place: NamedPlace, model: VehicleModel, free: 
         return f".within_m is {place.within_m:g}, must be at least {error}; raise it, or set controller: true"
     if why := next(blocked(scenario, (x, y), float("inf") if model.dims == 3 else 0.0), ""):
         return f".at_m is [{x:g}, {y:g}], {why}"
+    if model.footprint is not None and place.heading_rad is not None and uses_passages(SiteConfig(scenario, model)):
+        free = passages_of(SiteConfig(scenario, model)).roomy  # it must turn to that heading
     if corridor is not None:
         return _corridor_objection(scenario, corridor, model, free)
     nearest = shapely.shortest_line(free, shapely.Point(x, y))
@@ -99,6 +104,13 @@ def _corridor_objection(
         return f".approach_m is {corridor.length:g}, {where}; change it, or check heading_rad"
     walls = [shapely.Polygon(each.polygon_m) for each in scenario.obstacles if each.known]
     walls.append(shapely.LinearRing(fence_corners(scenario.bounds_m)))
+    if model.footprint is not None and uses_passages(config := SiteConfig(scenario, model)):
+        shape = Rectangle(model)
+        ends = [shape.at(complex(*end), corridor.heading) for end in (entrance, (corridor.x, corridor.y))]
+        gap = float(shapely.distance(walls, shapely.union_all(ends).convex_hull).min())
+        needed = clearances(config).beside - shape.half_width
+        sentence = f" or its approach leaves {gap:.2f} m between the rover's footprint and a wall"
+        return f"{sentence}, must leave {needed:.2f} m; move it back" * (gap < needed)
     gap = float(shapely.distance(walls, shapely.LineString([entrance, (corridor.x, corridor.y)])).min())
     needed = model.radius + 0.1 * HALF_WIDTH + max([2.0 * each.error for each in model.scanners], default=0.0)
     if gap >= needed:

@@ -10,10 +10,10 @@ import shapely
 
 from swarm_consensus.arrays import length
 from swarm_consensus.errors import nearest
-from swarm_consensus.motion.planning.passage import passage_width, scan_margin
+from swarm_consensus.motion.planning.passage import clearances, passage_width, scan_margin
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import pace
-from swarm_consensus.safety.filter import wall_clearance
+from swarm_consensus.safety.filter import uses_passages, wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.wall_margin import SPENT
@@ -29,6 +29,7 @@ _ASSUMED = ("lag_s", "braking_m_s2", "silence_s", "tracking_m")
 _ROVERS = {  # fields that mean nothing for a multirotor, and why
     "lookahead_m": "only a rover has a lookahead point",
     "creep_tracking_m": "a multirotor's bound covers wind, which does not shrink with speed",
+    "footprint_m": "only a rover can be rectangular",
 }
 
 
@@ -60,6 +61,8 @@ def _form_problems(path: str, vehicle: Vehicle, described: Mapping[str, Vehicle]
         for field, why in _ROVERS.items():
             if getattr(vehicle, field) is not None:
                 yield f"{path}.{field} is given, but {why}; remove it"
+    elif vehicle.footprint_m is not None and vehicle.radius_m is not None:
+        yield f"{path} has both footprint_m and radius_m, must have one: the radius follows from it; remove radius_m"
     if vehicle.yaw_rate_rad_s is not None and vehicle.yaw_rate_rad_s > _MAX_YAW_RATE:
         rate = vehicle.yaw_rate_rad_s
         yield (
@@ -118,7 +121,7 @@ def rounded_down(value: float) -> float:
 
 def _assumed(name: str, vehicle: Vehicle | None, model: VehicleModel) -> Iterator[str]:
     """List the omitted values that a real vehicle may not meet, unless it is a preset of unchanged size and speed."""
-    if vehicle is not None and not (vehicle.like and vehicle.radius_m is None and vehicle.speed_m_s is None):
+    if vehicle is not None and (not vehicle.like or vehicle.radius_m or vehicle.footprint_m or vehicle.speed_m_s):
         values = [f"{key} {getattr(model, FIELDS[key]):.3g}" for key in _ASSUMED if getattr(vehicle, key) is None]
         yield from [f"{name}: assumes {', '.join(values)}; 'swarm calibrate' measures your vehicle"] * bool(values)
 
@@ -136,6 +139,18 @@ def speed_warnings(scenario: Scenario) -> Iterator[str]:
                 )
 
 
+def _rectangle_remark(config: SiteConfig) -> str:
+    """Return the end of the sentence about passages."""
+    if config.vehicle.footprint is None:
+        return ""
+    if uses_passages(config):
+        error = f"at a position error of {config.vehicle.uncertainty:g} m (localisation_m)"
+        return f" and straight, {error}; it turns where a circle of {2.0 * clearances(config).turning:.2f} m is free"
+    if config.senses_walls:
+        return "; its bounding circle counts, because its links keep line of sight past unmapped walls"
+    return "; its bounding circle counts, because the rectangle with its margins and min_range_m is no narrower"
+
+
 def consequences(scenario: Scenario) -> Iterator[str]:
     """Yield the distances that follow from the models of vehicles with inertia or a scanner, for ``swarm check``."""
     control = scenario.control
@@ -146,8 +161,9 @@ def consequences(scenario: Scenario) -> Iterator[str]:
         more = f"and {margin:.2f} m more from what its scanner sees, " if margin else ""
         passage = f"{name}: clearance from walls and the geofence is {wall_clearance(config):.2f} m, {more}"
         passage += f"so a passage must be {width:.2f} m wide"
+        passage += _rectangle_remark(config)
         if not model.trails:
-            yield from [passage] * bool(model.scanners)
+            yield from [passage] * bool(model.scanners or model.footprint)
             continue
         apart, braking = separation(model, model), model.stopping(speed)
         head_on = apart + 2.0 * ahead_at(model, speed, control)
@@ -163,7 +179,7 @@ def consequences(scenario: Scenario) -> Iterator[str]:
             yield f"{name}: with 'lookahead_m: 0' in its definition, they may be {2.0 * model.lookahead:.2f} m closer"
         yield passage
         if model.on_axle and model.creep_reach < model.tracking:
-            wide = width + 2.0 * (model.tracking - model.creep_reach) / SPENT
+            wide = 2.0 * clearances(config).turning + 2.0 * (model.tracking - model.creep_reach) / SPENT
             yield f"{name}: it slows to {model.creep_speed:.2f} m/s there; {model.speed:g} m/s need {wide:.2f} m"
         yield f"{name}: longest link between two of them is {link_length(scenario, model, model):.2f} m"
         yield f"{name}: after a failure it may come to rest up to {overrun:.2f} m from its last setpoint"

@@ -58,6 +58,9 @@ class Clearance:
         self.apart = float(gaps.min(initial=np.inf)) - _ROUNDED
         return np.asarray(gaps)
 
+    def touches(self, outline: shapely.Polygon, obstacle: int) -> bool:
+        return bool(self._walls[obstacle].intersects(outline))
+
     def to_walls(self, position: Array, counts: NDArray[np.bool_]) -> Array:
         """Measure the robot-obstacle gaps, (n, m) m, and set `from_walls` from the robots in the mask `counts`."""
         points = shapely.points(position[:, :2])

@@ -2,18 +2,21 @@
 
 Multirotors follow a velocity command with a first-order lag and bounded acceleration. Rovers drive exact arcs. Vehicles
 with inertia (`VehicleModel.trails`) have the stopping distance of their model, and keep running when their node dies.
-Bodies are spheres, and contacts are detected from the true distances.
+Bodies are spheres or rectangles, and contacts are detected from the true distances.
 """
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import replace
 
 import numpy as np
+import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
+from swarm_consensus.safety.rectangle.shape import outline_at
 from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -48,6 +51,8 @@ class KinematicWorld:
         self._power = np.ones(len(robots), dtype=bool)
         self._take_off = TakeOff(len(robots), scenario.altitude_m[0])
         self._clearance = Clearance(robots, scenario.obstacles)
+        self._footprints = {row: model.footprint for row, model in enumerate(models) if model.footprint is not None}
+        self._headings: dict[int, float] = {}  # rad, of these robots at the start of the period
         self._touching: set[tuple[str, str]] = set()
         self._silence = Silence(models, 1.0 / scenario.control.rate_hz)
         for row, robot in enumerate(robots):
@@ -62,6 +67,8 @@ class KinematicWorld:
         """Advance one control period; see `World.step`."""
         self._clearance.switched(self._steps * self._step)
         executed = self._silence.heed(commands).tolist()
+        if self._footprints:
+            self._headings = {row: self._bodies[row].heading for row in self._footprints}
         motion = move_all(self._bodies, executed, self._steps * self._step, self.substeps)
         path = np.ascontiguousarray(motion.swapaxes(0, 1))
         above = levelled(self._terrain, path)
@@ -143,9 +150,9 @@ class KinematicWorld:
             time = (self._steps + step + 1) * self._step
             touching = {(self._names[robot], "ground") for robot in np.flatnonzero(down)}
             if self._clearance.apart <= 0.0:
-                touching |= self._body_contacts(position)
+                touching |= self._body_contacts(position, step)
             if self._clearance.from_walls <= 0.0:
-                touching |= self._wall_contacts(position)
+                touching |= self._wall_contacts(position, step)
             self.contacts += [Contact(time, *pair) for pair in sorted(touching - self._touching)]
             self._touching = touching
 
@@ -157,15 +164,34 @@ class KinematicWorld:
             self._clearance.to_walls(self._position, self._power)
         return self._clearance.apart > 2.0 * travelled and self._clearance.from_walls > travelled
 
-    def _body_contacts(self, position: Array) -> set[tuple[str, str]]:
+    def _body_contacts(self, position: Array, step: int) -> set[tuple[str, str]]:
         """Return the pairs of touching robots of which at least one has power."""
         first, second = self._clearance.pairs
         near = np.flatnonzero(self._clearance.between(position) <= 0.0)
         alive = self._power[first[near]] | self._power[second[near]]
-        return {(self._names[first[p]], self._names[second[p]]) for p in near[alive]}
+        pairs = [(first[p], second[p]) for p in near[alive]]
+        return {(self._names[i], self._names[j]) for i, j in pairs if self._overlap(i, j, position, step)}
 
-    def _wall_contacts(self, position: Array) -> set[tuple[str, str]]:
+    def _overlap(self, first: int, second: int, position: Array, step: int) -> bool:
+        """Return whether two robots touch whose bounding spheres do."""
+        if first not in self._footprints and second not in self._footprints:
+            return True
+        return bool(self._outline(first, position, step).intersects(self._outline(second, position, step)))
+
+    def _outline(self, robot: int, position: Array, step: int) -> shapely.Polygon:
+        """Return a robot from above, after a step of this period."""
+        if robot not in self._footprints:
+            return shapely.Point(position[robot, :2]).buffer(self._robots[robot].model.radius)
+        turn = math.remainder(self._bodies[robot].heading - self._headings[robot], math.tau)
+        heading = self._headings[robot] + turn * (step + 1) / self.substeps
+        return outline_at(self._footprints[robot], complex(*position[robot, :2]), heading)
+
+    def _wall_contacts(self, position: Array, step: int) -> set[tuple[str, str]]:
         """Return the contacts between powered robots and obstacles."""
         gaps = self._clearance.to_walls(position, self._power)
         hits: tuple[NDArray[np.intp], ...] = np.nonzero((gaps <= 0.0) & self._power[:, None])
-        return {(self._names[i], f"obstacle_{j}") for i, j in zip(*hits, strict=True)}
+        return {
+            (self._names[i], f"obstacle_{j}")
+            for i, j in zip(*hits, strict=True)
+            if i not in self._footprints or self._clearance.touches(self._outline(i, position, step), j)
+        }

@@ -92,8 +92,8 @@ class RigidWorld:
         self._touchdowns = Touchdowns(robots, 1.0 / PHYSICS_HZ)
         self._take_off = TakeOff(len(robots), scenario.altitude_m[0])
         rovers = [row for row, robot in enumerate(robots) if robot.model.dims == 2]
-        self._rovers = [row for row in rovers if not robots[row].model.trails]
-        self._trailing = TrailingRovers([row for row in rovers if robots[row].model.trails], robots, 1.0 / PHYSICS_HZ)
+        self._rovers = [row for row in rovers if not (robots[row].model.trails or robots[row].model.footprint)]
+        self._trailing = TrailingRovers([row for row in rovers if row not in self._rovers], robots, 1.0 / PHYSICS_HZ)
         self._silence = Silence([robot.model for robot in robots], 1.0 / rate)
         self._ground = len(robots)
         obstacles = (f"obstacle_{index}" for index in range(len(scenario.obstacles)))
@@ -182,7 +182,7 @@ class RigidWorld:
         )
         if model.dims == 3:
             self._autopilots.renew(robot, heading)
-        elif model.trails:
+        elif robot in self._trailing.rows:
             self._trailing.renew(robot)
         self._silence.forget(robot)
         self._power[robot] = False

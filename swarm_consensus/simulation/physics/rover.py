@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from swarm_consensus.safety.vehicle import VehicleModel
 
@@ -66,10 +66,17 @@ def build_of(model: VehicleModel) -> Build:
     """Return the build of a rover.
 
     A model with inertia is the default rover, scaled to the model's radius and height, with the same acceleration.
+    The chassis of a rectangular one is its footprint, and its wheels are within that.
     """
-    if not model.trails:
-        return Build()
-    size = model.radius / _RADIUS
+    if model.footprint is None:
+        return _scaled(model, model.radius / _RADIUS) if model.trails else Build()
+    length, width = model.footprint
+    build = _scaled(model, min(0.5 * length / CHASSIS[0], width / (TRACK + 2.0 * WHEEL_WIDTH)))
+    ahead = 0.5 * length * CASTER_AHEAD / CHASSIS[0]
+    return replace(build, chassis=(0.5 * length, 0.5 * width, build.chassis[2]), caster_ahead=ahead)
+
+
+def _scaled(model: VehicleModel, size: float) -> Build:
     height = max(model.height, 0.1 * model.radius)
     heavier, wheel = size**_GROWTH, min(size * WHEEL_RADIUS, height * WHEEL_RADIUS / (WHEEL_RADIUS + WHEEL_DROP))
     return Build(

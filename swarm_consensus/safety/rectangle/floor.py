@@ -1,0 +1,109 @@
+"""The floor that a rover in a passage knows to be free. Points are complex numbers, m.
+
+The outline of S11 does not serve here. It starts from a disc that is not free in a passage, it allows for a return's
+error only along its beam, and it forgets the aisle through which a rover with a blind sector must back out.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Final
+
+import numpy as np
+import shapely
+
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.sensing.view import ScanView
+from swarm_consensus.safety.vehicle import ScannerModel
+
+_INTERVAL_S: Final = 0.29  # between two scans of one scanner that extend the floor
+_SMOOTH: Final = 0.004  # m, by which an outline is simplified
+_CHORD: Final = math.cos(math.pi / 16)  # least share of a buffer's distance, with 8 segments per quadrant
+_MOST_CORNERS: Final = 4000
+_KEPT: Final = 60.0  # m about the rover, when the floor has more corners
+
+
+class SeenFloor:
+    """Scans count up to `radius` from their scanner, m.
+
+    Attributes
+    ----------
+    free
+        A region without stationary obstacles.
+    returns
+        Where the beams of each scanner's newest scan end, (k,).
+    """
+
+    def __init__(self, models: Sequence[ScannerModel], radius: float) -> None:
+        self._models = models
+        self._radius = radius
+        self._scans: dict[int, Scan] = {}  # the newest of each scanner
+        self._added: dict[int, float] = {}  # s, of each scanner's last scan in `free`
+        self.error = max(model.error for model in models)  # m
+        self.returns = np.zeros(0, dtype=complex)
+        self.restart(shapely.Polygon())
+
+    @property
+    def has_scans(self) -> bool:
+        return len(self._scans) == len(self._models)
+
+    def forget(self) -> None:
+        self._scans = {}
+        self.returns = self.returns[:0]
+        self.restart(shapely.Polygon())
+
+    def restart(self, free: shapely.Geometry) -> None:
+        """Begin with a region that is known to be free."""
+        self._added = {}
+        self._set(free)
+
+    def receive(self, scans: Sequence[Scan]) -> None:
+        """Take the `cleaned` scans of this tick."""
+        if scans:
+            self._scans.update({scan.scanner: scan for scan in scans})
+            points = np.concatenate([scan.points()[scan.ranges < self._radius] for scan in self._scans.values()])
+            self.returns = points[:, 0] + 1j * points[:, 1]
+
+    def extend(self) -> None:
+        """Add the newest scans to `free`."""
+        for scanner, scan in self._scans.items():
+            if abs(scan.time - self._added.get(scanner, -math.inf)) > _INTERVAL_S:
+                self._added[scanner] = scan.time
+                self._set(_bounded(self.free.union(self._shown(scan)), *scan.position[:2]))
+
+    def contains(self, shape: shapely.Geometry, margin: float) -> bool:
+        """Return whether all within a `margin` of a shape, m, is free."""
+        return bool(self.free.contains(shape)) and not shapely.dwithin(self._edge, shape, margin)
+
+    def has_return_near(self, shape: shapely.Geometry, margin: float) -> bool:
+        (west, south, east, north), x, y = shape.bounds, self.returns.real, self.returns.imag
+        near = (x > west - margin) & (x < east + margin) & (y > south - margin) & (y < north + margin)
+        return bool(shapely.dwithin(shape, shapely.points(x[near], y[near]), margin).any())
+
+    def _set(self, free: shapely.Geometry) -> None:
+        self.free = free
+        self._edge = free.boundary
+        shapely.prepare([self.free, self._edge])
+
+    def _shown(self, scan: Scan) -> shapely.Geometry:
+        """Return the free polygon of an exact scan, less the scanner's error in every direction."""
+        model = self._models[scan.scanner]
+        scan = scan.widened(_SMOOTH, self._radius) if scan.blur else scan
+        view = ScanView(scan, replace(model, error=0.0), self._radius, [], [])
+        corners = np.column_stack((list(view.xs), list(view.ys)))
+        return _shrunk(shapely.Polygon(corners if len(corners) > 2 else None), model.error)
+
+
+def _shrunk(region: shapely.Geometry, distance: float) -> shapely.Geometry:
+    simple = shapely.make_valid(shapely.simplify(region, _SMOOTH))
+    return simple.buffer(-(distance + _SMOOTH) / _CHORD, quad_segs=8)
+
+
+def _bounded(free: shapely.Geometry, x: float, y: float) -> shapely.Geometry:
+    """Return a part of a region about a point that has at most `_MOST_CORNERS`."""
+    half = _KEPT
+    while shapely.get_num_coordinates(free) > _MOST_CORNERS:
+        free, half = free.intersection(shapely.box(x - half, y - half, x + half, y + half)).buffer(0.0), 0.7 * half
+    return free
