@@ -13,7 +13,7 @@ import argparse
 import sys
 
 from _support import store
-from experiments.doors import drawn, outcome
+from experiments.doors import drawn, drawn_rectangle, outcome
 
 
 def main() -> int:
@@ -21,9 +21,10 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("count", type=int, nargs="?", default=20, help="number of cases (20)")
     parser.add_argument("--first", type=int, default=0, help="seed of the first case (0)")
+    parser.add_argument("--rectangles", action="store_true", help="rectangular rovers instead of round robots")
     chosen, wrong = parser.parse_args(), 0
     for seed in range(chosen.first, chosen.first + chosen.count):
-        door = drawn(seed)
+        door = (drawn_rectangle if chosen.rectangles else drawn)(seed)
         if (found := outcome(door, seed)) != door.expected:
             wrong += 1
             print(f"case {seed}: {found}, expected {door.expected}: {door}", flush=True)

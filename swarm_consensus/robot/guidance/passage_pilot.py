@@ -109,7 +109,7 @@ class PassagePilot:
         sources = self._sources(here)
         walls, way = np.concatenate(sources), wanted / abs(wanted)
         can_turn = not rule.is_active or self._has_room(walls, here)
-        self._watch(here, was_blocked, is_crowded and can_turn)
+        self._watch(here, was_blocked, is_crowded and can_turn, can_turn)
         self._choose_line(sources, here, way, cmath.rect(1.0, pose.heading), can_turn)
         if self._line is not None:
             return self._follow(self._line, walls, wanted, pose, can_turn)
@@ -124,7 +124,7 @@ class PassagePilot:
         shape = self._rule.shape
         return not (np.abs(walls - place) < shape.radius + self._needs.beside - shape.half_width - _SCATTER).any()
 
-    def _watch(self, here: complex, is_blocked: bool, is_crowded: bool) -> None:
+    def _watch(self, here: complex, is_blocked: bool, is_crowded: bool, can_turn: bool) -> None:
         """Begin and end shunts, and give a passage up for a while if another robot keeps the rover from it."""
         if abs(here - self._mark) > _PROGRESS:
             self._mark = here
@@ -134,6 +134,8 @@ class PassagePilot:
         if self._is_shunting:
             self._is_shunting = not is_late and away < (0.3 + 0.5 * self._shunts) * self._needs.ahead
             self._idle *= self._is_shunting
+            if can_turn and not (self._is_shunting or self._is_entering):  # it tries again with its front first
+                self._line = None
         elif is_late and is_crowded:
             self._line = None
             self._pause = _PATIENCE_S
@@ -176,7 +178,9 @@ class PassagePilot:
         walls, needs = np.concatenate(sources), self._needs
         gap = gap_ahead(walls, here, way, needs.turning + _NEAR)
         line = None if gap is None else self._fit(walls, gap.point, gap.way)
-        if line is None or (way / line.way).real < _ALONG or abs(line.coordinates(here).imag) > _NEAR:
+        if line is None or (way / line.way).real < _ALONG:
+            return None
+        if abs(line.coordinates(here).imag) > needs.turning - needs.beside + 0.5 * _NEAR:
             return None
         for points, tolerance in zip(sources, (0.005, _SCATTER), strict=False):
             alone = fitted(points, line.point, line.way, needs.turning)

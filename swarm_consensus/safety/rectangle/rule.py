@@ -89,7 +89,8 @@ class PassageRule:
         if floor is not None:
             floor.extend()
         if may_leave and not self.requested and self._has_room(segment, clearance):
-            self.is_active = not (floor is None or was_placed or floor.contains(segment, self._clearance))
+            needed = max(clearance, self._clearance)
+            self.is_active = not (floor is None or was_placed or floor.contains(segment, needed))
 
     def _begin(self, segment: shapely.Geometry, body: shapely.Polygon) -> None:
         """Start from what is free by S11, or by A9 after a placement."""

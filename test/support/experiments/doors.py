@@ -9,7 +9,7 @@ import cmath
 import json
 import math
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import numpy as np
@@ -46,8 +46,15 @@ class Door:
 
     def needed(self) -> float:
         """Return the width that ``swarm check`` prints, m."""
+        return self._printed(r"a passage must be (\S+) m wide")[0]
+
+    def room(self) -> float:
+        """Return the width in which ``swarm check`` says that the robot turns, m. It sets the size of the site."""
+        return max([self.needed(), *self._printed(r"a circle of (\S+) m")])
+
+    def _printed(self, pattern: str) -> list[float]:
         world = self.world(20.0, 40.0) | {"obstacles": []}
-        return float(re.findall(r"a passage must be (\S+) m wide", " ".join(consequences(_parsed(world))))[0])
+        return [float(each) for each in re.findall(pattern, " ".join(consequences(_parsed(world))))]
 
     def world(self, needed: float, width: float) -> dict[str, Any]:
         reach, half, top = needed + 0.8, 0.5 * width, 0.5 * width + self.jamb + (needed + 0.6) * self.has_opening
@@ -125,6 +132,15 @@ def drawn(seed: int) -> Door:
     )
 
 
+def drawn_rectangle(seed: int) -> Door:
+    """Return the door and the scanner of `drawn`, for a rectangular rover."""
+    door, rng = drawn(seed), np.random.default_rng([seed, 1])
+    width = rng.uniform(0.4, 0.8)
+    vehicle = {key: value for key, value in door.vehicle.items() if key in ("scanner", "localisation_m")}
+    vehicle |= {"kind": "rover", "footprint_m": [width * rng.uniform(1.0, 1.8), width]}
+    return replace(door, vehicle=vehicle | {"speed_m_s": rng.uniform(0.6, 1.5)})
+
+
 def _scanner(rng: np.random.Generator) -> dict[str, Any] | None:
     kind = rng.random()
     if kind < 0.15:
@@ -142,8 +158,7 @@ def _scanner(rng: np.random.Generator) -> dict[str, Any] | None:
 
 def outcome(door: Door, seed: int = 0) -> str:
     """Return where the robot crosses the wall, "door" or "opening"; or else "stayed", or what went wrong."""
-    needed = door.needed()
-    width = needed + door.spare
+    needed, width = door.room(), door.needed() + door.spare
     world = door.world(needed, width)
     if door.known and not door.has_opening and is_accepted(world) != (door.spare > 0.0):
         return "check contradicts its width"
