@@ -186,7 +186,7 @@ class SafetyFilter:
 
     def follow_corridors(self, own: RobotPlace) -> None:
         """Enter or leave an approach corridor. Call it in every tick, before `see` and `limits`."""
-        corridor, outline, room = self.corridor, self.outline, self.clearance
+        corridor, outline, room = self.corridor, None if self.is_in_passage else self.outline, self.clearance
         is_leaving = corridor.active is not None and corridor.requested != corridor.active
         corridor.update(own, not is_leaving or outline is None or outline.measure(own, 2.0 * room) >= room)
 
@@ -291,10 +291,11 @@ class SafetyFilter:
 
     def keep_on_site(self, into: Constraints, own: RobotPlace) -> None:
         """Keep the segment `own` clear of walls, fences and unseen space."""
+        if self.corridor.active is not None:
+            self.corridor.keep(into, own, self._gain)
         if self.is_in_passage:
             self._keep_in_passage(into, own)
         elif self.corridor.active is not None:
-            self.corridor.keep(into, own, self._gain)
             self._keep_clearance(into, own, self.corridor.clearance)
             if self.margin is not None:
                 self.margin.update(0.0)
@@ -312,8 +313,6 @@ class SafetyFilter:
             wall.keep_clear(into, own, self._narrowest if is_gated else self.clearance, self._gain)
         if self._ordered is not None:
             self._ordered.keep_clear(into, own, self.clearance, self.horizon, self._gain)
-        if self.corridor.active is not None:
-            self.corridor.keep(into, own, self._gain)
         if self.margin is not None:
             self.margin.update(0.0)
 

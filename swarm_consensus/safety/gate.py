@@ -48,9 +48,12 @@ class CommandGate:
         is_possible = math.isfinite(speed + yaw_rate) and (self._flies or (left == 0.0 and up == 0.0))
         if now != self._tick or not is_possible:
             return 0.0
-        excess = max(speed / self._speed, abs(yaw_rate) / self._yaw_rate)
-        share = 1.0 if excess <= 1.0 + _ROUNDING else 1.0 / excess
+        share = self._within_limits(speed, yaw_rate)
         if self._passage is not None:
             share *= self._passage.share(share * forward, share * yaw_rate)
             self._passage.momentum.note(share * forward, share * yaw_rate)
         return share
+
+    def _within_limits(self, speed: float, yaw_rate: float) -> float:
+        excess = max(speed / self._speed, abs(yaw_rate) / self._yaw_rate)
+        return 1.0 if excess <= 1.0 + _ROUNDING else 1.0 / excess

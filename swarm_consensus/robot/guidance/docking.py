@@ -17,6 +17,7 @@ from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, SPEED, ApproachCorridor
+from swarm_consensus.safety.filter import uses_passages
 from swarm_consensus.safety.reasons import Hold, Reason
 
 _LINED_UP: Final = 0.05  # m from the entrance, at which a rover turns into the corridor
@@ -109,6 +110,7 @@ def leaving(config: AgentConfig, corridor: ApproachCorridor, pose: VehiclePose) 
     """Return how a rover leaves a corridor: backwards, unless its scanners would not see the way."""
     steering, scanners = UnicycleSteering(config), config.vehicle.scanners
     reverses = not scanners or sum([each.field_of_view for each in scanners]) >= 0.99 * math.tau
+    reverses = reverses or uses_passages(config)  # it may have no room to turn, and remembers the way
     angle = _course_error(steering, corridor, pose, -1.0, 0.0 if reverses else math.pi)
     distance = corridor.coordinates(pose.position[0], pose.position[1])[0] + corridor.length + 2.0 * MOUTH
     command: VelocityCommand = steering.command(-distance if reverses else distance, angle, SPEED)

@@ -81,7 +81,11 @@ class PassageRule:
     def update(self, own: RobotPlace, clearance: float, may_leave: bool) -> None:
         """Choose the mode. To leave passage mode, the segment `own` needs a `clearance` from all walls, m."""
         floor, was_placed = self.floor, self._is_placed
-        if self._pose is None or not (self.is_active or self.requested) or not (floor is None or floor.has_scans):
+        if not (self.is_active or self.requested):
+            return
+        if self._pose is None or not (floor is None or floor.has_scans):
+            if not self.is_active:  # a corridor has already lowered the clearance
+                self.note_placement()
             return
         segment = shapely.MultiPoint([(own.x, own.y), (own.u, own.v)]).convex_hull
         if was_placed or not self.is_active:

@@ -24,7 +24,7 @@ BLIND = {"kind": "rover", "footprint_m": [LENGTH, WIDTH], "speed_m_s": 1.2, "loc
 AMR = BLIND | {"scanner": {}}
 FRONT = BLIND | {"scanner": {"like": "sick_tim", "position_m": [0.35, 0.0]}}  # it does not see behind itself
 DRIFT = {"drift_std_m": 0.01, "drift_s": 5.0}  # up to 3 cm, besides the default noise of 1 cm
-LAYOUTS = ("door", "beside a wall", "from a corridor", "aisle", "dead end", "automatic door")
+LAYOUTS = ("door", "beside a wall", "from a corridor", "aisle", "dead end", "bend", "automatic door")
 _DEPTH = 3.0  # m, of an aisle
 _ARRIVED = 0.25  # m
 
@@ -41,12 +41,13 @@ class NarrowSite:
     seed: int = 0
     width: float = 0.9
     known: bool = True
+    has_room: bool = True  # to turn in the bend
 
     def __post_init__(self) -> None:
         rng, half = np.random.default_rng(self.seed), 0.5 * self.width
         self.turn = cmath.rect(1.0, rng.uniform(-math.pi, math.pi))
         self.heading = rng.uniform(-math.pi, math.pi)
-        self.depth = depth = _DEPTH if self.layout in ("aisle", "dead end") else rng.uniform(0.1, 0.3)
+        self.depth = depth = _DEPTH if self.layout in ("aisle", "dead end", "bend") else rng.uniform(0.1, 0.3)
         least = 0.5 if self.layout == "beside a wall" else -2.5
         self.start = complex(-rng.uniform(0.9, 3.0), rng.uniform(least, 2.5))
         self.route = [complex(depth + rng.uniform(1.0, 2.0), rng.uniform(least, 2.5))]
@@ -56,6 +57,10 @@ class NarrowSite:
         elif self.layout == "from a corridor":
             self.boxes.append((-1.8, -4.2, -1.6, 4.2))
             self.start = complex(-0.8, self.start.imag)
+        elif self.layout == "bend":  # into an aisle of 1.7 m, or one that is as narrow as the first
+            wide = 1.7 if self.has_room else self.width
+            self.boxes = [(0.0, half, 1.5, 4.2), (0.0, -4.2, 1.5 + wide, -half), (1.5 + wide, -4.2, 3.4, 2.0)]
+            self.route = [5.0 + 3.0j]
         elif self.layout == "dead end":
             self.boxes.append((depth - 0.1, -half, depth, half))
             self.route = [complex(depth - 0.9), self.start]
@@ -136,6 +141,18 @@ class NarrowSite:
         crashes = np.arange(9.0, duration - 5.0, 11.0) + np.random.default_rng(self.seed).integers(20) / 10.0
         world["faults"] += [{"robot": "a", "crash_s": time, "restart_s": time + 2.0} for time in crashes.tolist()]
         return world | {"mission": {"behaviour": "external"}, "duration_s": duration}
+
+
+def explores(site: NarrowSite, vehicle: dict[str, Any]) -> bool:
+    """Return whether a robot that explores the site gets behind its wall."""
+    world = site.world(vehicle) | {"mission": {"behaviour": "explore", "base": "b"}, "control": {}, "duration_s": 120}
+    world["vehicles"]["base"] = {"kind": "rover", "like": "turtlebot"}
+    world["robots"].append(site.robot("b", -4.4 - 3.4j) | {"vehicle": "base"})
+    with Simulation(world, seed=site.seed) as simulation:
+        while not simulation.done:
+            if (complex(*simulation.step().positions[0, :2]) / site.turn).real > site.depth + 0.3:
+                return not simulation.verdict().metrics["contacts"]
+    return False
 
 
 def driven(
