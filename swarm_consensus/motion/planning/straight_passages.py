@@ -93,26 +93,35 @@ class StraightPassages:
             if ends.any():
                 break
             count *= 4
-        last, run = int(ends.argmax()), round(2.0 * needs.ahead / _STEP)
-        points, beside = shapely.points(samples.real[:last], samples.imag[:last]), 0
-        for index, is_near in enumerate(shapely.dwithin(self.roomy, points, needs.turning - needs.beside + _STEP)):
-            beside = beside + 1 if is_near else 0
-            if beside > run:
-                joins = shapely.shortest_line(self.roomy, points[index - run : index + 1])
-                return _STEP * index, shapely.union_all(joins).convex_hull
-        if is_roomy[last]:
-            return _STEP * last, shapely.Polygon()
-        return _STEP * (last - 1) - max(needs.ahead - needs.beside, 0.0) - _BAND, None
+        last = int(ends.argmax())
+        points = shapely.points(samples.real[:last], samples.imag[:last])
+        apart = shapely.distance(self.roomy, points)
+        is_near = apart <= needs.turning - needs.beside + _STEP
+        is_near &= np.logical_or.accumulate(np.diff(apart, append=0.0) < _EXACT)  # except to the room behind the neck
+        length = _STEP * (last - 1) - max(needs.ahead - needs.beside, 0.0) - _BAND
+        for first, end in np.flatnonzero(np.diff(is_near, prepend=False, append=False)).reshape(-1, 2).tolist():
+            ramp = slice(first, min(end, first + round(2.0 * needs.ahead / _STEP)))
+            if is_roomy[last] and ramp.stop == last:
+                break
+            if apart[ramp].min() <= 2.0 * _BAND:
+                ramp = slice(first, first + int(apart[ramp].argmin()) + 1)
+            elif _STEP * (end - first) < needs.ahead:
+                if _STEP * (last - end) < needs.ahead:  # too little room to manoeuvre, so keep the line away from it
+                    length = min(length, _STEP * first - needs.beside)
+                continue
+            joins = shapely.union_all(shapely.shortest_line(self.roomy, points[ramp]))
+            return _STEP * (ramp.stop - 1), joins.convex_hull
+        return (_STEP * last, shapely.Polygon()) if is_roomy[last] else (length, None)
 
     def _without_junctions(self, found: list[tuple[complex, shapely.Geometry]]) -> list[shapely.Geometry]:
         """End each passage before an earlier one that it meets at an angle, unless the rover can turn there."""
-        bands = [band for _, band in found]
-        meetings = shapely.STRtree(bands).query(np.array(bands, dtype=object), "dwithin", 2.0 * _BAND)
+        bands, gap = [band for _, band in found], 1.5 * self._needs.beside  # the padding would bridge a smaller gap
+        meetings = shapely.STRtree(bands).query(np.array(bands, dtype=object), "dwithin", gap)
         for later, earlier in sorted(meetings.T.tolist()):
             if earlier < later and abs((found[later][0] / found[earlier][0]).imag) > _PARALLEL:
-                shared = bands[earlier].buffer(2.0 * _BAND).intersection(bands[later])
-                if not self.roomy.intersects(shared):
-                    bands[later] = bands[later].difference(bands[earlier].buffer(self._needs.beside))
+                near = bands[earlier].buffer(gap)
+                if not self.roomy.intersects(near.intersection(bands[later])):
+                    bands[later] = bands[later].difference(near)
         return [part for part in shapely.get_parts(np.array(bands, dtype=object)) if self.roomy.intersects(part)]
 
 

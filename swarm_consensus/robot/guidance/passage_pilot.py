@@ -32,6 +32,7 @@ _NEAR: Final = 0.3  # m beyond the turning clearance, within which the rover loo
 _SCATTER: Final = 0.015  # m by which noise narrows a scanned gap
 _STILL: Final = 0.02  # m/s, of a preferred velocity that has no direction
 _ALONG: Final = 0.5  # cosine of the largest angle between the preferred velocity and a passage that it leads through
+_STRAIGHT: Final = 0.97  # the same for a path that does not bend
 _FACING: Final = 0.3  # rad from its course, within which the rover asks for passage mode
 _LINED_UP: Final = 0.04  # m from the line
 _LOOKAHEAD: Final = 0.35  # m, over which a lateral error is corrected; half of that in front of a passage
@@ -41,7 +42,9 @@ _PROGRESS: Final = 0.06  # m
 _SHUNTS: Final = 3  # in one place, after which it waits there
 _RETRY_S: Final = 20.0
 # Shares of the speed and of the yaw rate, in the order in which they are tried:
-_SLOWER: Final = ((1.0, 1.0), (0.5, 0.5), (0.6, 0.15), (0.2, 0.3), (0.3, 0.0), (0.0, 0.2))
+_SLOWER: Final = ((1.0, 1.0), (0.5, 0.5), (0.6, 0.15), (0.2, 0.3), (0.3, 0.0), (0.0, 0.2))  # on a line
+_TURNS: Final = ((0.0, 1.0), (0.0, 0.5), (0.0, 0.2), (0.4, 0.05), (0.4, 0.0))  # towards it; driving may make room
+_WIDER: Final = ((0.5, 0.8), (0.3, 0.4), (0.3, 0.2), (0.3, 0.08), (0.3, 0.0), (0.0, 0.2))  # away from a wall
 
 
 class PassagePilot:
@@ -63,8 +66,9 @@ class PassagePilot:
         self._line: CentreLine | None = None
         self._is_entering = False  # the rover has not reached the line's point
         self._sign = 1.0  # the direction along the line in which it wants to go
+        self._gear = 1.0  # -1 if it reverses
         self._left = 0.0  # m from the line, smoothed
-        self._mark = complex(math.inf)  # where it last made progress
+        self._mark = complex(math.inf)  # where its front was when it last made progress
         self._idle = 0.0  # s for which it was held since
         self._stuck = complex(math.inf)  # where its last shunt began
         self._shunts = 0
@@ -109,7 +113,7 @@ class PassagePilot:
         sources = self._sources(here)
         walls, way = np.concatenate(sources), wanted / abs(wanted)
         can_turn = not rule.is_active or self._has_room(walls, here)
-        self._watch(here, was_blocked, is_crowded and can_turn, can_turn)
+        self._watch(pose, was_blocked or (self._line is None and not can_turn), is_crowded and can_turn, can_turn)
         self._choose_line(sources, here, way, cmath.rect(1.0, pose.heading), can_turn)
         if self._line is not None:
             return self._follow(self._line, walls, wanted, pose, can_turn)
@@ -124,15 +128,18 @@ class PassagePilot:
         shape = self._rule.shape
         return not (np.abs(walls - place) < shape.radius + self._needs.beside - shape.half_width - _SCATTER).any()
 
-    def _watch(self, here: complex, is_blocked: bool, is_crowded: bool, can_turn: bool) -> None:
+    def _watch(self, pose: VehiclePose, is_blocked: bool, is_crowded: bool, can_turn: bool) -> None:
         """Begin and end shunts, and give a passage up for a while if another robot keeps the rover from it."""
-        if abs(here - self._mark) > _PROGRESS:
-            self._mark = here
+        here = complex(*pose.position[:2])
+        front = here + cmath.rect(self._rule.shape.half_length, pose.heading)
+        if abs(front - self._mark) > _PROGRESS:
+            self._mark = front
             self._idle = 0.0
         self._idle += self._period * (is_blocked or is_crowded or self._is_shunting)
         is_late, away = self._idle > _PATIENCE_S, abs(here - self._stuck)
         if self._is_shunting:
-            self._is_shunting = not is_late and away < (0.3 + 0.5 * self._shunts) * self._needs.ahead
+            is_out = can_turn and self._line is None and away > _PROGRESS
+            self._is_shunting = not (is_late or is_out) and away < (0.3 + 0.5 * self._shunts) * self._needs.ahead
             self._idle *= self._is_shunting
             if can_turn and not (self._is_shunting or self._is_entering):  # it tries again with its front first
                 self._line = None
@@ -152,19 +159,33 @@ class PassagePilot:
         line, walls = self._line, np.concatenate(sources)
         if line is not None:
             line = self._refitted(line, walls, here)
-            is_beyond = self._sign * line.coordinates(here).real > (0.0 if can_turn else self._needs.ahead)
-            is_unwanted = can_turn and self._sign * (way / line.way).real < (0.0 if self._is_entering else _ALONG)
-            if (is_beyond or is_unwanted or abs(here - line.point) > 4.0 * self._needs.turning) and (
-                not self._is_shunting
-            ):
-                line = None
-        if line is None and not (can_turn and self._pause > 0.0):
+            line = None if self._has_ended(line, walls, here, way, can_turn) else line
+        if (
+            line is None
+            and not self._is_shunting
+            and not (self._pause > 0.0 if can_turn else self._is_one_sided(walls, here, self._gear * facing))
+        ):
             line = self._entrance(sources, here, way) if can_turn else self._fit(walls, here, facing)
             if line is not None:
                 self._is_entering = can_turn
                 self._sign = math.copysign(1.0, (way / line.way).real)
                 self._left = line.coordinates(here).imag
         self._line = line
+
+    def _has_ended(self, line: CentreLine, walls: Points, here: complex, way: complex, can_turn: bool) -> bool:
+        """Return whether the rover has passed a line's passage, or can leave it for another `way`."""
+        along, beyond = self._sign * (way / line.way).real, self._sign * line.coordinates(here).real
+        is_unwanted = can_turn and along < (0.0 if self._is_entering else _ALONG)
+        is_passed = beyond > (0.0 if can_turn or abs(along) < _STRAIGHT else self._needs.ahead)
+        if abs(along) < _STRAIGHT and not self._is_entering:  # beside a wall, it needs all the way that is left to turn
+            is_passed = is_passed or self._is_one_sided(walls, here, self._sign * line.way)
+        return not self._is_shunting and (is_unwanted or is_passed or abs(here - line.point) > 4 * self._needs.turning)
+
+    def _is_one_sided(self, walls: Points, here: complex, way: complex) -> bool:
+        """Return whether the rover's leading half has a wall on exactly one side."""
+        near = (walls - here) / way
+        aside = near.imag[(near.real > 0.0) & (near.real < self._rule.shape.half_length)]
+        return len(np.unique(aside[np.abs(aside) < 2.0 * self._needs.turning - self._needs.beside] > 0.0)) == 1
 
     def _fit(self, walls: Points, point: complex, way: complex) -> CentreLine | None:
         """Return the line of a passage that is too narrow to turn in, and may be wide enough to pass."""
@@ -206,9 +227,10 @@ class PassagePilot:
         self._left += self._period * (complex(*pose.velocity[:2]) / line.way).imag
         self._left += min(self._period / _SMOOTHING_S, 1.0) * (line.coordinates(here).imag - self._left)
         is_aside = abs(speed) < _ALONG * abs(wanted) and abs(wanted) > 0.7 * rule.speed
-        beyond = here + self._sign * self._needs.turning * line.way
-        if is_aside and (self._is_entering or self._has_room(walls, beyond)):  # the path bends before the rover can
-            speed = self._sign * rule.speed
+        ahead = self._sign * self._needs.turning * line.way
+        beyond = here + ahead, here + 0.5 * ahead + _NEAR * wanted / abs(wanted)
+        if is_aside and (self._is_entering or any(self._has_room(walls, place) for place in beyond)):
+            speed = self._sign * rule.speed  # the path bends before the rover can
         if speed * self._sign < 0.0:
             self._sign = -self._sign
             self._is_entering = False
@@ -220,9 +242,10 @@ class PassagePilot:
         if not lines_up and math.cos(cmath.phase(line.way) - pose.heading) < 0.0:
             angle, sign = angle + math.pi, -sign
         angle = math.remainder(angle, math.tau)
+        self._gear = sign
         rule.requested = rule.is_active or abs(angle) < _FACING
         speed = min(rule.speed if self._is_shunting else abs(speed), rule.speed, 0.6 * self._steering.gain * lookahead)
-        return self._allowed(sign * speed, angle)
+        return self._steered(sign * speed, angle)
 
     def _leave(self, offsets: Points, way: complex, heading: float, can_turn: bool) -> VelocityCommand:
         """Return the command that takes the rover away from the walls at these `offsets`, to where it can turn."""
@@ -232,18 +255,25 @@ class PassagePilot:
             weights = np.exp((distances.min() - distances) / STEERING)
             away = -complex(np.average(offsets / distances, weights=weights))
         aim = (away + (0.7 if can_turn else 0.2) * way) / facing
-        sign = math.copysign(1.0, aim.real) * (-1.0 if self._is_shunting else 1.0)
-        angle = math.atan2(sign * aim.imag, abs(aim.real))
-        most = math.pi if can_turn and not self._is_shunting else 0.4 * _FACING
-        return self._allowed(sign * self._rule.speed, min(max(angle, -most), most))
+        if self._gear * aim.real < (0.0 if can_turn else -_ALONG):
+            self._gear = -self._gear
+        sign = -self._gear if self._is_shunting else self._gear
+        angle, speed = math.atan2(sign * aim.imag, abs(aim.real)), sign * self._rule.speed
+        if can_turn and not self._is_shunting:
+            return self._steered(speed, angle)
+        turn = self._steering.gain * min(max(angle, -_FACING), _FACING)
+        return self._allowed([(drives * speed, turns * turn) for drives, turns in _WIDER])
 
-    def _allowed(self, speed: float, angle: float) -> VelocityCommand:
+    def _steered(self, speed: float, angle: float) -> VelocityCommand:
         """Return a command that the shield allows, for a forward speed, m/s, and a heading error, rad."""
         first = self._steering.command(math.copysign(math.inf, speed), angle, abs(speed))
-        options = [(drives * float(first.linear[0]), turns * first.yaw_rate) for drives, turns in _SLOWER]
-        if not first.linear[0]:  # it would only turn; if it cannot, driving may give it the room
-            options = [(0.0, each * first.yaw_rate) for each in (1.0, 0.5, 0.2)]
-            options += [(0.4 * speed, each * first.yaw_rate) for each in (0.05, 0.0)]
+        forward, turn = float(first.linear[0]), first.yaw_rate
+        if forward:
+            return self._allowed([(drives * forward, turns * turn) for drives, turns in _SLOWER])
+        return self._allowed([(drives * speed, turns * turn) for drives, turns in _TURNS])
+
+    def _allowed(self, options: list[tuple[float, float]]) -> VelocityCommand:
+        """Return the first of the commands, in m/s and rad/s, that the shield allows."""
         for forward, turn in options:
             blocker = self._rule.blocker(forward, turn)
             if blocker is None:

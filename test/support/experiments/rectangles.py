@@ -41,7 +41,7 @@ class NarrowSite:
     seed: int = 0
     width: float = 0.9
     known: bool = True
-    has_room: bool = True  # to turn in the bend
+    onward: float = 1.7  # m, the width behind a bend
 
     def __post_init__(self) -> None:
         rng, half = np.random.default_rng(self.seed), 0.5 * self.width
@@ -57,8 +57,8 @@ class NarrowSite:
         elif self.layout == "from a corridor":
             self.boxes.append((-1.8, -4.2, -1.6, 4.2))
             self.start = complex(-0.8, self.start.imag)
-        elif self.layout == "bend":  # into an aisle of 1.7 m, or one that is as narrow as the first
-            wide = 1.7 if self.has_room else self.width
+        elif self.layout == "bend":
+            wide = self.onward
             self.boxes = [(0.0, half, 1.5, 4.2), (0.0, -4.2, 1.5 + wide, -half), (1.5 + wide, -4.2, 3.4, 2.0)]
             self.route = [5.0 + 3.0j]
         elif self.layout == "dead end":
