@@ -85,9 +85,17 @@ def objection(scenario: Scenario, place: NamedPlace, model: VehicleModel, free: 
     if why := next(blocked(scenario, (x, y), float("inf") if model.dims == 3 else 0.0), ""):
         return f".at_m is [{x:g}, {y:g}], {why}"
     if model.footprint is not None and place.heading_rad is not None and uses_passages(SiteConfig(scenario, model)):
-        free = passages_of(SiteConfig(scenario, model)).roomy  # it must turn to that heading
+        roomy, spot = passages_of(SiteConfig(scenario, model)).roomy, shapely.Point(x, y)
+        if corridor is None and free.distance(spot) + _ROOM < roomy.distance(spot):
+            return ".heading_rad is given, but the rover cannot turn there; remove it, or add approach_m"
+        free = roomy
     if corridor is not None:
         return _corridor_objection(scenario, corridor, model, free)
+    return _clearance_objection(place, model, free)
+
+
+def _clearance_objection(place: NamedPlace, model: VehicleModel, free: shapely.Geometry) -> str:
+    x, y = place.at_m[:2]
     nearest = shapely.shortest_line(free, shapely.Point(x, y))
     if nearest is None or nearest.length <= (0.0 if place.within_m else SLACK):
         return ""

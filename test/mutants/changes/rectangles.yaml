@@ -1,0 +1,103 @@
+# Faults that each remove one rule on which the wall clearance of rectangular rovers rests.
+the gate ignores the rectangle:
+  file: safety/gate.py
+  old: 'share *= self._passage.share(share * forward, share * yaw_rate)'
+  new: 'pass'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+the gate forgets its commands:
+  file: safety/gate.py
+  old: 'self._passage.momentum.note(share * forward, share * yaw_rate)'
+  new: 'pass'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+the shield's gate has no rectangle:
+  file: safety/shield.py
+  old: 'CommandGate(config, self.filter.passage)'
+  new: 'CommandGate(config)'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a sweep ignores the command timeout:
+  file: safety/rectangle/momentum.py
+  old: 'period + vehicle.silence'
+  new: 'period'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a sweep ignores braking:
+  file: safety/rectangle/momentum.py
+  old: ' + self._vehicle.stopping(fastest)'
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a sweep ignores the age of the odometry:
+  file: safety/rectangle/momentum.py
+  old: 'self._age * fastest + '
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a sweep ignores the arcs between its headings:
+  file: safety/rectangle/shape.py
+  old: 'sagitta + HEADING_ERROR * way'
+  new: 'HEADING_ERROR * way'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a sweep ignores reversing:
+  file: safety/rectangle/shape.py
+  old: ' - travel.backward * fan'
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a rectangle ignores the heading error:
+  file: safety/rectangle/shape.py
+  old: 'HEADING_ERROR * self.radius + SLIP'
+  new: 'SLIP'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a rectangle ignores the position error:
+  file: safety/rectangle/shape.py
+  old: 'self.sway + vehicle.uncertainty'
+  new: 'self.sway'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a rectangle ignores odometry noise:
+  file: safety/rectangle/rule.py
+  old: 'margin + NOISE'
+  new: 'margin'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a rectangle drives onto unseen floor:
+  file: safety/rectangle/rule.py
+  old: 'not floor.contains(hull, margin)'
+  new: 'False'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a rectangle ignores new returns:
+  file: safety/rectangle/rule.py
+  old: 'return SCAN  # it may'
+  new: 'pass  # it may'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+the seen floor ignores the scanner's error:
+  file: safety/rectangle/floor.py
+  old: 'else None), model.error)'
+  new: 'else None), 0.0)'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+passage mode ends without room:
+  file: safety/rectangle/rule.py
+  old: ' and self._has_room(segment, clearance):'
+  new: ':'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+passage mode ends beside unseen floor:
+  file: safety/rectangle/rule.py
+  old: 'floor.contains(segment, needed)'
+  new: 'True'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a rectangle presumes its circle free in a door:
+  file: safety/rectangle/rule.py
+  old: 'if self._is_placed and not'
+  new: 'if False and not'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
