@@ -190,7 +190,7 @@ class SafetyFilter:
         is_leaving = corridor.active is not None and corridor.requested != corridor.active
         corridor.update(own, not is_leaving or outline is None or outline.measure(own, 2.0 * room) >= room)
 
-    def follow_passages(self, own: RobotPlace, pose: tuple[complex, float] | None, is_tracking: bool) -> None:
+    def follow_passages(self, own: RobotPlace, pose: tuple[complex, float] | None) -> None:
         """Enter or leave passage mode. Call it for a rectangular rover in every tick, between `see` and `limits`."""
         passage, margin = self.passage, self.margin
         assert passage is not None
@@ -198,7 +198,7 @@ class SafetyFilter:
         passage.observe(pose, self.perception.newest, self._error)
         passage.requested = passage.requested or self.corridor.active is not None
         was_active = passage.is_active
-        passage.update(own, self.clearance + margin.needed - CLEARANCE, is_tracking)
+        passage.update(own, self.clearance + margin.needed - CLEARANCE)
         if was_active and not passage.is_active and self.outline is not None:
             self.perception.retrace(own, self.clearance)
 
@@ -238,10 +238,10 @@ class SafetyFilter:
         """
         perception, is_off = self.perception, off is not None
         usable = perception.receive(tick, scans)
-        if self.passage is not None and (is_void or (is_off and self.outline is not None)):
-            self.passage.note_jump()
         if is_void or is_off != (self.outline is None) or (is_off and usable):
             perception.forget()
+            if self.passage is not None:
+                self.passage.note_jump()
         clearance = self.clearance if self.corridor.active is None else self.corridor.clearance
         perception.update(usable, off or own, clearance, 0.0 if self.margin is None else self.margin.widest)
         self.outline = None if is_off else perception.outline
@@ -249,8 +249,7 @@ class SafetyFilter:
     def scanned(self, own: RobotPlace) -> Constraints:
         """Return the constraints of the scans alone, for a vehicle at `own` that is away from its setpoint."""
         into = Constraints(self._dims, self._speed)
-        if not self.is_in_passage:
-            self._keep_inside(into, self.perception.outline, own, self.clearance)
+        self._keep_inside(into, self.perception.outline, own, self.clearance)
         return into
 
     def _keep_inside(self, into: Constraints, outline: FreeOutline, own: RobotPlace, clearance: float) -> None:

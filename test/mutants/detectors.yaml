@@ -74,6 +74,12 @@ a position error is ignored: test/safety/test_shield_rules.py::test_a_position_e
 a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
 a proposed value is not validated: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[forges+forges]
 a proposer ignores old names: test/station/gateway/test_swarm_client.py::test_a_robot_with_a_new_disk_learns_old_names_and_events_from_the_others
+a rectangle drives onto unseen floor: test/safety/test_rectangle.py::test_a_rover_stops_before_a_wall_that_its_last_scan_has_placed_too_far
+a rectangle ignores new returns: test/safety/test_rectangle.py::test_something_that_is_put_on_free_floor_stops_the_rover
+a rectangle ignores odometry noise: test/safety/test_rectangle.py::test_a_slow_turn_ends_before_a_mapped_wall_although_all_errors_hide_it[1.0]
+a rectangle ignores the heading error: test/safety/test_rectangle.py::test_a_slow_turn_ends_before_a_mapped_wall_although_all_errors_hide_it[1.0]
+a rectangle ignores the position error: test/safety/test_rectangle.py::test_a_slow_turn_ends_before_a_mapped_wall_although_all_errors_hide_it[1.0]
+a rectangle presumes its circle free in a door: test/safety/test_rectangle.py::test_a_rover_reverses_only_over_floor_that_it_has_seen
 a remembered scan has no margin across its beams: test/safety/sensing/test_declared_limits.py::test_remembered_scan_allows_for_an_error_across_its_beams
 a removal counts at once: test/robot/test_membership_ledger.py::test_a_removed_member_counts_until_a_quorum_has_acknowledged_the_removal
 a repeated command runs again: test/agreement/test_sessions.py::test_a_command_that_comes_again_is_answered_but_not_done_again
@@ -110,6 +116,11 @@ a running robot ignores a placement beside it: test/safety/test_base_case.py::te
 a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
 a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
 a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
+a sweep ignores braking: test/safety/test_rectangle.py::test_a_vehicle_whose_node_dies_stays_within_the_travel_of_its_last_command[True]
+a sweep ignores reversing: test/safety/test_rectangle.py::test_the_sweep_contains_the_body_for_any_order_of_driving_and_turning
+a sweep ignores the age of the odometry: test/safety/test_rectangle.py::test_old_odometry_adds_the_way_since_it_was_measured
+a sweep ignores the arcs between its headings: test/safety/test_rectangle.py::test_the_sweep_contains_the_body_for_any_order_of_driving_and_turning
+a sweep ignores the command timeout: test/safety/test_rectangle.py::test_a_vehicle_whose_node_dies_stays_within_the_travel_of_its_last_command[True]
 a system gets the live parts: test/robot/test_read_only.py::test_system_reaches_no_writable_part_of_the_shield
 a take-off ignores where a lost drone may be: test/systems/tasks/test_survey_days.py::test_drone_with_a_new_battery_does_not_take_off_where_a_lost_one_may_be
 a task holder acts without a lease: test/systems/tasks/test_task_actions.py::test_the_lease_of_a_task_ends_by_the_holders_own_clock
@@ -162,6 +173,8 @@ only departures are merged: test/robot/test_membership_ledger.py::test_a_ledger_
 other content counts as a repetition: test/station/gateway/test_swarm_client.py::test_a_repetition_returns_the_state_and_other_content_is_a_conflict
 own links near walls rank higher: test/safety/test_topology_control.py::test_link_graph_stays_connected_with_walls_and_relaying[0]
 parking areas stay open for a robot with a state: test/worlds/test_known_contacts.py::test_running_rover_keeps_out_of_the_parking_area_to_which_another_is_carried[0]
+passage mode ends beside unseen floor: test/safety/test_rectangle.py::test_passage_mode_lasts_while_the_walls_are_in_a_blind_sector
+passage mode ends without room: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 people do not walk: test/safety/test_shield_rules.py::test_the_speed_among_people_lets_the_robot_slow_down_before_one_arrives[0.2]
 raft acknowledges before it stores: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[forgotten_entry]
 raft acknowledges before the entries are durable: test/agreement/test_write_behind.py::test_a_vote_and_an_acknowledgement_leave_only_once_they_are_durable
@@ -255,6 +268,8 @@ the ends of a link have more room: test/safety/test_sight_cells.py::test_no_move
 the fallback of separation ignores the other tail: test/safety/test_shield_rules.py::test_a_robot_that_is_too_near_a_segment_approaches_neither_of_its_ends
 the filter has no speed limit: test/safety/test_constraints.py::test_the_result_is_within_the_speed_limit_however_fast_the_request
 the floor ignores the altitude of the tail: test/safety/test_terrain.py::test_tail_that_is_still_low_keeps_the_setpoint_from_leading_it_over_an_edge
+the gate forgets its commands: test/safety/test_rectangle.py::test_a_command_that_has_not_taken_effect_counts_as_momentum
+the gate ignores the rectangle: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 the gate passes a late command: test/safety/test_gate.py::test_command_passes_only_in_the_period_of_its_step[1-0.0]
 the gate passes any speed: test/safety/test_gate.py::test_excessive_command_is_scaled_down_along_its_arc
 the gateway takes any token: test/station/gateway/test_gateway_http.py::test_nothing_is_read_or_changed_without_the_token[Bearer]
@@ -265,9 +280,11 @@ the oldest certificate counts: test/agreement/test_byzantine.py::test_protocol_p
 the region of a lost robot ignores its lease: test/safety/test_shield_rules.py::test_the_region_of_a_lost_robot_is_smaller_only_if_its_last_links_are_known[False]
 the region of a lost robot rests on dropped links: test/safety/test_shield_rules.py::test_the_region_of_a_lost_robot_is_smaller_only_if_its_last_links_are_known[False]
 the robot keeps a cancelled order: test/robot/test_arm_orders.py::test_a_failed_check_cancels_an_earlier_order_but_no_later_one
+the seen floor ignores the scanner's error: test/safety/test_rectangle.py::test_a_rover_stops_before_a_wall_that_its_last_scan_has_placed_too_far
 the shield ignores a stop: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason3]
 the shield ignores an announced stop: test/safety/test_shield.py::test_an_announced_stop_is_kept_and_cannot_be_shortened
 the shield ignores stale neighbours: test/safety/test_shield.py::test_stale_data_stops_the_setpoint_although_the_caller_names_no_stop
+the shield's gate has no rectangle: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 the tokens of a new owner begin anew: test/systems/squads/test_parts.py::test_acquired_dock_starts_empty_with_higher_tokens_and_a_job_resumes
 the trajectory of PX4 ignores its speed limits: test/robot/test_sudden_stops.py::test_px4_does_not_sink_past_its_goal_after_a_descent_at_its_limit
 the upper drone does not wait for the lower: test/safety/test_columns.py::test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it

@@ -9,6 +9,8 @@ import pytest
 from experiments.docking import dock, station_world
 from experiments.rectangles import AMR, BLIND, FRONT, LAYOUTS, NarrowSite, driven, explores
 
+from swarm_consensus.run.api.simulation import Simulation
+
 pytestmark = pytest.mark.slow
 JACKAL = {"kind": "rover", "like": "jackal"}
 
@@ -39,6 +41,15 @@ def test_a_rover_goes_on_after_a_restart_where_it_cannot_turn(
     vehicle: dict[str, Any], place: complex, heading: float
 ) -> None:
     assert_arrives(NarrowSite("door").restart(place, heading, vehicle))
+
+
+def test_a_joystick_drives_a_rover_through_a_door() -> None:
+    site = NarrowSite("door")
+    site.turn, site.heading, site.start = 1.0, 0.0, -1.5
+    with Simulation(site.world(BLIND) | {"mission": {"behaviour": "external"}, "duration_s": 20}) as simulation:
+        while not simulation.done and simulation.state.positions[0, 0] < 2.0:
+            simulation.step(commands=[[1.0, 0.0, 0.0, 0.0]])
+        assert simulation.state.velocities[0, 0] > 0.6  # twice its speed in the door
 
 
 @pytest.mark.release_after(1)

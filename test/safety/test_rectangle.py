@@ -59,7 +59,7 @@ class GatedRover:
             found.append(cleaned(scan, model))
         self.rule.momentum.observe(*self.response.velocity, 0.0)
         self.rule.observe((seen, self.heading + turned), found, 0.0)
-        self.rule.update(RobotPlace(seen.real, seen.imag, 0.0), turning_clearance(self.config), True)
+        self.rule.update(RobotPlace(seen.real, seen.imag, 0.0), turning_clearance(self.config))
         self.gate.open(self.tick, self.rule.speed)
 
     def drive(self, speed: float, yaw_rate: float, duration: float = PERIOD) -> float:
@@ -120,6 +120,15 @@ def test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it() -> None:
         agent.tick(TickInput(tick, odometry, ()))
     assert 0.0 < agent.gated(VelocityCommand(np.zeros(3), 1.0), 9).yaw_rate <= 0.25
     assert agent.gated(VelocityCommand(np.array((1.0, 0.0, 0.0)), 0.0), 9).linear[0] == pytest.approx(0.3)
+
+
+def test_a_robot_in_an_aisle_does_not_turn_to_relocalise_when_its_pose_jumps_into_the_open() -> None:
+    agent = Agent(replace(GatedRover().config, start=None))
+    for tick in range(25):
+        position = np.array((0.2 if tick < 10 else -1.0, 0.0, 0.2))
+        odometry = Odometry(tick, position, np.array((0.0, 0.0, 0.0, 1.0)), np.zeros(3), np.zeros(3))
+        command = agent.tick(TickInput(tick, odometry, ())).command
+        assert tick < 10 or command.yaw_rate == 0.0
 
 
 def test_passage_mode_lasts_while_the_walls_are_in_a_blind_sector() -> None:

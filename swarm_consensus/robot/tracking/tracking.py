@@ -240,8 +240,10 @@ class VehicleTracking(SetpointFollower):
                 odometry = pose.odometry
                 age = min(max(given.tick - odometry.tick, 0) * self._period, DEADMAN_S) if odometry.tick > 0 else 0.0
                 passage.momentum.observe(spatial(odometry.velocity)[0], spatial(odometry.angular_velocity)[2], age)
-            place = None if pose is None else (complex(pose.position[0], pose.position[1]), pose.heading)
-            shield.filter.follow_passages(shield.peers.here, place, body.off is None)
+            place: tuple[complex, float] | None = None
+            if pose is not None and body.off is None:  # a pose that has jumped may show room to turn where none is
+                place = complex(pose.position[0], pose.position[1]), pose.heading
+            shield.filter.follow_passages(shield.peers.here, place)
 
     @property
     def off(self) -> Hold | None:

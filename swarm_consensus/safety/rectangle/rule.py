@@ -78,7 +78,7 @@ class PassageRule:
         if self.floor is not None:
             self.floor.forget()
 
-    def update(self, own: RobotPlace, clearance: float, may_leave: bool) -> None:
+    def update(self, own: RobotPlace, clearance: float) -> None:
         """Choose the mode. To leave passage mode, the segment `own` needs a `clearance` from all walls, m."""
         floor, was_placed = self.floor, self._is_placed
         if not (self.is_active or self.requested):
@@ -92,7 +92,7 @@ class PassageRule:
             self._begin(segment, self.shape.at(*self._pose))
         if floor is not None:
             floor.extend()
-        if may_leave and not self.requested and self._has_room(segment, clearance):
+        if not self.requested and self._has_room(segment, clearance):
             needed = max(clearance, self._clearance)
             self.is_active = not (floor is None or was_placed or floor.contains(segment, needed))
 

@@ -101,3 +101,9 @@ a rectangle presumes its circle free in a door:
   new: 'if False and not'
   origin: docs/specification/guarantees.md
   guarantee: S16
+a rectangle believes a pose that has jumped:
+  file: robot/tracking/tracking.py
+  old: 'if pose is not None and body.off is None:'
+  new: 'if pose is not None:'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
