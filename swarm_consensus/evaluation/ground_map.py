@@ -59,7 +59,9 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
         ],
         "goals": sorted({(round(float(goal[0]), 3), round(float(goal[1]), 3)) for goal in goals if goal is not None}),
         "robots": [
-            {"name": robot.name, "flies": robot.model.dims == 3, "radius": robot.model.radius} for robot in robots
+            {"name": robot.name, "flies": robot.model.dims == 3, "radius": robot.model.radius}
+            | ({} if robot.model.footprint is None else {"footprint": list(robot.model.footprint)})
+            for robot in robots
         ],
         "orders": bool(scenario.operators),
         "origin": None if scenario.origin is None else _geodetic(scenario.origin),

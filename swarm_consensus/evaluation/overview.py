@@ -102,7 +102,13 @@ def _path(rows: NDArray[Any], stride: int) -> NDArray[Any]:
     return found
 
 
-_REDUCERS: dict[str, _Reduce] = {"time": _samples, "path": _path, "formed": _sums, "let_go": _sums}
+_REDUCERS: dict[str, _Reduce] = {
+    "time": _samples,
+    "path": _path,
+    "body_heading": _samples,
+    "formed": _sums,
+    "let_go": _sums,
+}
 
 
 def _off(goal: StoredArray) -> Iterator[tuple[int, int, int]]:

@@ -13,6 +13,7 @@ import tempfile
 import weakref
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from itertools import compress, islice
 from pathlib import Path
 from typing import TYPE_CHECKING, BinaryIO
@@ -49,10 +50,7 @@ class MarkerRecord:
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         self.ground = ground_of(scenario)
         self.moving = MovingScenery(scenario)
-        self.bodies = {
-            f"{robot.name}/base_link": body(robot.name, robot.model.radius, flies=robot.model.dims == 3)
-            for robot in robots
-        }
+        self.bodies = {f"{robot.name}/base_link": _body(robot) for robot in robots}
         self._links = MaintainedLinks(len(robots))
 
     def look(self, record: TickRecord) -> None:
@@ -307,3 +305,10 @@ def _values(status: Status) -> dict[str, str]:
         **({"errand": status.errand} if status.errand else {}),
         "lambda2": "unknown" if status.lambda2 is None else str(status.lambda2),
     }
+
+
+def _body(robot: PlacedRobot) -> tuple[DrawnShape, DrawnShape]:
+    """Return a robot's body and name in its own frame."""
+    model = robot.model
+    shape, name = body(robot.name, model.radius, flies=model.dims == 3)
+    return shape if model.footprint is None else replace(shape, size=(*model.footprint, shape.size[2])), name

@@ -39,6 +39,7 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
         ``off``: robot, begin and end of each period without power; ``carried``, ``links``, ``parts``, ``in_force``,
         ``territories``, ``tasks``, ``sent`` and ``events``: a time and what changes or happens then; ``verdict``:
         each expectation's name, measured value, result, detail, and the first time in that detail. Times are in s.
+        With rectangular robots, ``headings`` has each robot's at each sample, rad.
     """
     time, path = series["time"], series["path"]
     tick, stride = 1.0 / scenario.control.rate_hz, int(series.get("stride", 1))  # a row has `stride` ticks
@@ -55,6 +56,7 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
         "end": round(float(time[-1]), 3),
         "step": round(every * stride * tick, 6),
         **{name: steps[..., axis].T.tolist() for axis, name in enumerate("xyz")},
+        **({"headings": series["body_heading"][rows].round(2).T.tolist()} if "body_heading" in series else {}),
         "unknown": list(_periods(unknown)),
         "off": [[int(robot), round(float(begin), 2), round(float(end), 2)] for robot, begin, end in _off(series)],
         "in_force": [[change["time"], change["orders"]] for change in _lines(series, "in_force")],

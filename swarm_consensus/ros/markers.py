@@ -60,11 +60,18 @@ def link_markers(name: str, setpoint: Array, maintained: Array, tick: int, rate:
     return shape_markers([links(name, ends)], tick, rate, _FADES_S)
 
 
-def body_markers(peer: Peer, status: Status, tick: int, rate: int) -> MarkerArray:
-    """Return markers for a robot's body and name, if its position is known."""
+def body_markers(
+    peer: Peer, status: Status, tick: int, rate: int, footprint: tuple[float, float] | None = None
+) -> MarkerArray:
+    """Return markers for a robot's body and name, if its position is known. A `footprint` is length and width, m."""
     at = status.reference if status.tail is None else status.tail
     shapes = body(peer.name, peer.radius, flies=peer.flies, at=at.tolist()) if _known(at) else ()
-    return shape_markers(shapes, tick, rate, _FADES_S)
+    array = shape_markers(shapes, tick, rate, _FADES_S)
+    if shapes and footprint is not None and status.heading is not None:
+        box = array.markers[0]
+        box.scale.x, box.scale.y = map(float, footprint)
+        box.pose.orientation.z, box.pose.orientation.w = math.sin(status.heading / 2), math.cos(status.heading / 2)
+    return array
 
 
 def shape_markers(shapes: Iterable[DrawnShape], tick: int, rate: int, fades: int = 0) -> MarkerArray:

@@ -126,3 +126,10 @@ def test_map_has_permanent_geofence_walls_and_docks() -> None:
     assert len(prism.colors) == len(prism.points)  # or RViz shades them, and some sides are black
     assert all(marker.lifetime.sec == 0 for marker in array.markers)
     serialize_message(array)
+
+
+def test_a_rectangle_is_drawn_with_its_heading() -> None:
+    facing_north = replace(status(), heading=np.pi / 2)
+    box, _ = body_markers(Peer("a", 0.53, 0.1, 1.0), facing_north, 1, RATE, (0.89, 0.58)).markers
+    assert (box.scale.x, box.scale.y) == (0.89, 0.58)
+    assert (box.pose.orientation.z, box.pose.orientation.w) == pytest.approx((0.5**0.5, 0.5**0.5))

@@ -103,6 +103,15 @@ export class Pen {
     this.rectangle(left - half, top - half, 2 * half, 2 * half, style);
   }
 
+  // A rectangle about its centre, with its length along a heading, rad.
+  turned([left, top], length, width, heading, style) {
+    this.context.save();
+    this.context.translate(left, top);
+    this.context.rotate(-heading);
+    this.rectangle(-length / 2, -width / 2, length, width, style);
+    this.context.restore();
+  }
+
   segment(from, to, style) {
     this.context.beginPath();
     this.context.moveTo(...from);

@@ -140,7 +140,8 @@ export class Player {
       const y = this.y[i], here = within(row), next = within(row + 1);
       const off = run.off.find(([robot, from, until]) => robot === i && from <= time && (time < until || until === run.end));
       const position = [x, y, this.z[i]].map((values) => values[here] + share * (values[next] - values[here]));
-      return [...position, null, off ? time - off[1] : 0, off ? -1 : parts[i] || 0]; // a run folder has no headings
+      const heading = run.headings?.[i][within(sample)] ?? null; // only a run with rectangular robots has them
+      return [...position, heading, off ? time - off[1] : 0, off ? -1 : parts[i] || 0];
     });
   }
 

@@ -154,7 +154,7 @@ export function drawNetwork(pen, { robots, links }, trails) {
 export function drawRobots(pen, { plan, moment, chosen, levels, rows, inForce, gone }, far) {
   const { ink, soft, ground, warn, bad, data } = pen.colours;
   const halted = new Set(inForce.filter((order) => order.action === "halt").flatMap((order) => order.robots));
-  return plan.robots.flatMap(({ name, flies, radius: metres }, robot) => {
+  return plan.robots.flatMap(({ name, flies, radius: metres, footprint }, robot) => {
     if (!moment.robots[robot]) return [];
     const [x, y, z, heading, age, part] = moment.robots[robot];
     const at = pen.view.pixel(x, y);
@@ -163,7 +163,7 @@ export function drawRobots(pen, { plan, moment, chosen, levels, rows, inForce, g
     const level = levels[robot] ?? (silent ? "error" : "ok");
     const alarm = { warning: warn, error: bad }[level];
     const fill = silent ? ground : part > 0 ? PARTS[(part - 1) % PARTS.length] : level === "idle" ? soft : data;
-    let radius = flies ? size : 1.3 * size;
+    let radius = flies || footprint ? size : 1.3 * size;
     if (alarm) {
       radius += 5;
       pen.circle(at, radius, { fill: alarm, opacity: 0.3 });
@@ -174,9 +174,14 @@ export function drawRobots(pen, { plan, moment, chosen, levels, rows, inForce, g
       radius += 6;
       pen.circle(at, radius, { stroke: ink, width: 2.5, halo: true });
     }
-    const shape = flies ? "circle" : "square";
-    if (plan.background?.tiles) pen[shape](at, size + 2, { fill: ground });
-    pen[shape](at, size, { fill, stroke: ink });
+    if (footprint && heading !== null) {
+      const [length, width] = footprint.map((side) => (side * size) / metres);
+      pen.turned(at, length, width, heading, { fill, stroke: ink, halo: Boolean(plan.background?.tiles) });
+    } else {
+      const shape = flies || footprint ? "circle" : "square"; // the circle covers a rectangle in any heading
+      if (plan.background?.tiles) pen[shape](at, size + 2, { fill: ground });
+      pen[shape](at, size, { fill, stroke: ink });
+    }
     if (heading !== null) pen.segment(at, [at[0] + (size + 8) * Math.cos(heading), at[1] - (size + 8) * Math.sin(heading)], { stroke: ink, width: 2 });
     const detail = silent ? `, ${gone(Math.round(age))}` : flies ? ` · ${(Math.round(10 * z) / 10).toFixed(1)} m` : "";
     const text = `${{ warning: "! ", error: "!! " }[level] ?? ""}${name}${detail}`;

@@ -499,7 +499,7 @@ class RobotNode(Node):
             if table is not None:  # draw each link from one end only: the two ends' data may differ
                 later = table.positions([robot for robot in table.links.maintained if robot > config.index])
                 shown += link_markers(self._name, status.reference, later, tick, rate).markers
-            shown += body_markers(config.roster[config.index], status, tick, rate).markers
+            shown += body_markers(config.roster[config.index], status, tick, rate, config.vehicle.footprint).markers
             for marker in shown:
                 marker.lifetime.sec = fades
             self._all_markers.publish(MarkerArray(markers=shown))
