@@ -93,7 +93,7 @@ def agent_configs(
             parking=tuple(Prism(_points(corners), math.inf) for corners in scenario.parking_m),
             places=_destinations(scenario, robot),
             corridors=tuple(filter(None, [corridor_of(place, robot.model) for place in scenario.places])),
-            zones=zones_of(scenario, robot.speed),
+            zones=zones_of(scenario, robot.speed, robot.model.dims == 3),
         )
         for index, robot in enumerate(robots)
     )

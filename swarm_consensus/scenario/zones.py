@@ -21,14 +21,14 @@ def speed_in(zone: ZoneSpec, speed: float) -> float:
     return min(zone.speed_m_s or math.inf, speed * (zone.speed_share or math.inf))
 
 
-def zones_of(scenario: Scenario, speed: float) -> tuple[Zone, ...]:
-    """Return the zones for a robot whose own limit is `speed`, m/s."""
+def zones_of(scenario: Scenario, speed: float, flies: bool = False) -> tuple[Zone, ...]:
+    """Return the zones for a robot whose own limit is `speed`, m/s. One that `flies` keeps to no lanes."""
     return tuple(
         Zone(
             zone.name,
             tuple((float(corner[0]), float(corner[1])) for corner in zone.polygon_m),
             speed_in(zone, speed),
-            zone.direction_rad,
+            None if flies else zone.direction_rad,
             capacity_of(zone),
             zone.door,
         )

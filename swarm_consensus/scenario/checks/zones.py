@@ -91,7 +91,7 @@ def _outside_problems(scenario: Scenario, index: int) -> Iterator[str]:
 
 def _drone_problems(scenario: Scenario, index: int) -> Iterator[str]:
     zone = scenario.zones[index]
-    given = {"direction_rad": zone.direction_rad is not None, "capacity": zone.capacity, "door": zone.door}
+    given = {"capacity": zone.capacity, "door": zone.door}
     for key in [key for key, value in given.items() if value][:1]:
         if any(model.dims == 3 for model in models_of(scenario)):
             yield f"zones[{index}].{key} is given, but only rovers obey it; remove it, or the multirotors"

@@ -63,9 +63,10 @@ class ZoneApproach:
         apart, gated = self._apart(context), self.limited | closed
         task = self._robot.active_orders.task
         waits, retreat = self.awaited is not None, self._retreat
-        if retreat is not None and retreat.is_active and not touched & self.limited:
-            self._paused = now + _PAUSE_S
+        was_leaving = retreat is not None and retreat.is_active
         exit_place = None if retreat is None else retreat.update(context, way, touched & self.limited, waits)
+        if was_leaving and exit_place is None:
+            self._paused = now + _PAUSE_S
         way = way if exit_place is None else self._robot.planner.guidance.way(here, exit_place)
         crossing = Crossing() if way is None else next_crossing(traffic.layout, gated, way, 3.0 * apart, self.needed)
         self.crossing = crossing

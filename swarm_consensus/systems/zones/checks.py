@@ -53,7 +53,9 @@ def lane_problems(scenario: Scenario) -> Iterator[str]:
         return
     found: dict[str, str] = {}
     for vehicle in dict.fromkeys([entry.vehicle for entry in scenario.robots]):
-        lanes = LaneMap(scenario, model_of(scenario, vehicle))
+        if (model := model_of(scenario, vehicle)).dims == 3:
+            continue
+        lanes = LaneMap(scenario, model)
         entries = [entry for entry in scenario.robots if entry.vehicle == vehicle and not start_of(entry).is_empty]
         starts = shapely.get_coordinates([start_of(entry).point_on_surface() for entry in entries]).tolist()
         homes = starts + [place.at_m for place in scenario.places if place.parking]

@@ -77,7 +77,8 @@ class ZonesJudge(Judge):
         before, self._farthest = self._farthest, {}
         for robot, zone in inside:
             angle, (x, y, _) = self._zones[zone].direction_rad, record.truth.position[robot].tolist()
-            if angle is not None and robot not in record.carried and shapely.contains_xy(self._polygons[zone], x, y):
+            drives = self._robots[robot].model.dims == 2 and robot not in record.carried
+            if angle is not None and drives and shapely.contains_xy(self._polygons[zone], x, y):
                 along = x * math.cos(angle) + y * math.sin(angle)
                 self._farthest[robot, zone] = max(before.get((robot, zone), along), along)
                 self._wrong_way = max(self._wrong_way, self._farthest[robot, zone] - along)

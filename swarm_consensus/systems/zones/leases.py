@@ -52,6 +52,11 @@ class ZoneLeases(LeaseClient):
         """Return whether another robot is in the queue."""
         return any(robot != self._own for robot in self.machine.places[self._names[zone]].waiting)
 
+    def rivals(self, zone: int) -> set[int]:
+        """Return the other robots that hold a zone or wait for it."""
+        place = self.machine.places[self._names[zone]]
+        return {*place.waiting, *[grant.robot for grant in place.grants]} - {self._own}
+
     def is_next(self, zone: int) -> bool:
         """Return whether this robot is at the head of the queue."""
         return self.machine.places[self._names[zone]].waiting[:1] == [self._own]

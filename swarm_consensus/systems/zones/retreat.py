@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Final
 
 import numpy as np
@@ -30,27 +31,30 @@ class ZoneRetreat:
         self._zones = shapely.union_all(limited).buffer(_THERE, quad_segs=2)
         shapely.prepare(self._zones)
         self._outside: Array | None = None  # (2,) m, where it last was clear of these
+        self._before: Array | None = None  # the same before it last entered them
+        self._passed: set[int] = set()  # the zones that it has been in since
+        self._is_inside = False
         self._watch = ProgressWatch(_THERE, 2.0 * _THERE)
         self._deadlocked = 0.0  # s
+        self._met = -math.inf  # last tick at which it shut another robot in
         self.is_active = False
 
     def update(self, context: TickContext, way: Array | None, occupied: set[int], waits: bool) -> Array | None:
         """Return where to go, (2,) m, or None. `way` is the path to the goal, (k, 2) m; it `waits` for a lease."""
         here, leases = context.reference[:2], self._access.leases
-        if not shapely.contains_xy(self._zones, *here):
-            self._outside = here.copy()
-        if not occupied:
-            self.is_active = False
-            self._deadlocked = 0.0
-            self._watch.restart()
-            return None
+        self._follow(here, occupied)
         remaining = 0.0 if way is None or context.corridor else float(length(np.diff(way, axis=0)).sum())
         is_awaited = any(map(leases.is_awaited, occupied))
-        if not is_awaited or waits or remaining < _THERE or self._access.is_opening:
+        if (
+            not (is_awaited or self.is_active or self._shuts_in(context))
+            or waits
+            or remaining < _THERE
+            or self._access.is_opening
+        ):
             self._watch.restart()
         self._watch.elapse(self._period)
         self._watch.approach(-remaining if self.is_active else remaining, context.here.numbers)
-        self._deadlocked += self._period * leases.is_deadlocked
+        self._deadlocked += self._period * (bool(occupied) and leases.is_deadlocked)
         must_leave = self._deadlocked > _DEADLOCKED_S or (is_awaited and self._is_idle(way, remaining))
         if self._watch.idle > _BLOCKED_S or (must_leave and not self.is_active):  # a retreat may be blocked too
             self.is_active = not self.is_active
@@ -58,13 +62,36 @@ class ZoneRetreat:
             self._watch.restart()
         return self._exit(here) if self.is_active else None
 
+    def _follow(self, here: Array, occupied: set[int]) -> None:
+        if occupied and not self._is_inside and not self.is_active:
+            self._before = self._outside
+            self._passed = set()
+        is_back = self.is_active and math.dist(here, self._exit(here)) < _THERE
+        if not occupied and (self._is_inside or is_back):
+            self._passed = set() if self.is_active else self._passed
+            self.is_active = False
+            self._deadlocked = 0.0
+            self._watch.restart()
+        if not shapely.contains_xy(self._zones, *here):
+            self._outside = here.copy()
+        self._passed |= occupied
+        self._is_inside = bool(occupied)
+
+    def _shuts_in(self, context: TickContext) -> bool:
+        """Return whether a robot next to this one wants a zone that this one has come through, as in a dead end."""
+        neighbours = context.neighbours
+        others = {robot for zone in self._passed for robot in self._access.leases.rivals(zone)}
+        if any(neighbours.places.distance[robot] < 2.0 * neighbours.widest for robot in others & {*neighbours.placed}):
+            self._met = context.tick
+        return context.tick - self._met < _DEADLOCKED_S * self._robot.config.rate  # the other may be queueing anew
+
     def _is_idle(self, way: Array | None, remaining: float) -> bool:
         task = self._robot.active_orders.task
         is_parked = way is None or (task.behaviour == "tasks" and remaining < _THERE)
         return is_parked and task.stay is None and self._robot.components.aim() is None
 
     def _exit(self, here: Array) -> Array:
-        if self._outside is None:  # it has started inside
+        if self._before is None:  # it has started inside
             free = self._robot.planner.guidance.free
             part = min(shapely.get_parts(free), key=shapely.Point(here).distance, default=free)
             exits = shapely.intersection(self._zones.boundary, part)
@@ -72,7 +99,5 @@ class ZoneRetreat:
                 each.interpolate(each.project(shapely.Point(here))) for each in shapely.get_parts(exits) if each.length
             ]
             places = list(shapely.get_coordinates(ends))
-            self._outside = min(
-                places, key=lambda place: self._robot.planner.distance(here, place), default=here.copy()
-            )
-        return self._outside
+            self._before = min(places, key=lambda place: self._robot.planner.distance(here, place), default=here.copy())
+        return self._before

@@ -6,6 +6,7 @@ from typing import Any
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.plugins.system import System
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.models import models_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.systems.zones.schema import DoorSpec
 
@@ -17,6 +18,11 @@ class ZonesSystem(System):
         from swarm_consensus.systems.zones.checks import lane_problems
 
         return lane_problems(scenario)
+
+    def notes(self, scenario: Scenario) -> Iterator[str]:
+        has_lanes = any(zone.direction_rad is not None for zone in scenario.zones)
+        if has_lanes and any(model.dims == 3 for model in models_of(scenario)):
+            yield "zones has one-way lanes, which apply only to rovers; multirotors fly in any direction"
 
     def equipment(self, scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Equipment | None:
         from swarm_consensus.systems.zones.component import ZonesComponent

@@ -99,11 +99,13 @@ def test_the_fleet_works_on_while_orders_wait_for_a_closed_zone() -> None:
 
 
 @pytest.mark.slow
-def test_a_holder_backs_out_of_a_door_for_the_robot_in_the_closet_behind_it() -> None:
-    world = halls([[-2.5, 0], [0.9, 0]], [[0.9, 0], [-5, 3]], (0.0,), 1.5)
-    world["obstacles"].append({"polygon_m": box(1.5, -1, 2, 1)})
-    world["zones"] = [{"name": "door", "polygon_m": box(-1.5, -0.7, -0.5, 0.7), "door": True}]
-    world["mission"] |= {"goals_m": {"r0": [0.9, 0]}, "routes_m": {"r1": [[0.9, 0], [-5, 3]]}, "stay_s": 6}
+@pytest.mark.parametrize("half", [1.5, 2.5], ids=["from the door", "from behind it"])
+def test_a_robot_backs_out_for_the_one_in_the_dead_end_behind_a_door(half: float) -> None:
+    end = [half - 0.6, 0]
+    world = halls([[-half - 1.0, 0], end], [], (0.0,), half)
+    world["obstacles"].append({"polygon_m": box(half, -1, half + 0.5, 1)})
+    world["zones"] = [{"name": "door", "polygon_m": box(-half, -0.7, 1.0 - half, 0.7), "door": True}]
+    world["mission"] |= {"goals_m": {"r0": end}, "routes_m": {"r1": [end, [-5, 3]]}, "stay_s": 6}
     sim = Simulation(world)
-    until(sim, lambda state: state.positions[0, 0] > 0.7)
-    assert judged(sim)["entries"] == {"door": 3}
+    until(sim, lambda state: state.positions[0, 0] > end[0] - 0.2)
+    assert judged(sim)["entries"] == {"door": 4}  # in, back, the other out, and in again

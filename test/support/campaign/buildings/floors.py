@@ -17,6 +17,7 @@ _VEHICLES = (  # each with the width of its narrowest passage, m
     ({"like": "rover", "speed_m_s": 0.7, "tracking_m": 0.12}, 1.0),
     ({"like": "jackal", "speed_m_s": 0.85}, 1.1),
     ({"like": "jackal", "speed_m_s": 0.85, "lag_s": 0.3, "braking_m_s2": 0.8}, 1.1),
+    ({"footprint_m": [0.89, 0.58], "speed_m_s": 0.85, "localisation_m": [0.03, 0.0]}, 0.87),
 )
 _TWO_WAY = ("door", "door", "airlock", "single", "plain")
 
