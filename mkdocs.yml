@@ -75,6 +75,7 @@ nav:
       - guarantees.md
   - Jobs:
       - how-to/deliveries.md
+      - how-to/building.md
       - how-to/gateway.md
       - how-to/survey.md
       - how-to/explore.md
@@ -138,6 +139,7 @@ nav:
       - specification/trust.md
       - specification/tasks.md
       - specification/stations.md
+      - specification/zones.md
       - specification/gateway.md
       - specification/traffic.md
       - specification/autopilots.md

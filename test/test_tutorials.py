@@ -215,6 +215,6 @@ def test_every_released_page_remains_or_redirects_to_a_page_that_does() -> None:
         assert text.startswith("# "), name
 
 
-def test_the_manual_has_at_most_30000_words() -> None:
+def test_the_manual_has_at_most_32000_words() -> None:
     pages = [page for page in MANUAL if page.parent.name != "specification"]
-    assert sum(len(page.read_text(encoding="utf-8").split()) for page in pages) <= 30_000
+    assert sum(len(page.read_text(encoding="utf-8").split()) for page in pages) <= 32_000

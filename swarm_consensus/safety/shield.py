@@ -291,7 +291,8 @@ class Shield:
     def step(self, request: MotionRequest | None, stop: ActiveStop | None, follower: SetpointFollower) -> ShieldStep:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
         start, drift, tail = self._setpoint, self._drift, self._tail
-        if self.admitted and self.base_case.hold is None and (stop is None or not stop.idle):
+        must_stand = self.base_case.hold is not None or (self.zones is not None and self.zones.must_stand)
+        if self.admitted and not must_stand and (stop is None or not stop.idle):
             self.gate.open(self._tick, min(self.filter.close_speed, self.command_limit))
         else:
             self.gate.close()

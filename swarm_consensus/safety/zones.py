@@ -114,6 +114,7 @@ class ZoneRule:
         self._stated = zone_clearance(vehicle)
         self._clearance = self._stated
         self._near: list[int] = []  # the pieces that can constrain the segment, measured from it
+        self._doors: set[int] = set()  # that the body may overlap within the stated bounds
         self.admitted: frozenset[int] = frozenset()
         self.closed: frozenset[int] = frozenset()
         self.touched: set[int] = set()
@@ -131,6 +132,8 @@ class ZoneRule:
         distances = [(sources[index], self._pieces[index].distance) for index in self._near]
         self.touched = {zone for zone, distance in distances if distance < self._clearance - _TOUCHING}
         self.inside = {zone for zone, distance in distances if distance < _TOUCHING}
+        reach = self._stated - _MARGIN
+        self._doors = {zone for zone, distance in distances if distance < reach and self._zones[zone].door}
 
     def _around(self, x: float, y: float, radius: float) -> list[int]:
         return self._map.near((round(x), round(y), math.ceil(radius + 1.0)))
@@ -152,12 +155,16 @@ class ZoneRule:
     def is_barred(self, zone: int) -> bool:
         return zone in self.closed or (self._zones[zone].capacity > 0 and zone not in self.admitted)
 
+    @property
+    def must_stand(self) -> bool:
+        """Whether the body may overlap a door that is not known to be open. It could then touch that even in a turn."""
+        return not self._doors <= self.admitted
+
     def keep(self, into: Constraints, own: RobotPlace) -> None:
-        """Keep the segment out of barred zones. One that is inside may move on, unless a door may be shut."""
+        """Keep the segment out of barred zones. One that is inside may move on, unless it `must_stand`."""
         for index in self._near:
             zone = self._map.sources[index]
-            if zone not in self.inside:
-                if self.is_barred(zone):
-                    self._pieces[index].keep_clear(into, own, self._clearance, self._gain)
-            elif self._zones[zone].door and zone not in self.admitted:
-                into.add_stop(self.limits[zone])
+            if zone not in self.inside and self.is_barred(zone):
+                self._pieces[index].keep_clear(into, own, self._clearance, self._gain)
+        for zone in sorted(self._doors - self.admitted):
+            into.add_stop(self.limits[zone])

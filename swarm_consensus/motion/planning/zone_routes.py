@@ -205,11 +205,11 @@ class ZoneRoutes:
         direct = layout.costs(start, ahead, frozenset(), layout.leeway(start))
         along = layout.costs(ahead[:-1], ahead[1:], frozenset(), math.inf)
         first = 0
-        while first < len(along) and direct[first + 1] < math.inf and self.graph.is_clear(*start, *ahead[first + 1]):
+        while first < len(along):
             step = ahead[first] - origin
             is_passed = (ahead[first] - start) @ step <= _PASSED * length(step)
             is_shortcut = direct[first + 1] <= direct[first] + along[first] and not self.traffic.avoided
-            if not (is_passed or is_shortcut):
+            if not is_passed and not (is_shortcut and self.graph.is_clear(*start, *ahead[first + 1])):
                 break
             origin, first = ahead[first] if is_passed else start.copy(), first + 1
         points = np.vstack((start, ahead[first:]))

@@ -130,7 +130,9 @@ class ZonesComponent(SystemComponent):
         return self._recent(self._pushed, _PUSHES_S)
 
     def _door_ahead(self) -> int | None:
-        """Return the door in front of which the robot waits, or None."""
+        """Return the door for which the robot waits, or None."""
+        if self._rule.must_stand:
+            return min(zone for zone in self._rule.touched - self._rule.admitted if self._zones[zone].door)
         for zone, distance in self._approach.crossing.distances.items():
             if distance <= _AT_DOOR and self._zones[zone].door and zone not in self._rule.admitted:
                 return zone

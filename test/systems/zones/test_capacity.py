@@ -109,3 +109,25 @@ def test_a_robot_backs_out_for_the_one_in_the_dead_end_behind_a_door(half: float
     sim = Simulation(world)
     until(sim, lambda state: state.positions[0, 0] > end[0] - 0.2)
     assert judged(sim)["entries"] == {"door": 4}  # in, back, the other out, and in again
+
+
+def test_a_joystick_leaves_a_closed_zone_but_does_not_enter_again() -> None:
+    keys = {"commands": [order(1, "close", "room")], "external": {"takeover": ["r0"]}, **OPERATED}
+    sim = Simulation(halls([[0, 0]], [], zones=[ROOM | {"capacity": None}], **keys))
+    until(sim, lambda state: state.time > 0.0 and report(sim, 0).closed)
+    while sim.step(commands=[[-1.0, 0, 0, 0]]).positions[0, 0] > -2.0:
+        pass
+    assert max(sim.step(commands=[[1.0, 0, 0, 0]]).positions[0, 0] for _ in range(50)) < -1.333
+
+
+def test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place() -> None:
+    world = halls(
+        [[-7.4, 4], [-7.4, -4], [7, 0]], [[3, 4], [3, -4]], zones=[ROOM], faults=[{"robot": "r0", "mute_s": 6}]
+    )
+    world["robots"][1]["speed_m_s"] = 0.3  # so that it asks later
+    sim = Simulation(world)
+    until(sim, 6.0)
+    assert sim.state.positions[0, 0] < -2.0
+    until(sim, 40.0)
+    assert sim.state.positions[0, 0] > -1.0
+    assert judged(sim)["entries"] == {"room": 1}

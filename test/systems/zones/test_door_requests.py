@@ -92,3 +92,14 @@ def test_a_robot_stops_in_a_door_that_is_no_longer_reported_open() -> None:
     until(sim, sim.state.time + 10.0)
     assert sim.state.positions[0, 0] < 0.0  # 3 s at 0.2 m/s
     assert [each.name for each in sim.verdict().expectations if not each.held] == ["door_contacts"]  # the answers lied
+
+
+def test_a_robot_that_is_put_down_against_a_shut_door_does_not_even_turn() -> None:
+    faults = [{"robot": "r0", "crash_s": 1, "restart_s": 2, "position_m": [-0.5, -3]}]
+    world = one_door(faults=faults, doors=[{"zone": "near", "opens_s": 10}], external={"takeover": ["r0"]})
+    world["control"]["starts"] = "anywhere"
+    sim = Simulation(world)
+    until(sim, 2.0)
+    while not sim.step(commands=[[0, 0, 0, 1.0]]).commands.any():
+        pass
+    assert door(sim).opening == 1.0

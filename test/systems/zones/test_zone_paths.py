@@ -48,3 +48,9 @@ def test_a_closed_zone_lengthens_a_path_only_by_the_detour() -> None:
         planner.zones.avoided = frozenset({0})
         assert planner.distance(WEST, EAST) == pytest.approx(length, abs=0.2)
         assert planner.zones.is_closed(planner.way(WEST, EAST)) == is_closed
+
+
+def test_a_robot_that_drifts_into_a_slow_zone_keeps_its_path() -> None:
+    planner = paths(box(-1, -1, 1, 1), speed=0.05)
+    corner = planner.waypoint(np.array([-1.4, 1.6]), EAST)
+    assert planner.waypoint(np.array([-1.0, 1.3]), EAST)[0] >= corner[0] > 0.0

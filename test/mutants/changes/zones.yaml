@@ -1,0 +1,85 @@
+# Faults that each remove one rule on which the guarantees for zones rest.
+the gate ignores speed limits:
+  file: safety/shield.py
+  old: min(self.filter.close_speed, self.command_limit)
+  new: self.filter.close_speed
+  origin: docs/specification/zones.md
+  guarantee: S17
+a speed limit allows for no braking:
+  file: safety/zones.py
+  old: needed.append(braking + decay)
+  new: needed.append(0.0)
+  origin: docs/specification/zones.md
+  guarantee: S17
+a speed limit forgets the command timeout:
+  file: safety/zones.py
+  old: distance + min(fastest, top) * (hold + lag)
+  new: distance
+  origin: docs/specification/zones.md
+  guarantee: S17
+a speed limit applies to the centre:
+  file: safety/zones.py
+  old: .measure(centre, False) - self._clearance
+  new: .measure(centre, False)
+  origin: docs/specification/zones.md
+  guarantee: S17
+a full zone is no wall:
+  file: safety/zones.py
+  old: self._zones[zone].capacity > 0 and zone not in self.admitted
+  new: 'False'
+  origin: docs/specification/zones.md
+  guarantee: S18
+a closed zone is no wall:
+  file: safety/zones.py
+  old: 'zone in self.closed or '
+  new: ''
+  origin: docs/specification/zones.md
+  guarantee: S18
+a robot turns in a shut door:
+  file: safety/zones.py
+  old: return not self._doors <= self.admitted
+  new: return False
+  origin: docs/specification/zones.md
+  guarantee: S18
+a lease opens a door:
+  file: systems/zones/access.py
+  old: ' if not self._zones[zone].door or doors.is_open(zone)]'
+  new: ']'
+  origin: docs/specification/zones.md
+  guarantee: S18
+a door closes on its holder:
+  file: systems/zones/access.py
+  old: door in touched or is_due
+  new: is_due
+  origin: docs/specification/zones.md
+  guarantee: S18
+a door is confirmed for ever:
+  file: systems/zones/doors.py
+  old: self.tick - request.answered < CONFIRMED_S * self._rate
+  new: 'True'
+  origin: docs/specification/zones.md
+  guarantee: S18
+any answer opens a door:
+  file: systems/zones/doors.py
+  old: request.action.key == result.key
+  new: 'True'
+  origin: docs/specification/zones.md
+  guarantee: S18
+an expired lease admits to a zone:
+  file: systems/zones/access.py
+  old: if leases.is_valid(zone)]
+  new: if leases.is_granted(zone)]
+  origin: docs/specification/zones.md
+  guarantee: S18
+the leader reclaims from a robot inside:
+  file: systems/zones/leases.py
+  old: return self._is_outside(self._indices[zone], robot)
+  new: return True
+  origin: docs/specification/zones.md
+  guarantee: S18
+a silent holder is where it was last heard:
+  file: systems/zones/leases.py
+  old: ' + places.rho[robot] + _BEYOND'
+  new: ' + _BEYOND'
+  origin: docs/specification/zones.md
+  guarantee: S18
