@@ -74,6 +74,7 @@ a position error is ignored: test/safety/test_shield_rules.py::test_a_position_e
 a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
 a proposed value is not validated: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[forges+forges]
 a proposer ignores old names: test/station/gateway/test_swarm_client.py::test_a_robot_with_a_new_disk_learns_old_names_and_events_from_the_others
+a rectangle believes a pose that has jumped: test/safety/test_rectangle.py::test_a_robot_in_an_aisle_does_not_turn_to_relocalise_when_its_pose_jumps_into_the_open
 a rectangle drives onto unseen floor: test/safety/test_rectangle.py::test_a_rover_stops_before_a_wall_that_its_last_scan_has_placed_too_far
 a rectangle ignores new returns: test/safety/test_rectangle.py::test_something_that_is_put_on_free_floor_stops_the_rover
 a rectangle ignores odometry noise: test/safety/test_rectangle.py::test_a_slow_turn_ends_before_a_mapped_wall_although_all_errors_hide_it[1.0]

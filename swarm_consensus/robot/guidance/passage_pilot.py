@@ -29,7 +29,8 @@ from swarm_consensus.safety.rectangle.shape import NOISE, STEERING
 
 _SPACING: Final = 0.04  # m between points on mapped walls
 _NEAR: Final = 0.3  # m beyond the turning clearance, within which the rover looks for a passage
-_SCATTER: Final = 0.015  # m by which noise narrows a scanned gap
+_SCATTER: Final = 0.005  # m by which a gap may seem narrower than it is
+_TIGHT: Final = 0.015  # m of its room to steer that the rover does without in a turn on the spot
 _STILL: Final = 0.02  # m/s, of a preferred velocity that has no direction
 _ALONG: Final = 0.5  # cosine of the largest angle between the preferred velocity and a passage that it leads through
 _STRAIGHT: Final = 0.97  # the same for a path that does not bend
@@ -126,7 +127,7 @@ class PassagePilot:
     def _has_room(self, walls: Points, place: complex) -> bool:
         """Return whether the rectangle can turn at a place."""
         shape = self._rule.shape
-        return not (np.abs(walls - place) < shape.radius + self._needs.beside - shape.half_width - _SCATTER).any()
+        return not (np.abs(walls - place) < shape.radius + self._needs.beside - shape.half_width - _TIGHT).any()
 
     def _watch(self, pose: VehiclePose, is_blocked: bool, is_crowded: bool, can_turn: bool) -> None:
         """Begin and end shunts, and give a passage up for a while if another robot keeps the rover from it."""
@@ -203,9 +204,9 @@ class PassagePilot:
             return None
         if abs(line.coordinates(here).imag) > needs.turning - needs.beside + 0.5 * _NEAR:
             return None
-        for points, tolerance in zip(sources, (0.005, _SCATTER), strict=False):
+        for points in sources:
             alone = fitted(points, line.point, line.way, needs.turning)
-            if alone is not None and alone.width < 2.0 * needs.beside - tolerance:
+            if alone is not None and alone.width < 2.0 * needs.beside - _SCATTER:
                 return None
         return line
 
