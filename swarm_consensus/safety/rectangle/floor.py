@@ -7,6 +7,7 @@ error only along its beam, and it forgets the aisle through which a rover with a
 from __future__ import annotations
 
 import math
+from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
@@ -19,6 +20,7 @@ from swarm_consensus.safety.sensing.view import ScanView
 from swarm_consensus.safety.vehicle import ScannerModel
 
 _INTERVAL_S: Final = 0.29  # between two scans of one scanner that extend the floor
+_EARLIER: Final = 32  # scans that wait for passage mode, of scanners with a blind sector
 _SMOOTH: Final = 0.004  # m, by which an outline is simplified
 _CHORD: Final = math.cos(math.pi / 16)  # least share of a buffer's distance, with 8 segments per quadrant
 _MOST_CORNERS: Final = 4000
@@ -40,7 +42,8 @@ class SeenFloor:
         self._models = models
         self._radius = radius
         self._scans: dict[int, Scan] = {}  # the newest of each scanner
-        self._added: dict[int, float] = {}  # s, of each scanner's last scan in `free`
+        self._added: dict[int, float] = {}  # s, of each scanner's last scan that was used
+        self._earlier: deque[Scan] = deque(maxlen=_EARLIER)  # they show the floor beside and behind the rover
         self.error = max(model.error for model in models)  # m
         self.returns = np.zeros(0, dtype=complex)
         self.restart(shapely.Polygon())
@@ -51,6 +54,7 @@ class SeenFloor:
 
     def forget(self) -> None:
         self._scans = {}
+        self._earlier.clear()
         self.returns = self.returns[:0]
         self.restart(shapely.Polygon())
 
@@ -66,12 +70,22 @@ class SeenFloor:
             points = np.concatenate([scan.points()[scan.ranges < self._radius] for scan in self._scans.values()])
             self.returns = points[:, 0] + 1j * points[:, 1]
 
+    def remember(self) -> None:
+        """Keep the newest scans for later. Call it instead of `extend` while `free` is not needed."""
+        self._earlier.extend([scan for scan in self._due() if self._models[scan.scanner].field_of_view < math.tau])
+
     def extend(self) -> None:
-        """Add the newest scans to `free`."""
-        for scanner, scan in self._scans.items():
-            if abs(scan.time - self._added.get(scanner, -math.inf)) > _INTERVAL_S:
-                self._added[scanner] = scan.time
-                self._set(_bounded(self.free.union(self._shown(scan)), *scan.position[:2]))
+        """Add the newest scans to `free`, or else one earlier scan."""
+        for scan in self._due() or ([self._earlier.pop()] if self._earlier else []):
+            newest = self._scans[scan.scanner]
+            if newest.time - scan.time <= self._models[scan.scanner].memory:
+                self._set(_bounded(self.free.union(self._shown(scan)), *newest.position[:2]))
+
+    def _due(self) -> list[Scan]:
+        added = self._added
+        due = [scan for key, scan in self._scans.items() if abs(scan.time - added.get(key, -math.inf)) > _INTERVAL_S]
+        added.update({scan.scanner: scan.time for scan in due})
+        return due
 
     def contains(self, shape: shapely.Geometry, margin: float) -> bool:
         """Return whether all within a `margin` of a shape, m, is free."""

@@ -82,6 +82,8 @@ class PassageRule:
         """Choose the mode. To leave passage mode, the segment `own` needs a `clearance` from all walls, m."""
         floor, was_placed = self.floor, self._is_placed
         if not (self.is_active or self.requested):
+            if floor is not None:
+                floor.remember()
             return
         if self._pose is None or not (floor is None or floor.has_scans):
             if not self.is_active:  # a corridor has already lowered the clearance
