@@ -8,6 +8,7 @@ a broadcast needs only a majority: test/agreement/test_byzantine.py::test_what_o
 a claim holds without a grant: test/safety/test_territory_rules.py::test_a_claim_is_held_only_once_it_is_granted_and_dates_from_then
 a claim ignores other claims: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
 a claim ignores robots inside it: test/safety/test_territory_rules.py::test_a_claim_that_contains_another_robot_is_not_held
+a closed zone is no wall: test/systems/zones/test_capacity.py::test_a_joystick_leaves_a_closed_zone_but_does_not_enter_again
 a command passes without a check of its arc: test/robot/test_pass_through.py::test_arc_into_a_wall_is_slowed_although_the_heading_is_parallel_to_it
 a corridor has no sides and no end: test/systems/tasks/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
 a corridor has no speed limit: test/systems/tasks/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
@@ -21,6 +22,8 @@ a dock has one permit too many: test/agreement/test_semaphore.py::test_first_com
 a dock holder ignores its clock: test/agreement/test_lease.py::test_lease_runs_from_the_proposal_of_its_renewal
 a dock holder resumes after a crash: test/agreement/test_docks.py::test_a_permit_that_was_released_before_a_crash_is_not_used_from_an_old_copy_of_the_log
 a dock is given away before its title ends: test/systems/squads/test_parts.py::test_absent_squad_keeps_ownership_for_one_term
+a door closes on its holder: test/systems/zones/test_door_requests.py::test_a_joystick_waits_for_a_slow_door_which_closes_behind_it
+a door is confirmed for ever: test/systems/zones/test_door_requests.py::test_a_robot_stops_in_a_door_that_is_no_longer_reported_open
 a drone arms at its boot: test/robot/test_arm_orders.py::test_a_drone_without_a_position_stays_disarmed
 a drone below the floor flies on: test/safety/test_terrain.py::test_drone_stops_before_a_cliff_and_goes_on_once_it_has_climbed
 a drone does not plan around one lost robot: test/systems/tasks/test_photographing.py::test_drone_with_a_low_battery_flies_home_around_a_lost_one
@@ -38,6 +41,7 @@ a forged journal head is accepted: test/systems/operators/test_run_journal.py::t
 a forged manifest is accepted: test/network/test_gossip.py::test_an_invalid_manifest_is_rejected_with_a_reason[change1-the signature does not fit]
 a former task holder keeps its execution: test/systems/tasks/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
 a frame can be replayed: test/network/test_seal.py::test_what_was_sealed_comes_out_once[identity]
+a full zone is no wall: test/systems/zones/test_capacity.py::test_a_joystick_stops_at_a_full_zone
 a global change applies where it is asked for: test/systems/squads/test_ownership.py::test_a_global_change_applies_only_once_a_barrier_has_ordered_it
 a holder moves before its release is known: test/safety/test_territory_rules.py::test_a_former_holder_moves_only_once_its_release_is_known
 a holder of a territory bids for nothing: test/systems/tasks/test_survey_days.py::test_holder_of_a_territory_takes_over_the_lanes_of_the_drones_that_have_landed
@@ -47,6 +51,7 @@ a landing ends with its cause: test/systems/tasks/test_survey_days.py::test_dron
 a late advertisement replaces a newer one: test/safety/test_shield_rules.py::test_a_link_is_released_only_on_the_report_of_this_epoch[False]
 a learner repeats a lost acknowledgement late: test/agreement/test_learner_turns.py::test_a_learner_whose_acknowledgement_was_lost_repeats_it_within_a_short_cycle
 a lease ignores clock drift: test/agreement/test_lease.py::test_inconsistent_lease_settings_are_rejected
+a lease opens a door: test/systems/zones/test_door_requests.py::test_a_joystick_waits_for_a_slow_door_which_closes_behind_it
 a link among unmapped walls ignores the tail: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
 a link among unmapped walls trusts old data: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
 a link crosses one wall at most: test/safety/test_shield_rules.py::test_a_link_through_walls_stays_within_the_range_through_them[2-3.414]
@@ -109,13 +114,18 @@ a robot starts without a confirmed view: test/robot/test_roll_call.py::test_robo
 a robot stays below a descending drone: test/worlds/test_landings.py::test_the_column_below_a_failsafe_landing_is_cleared[-failures0]
 a robot that is behind keeps asking for reads: test/systems/shared_log/test_reads_while_behind.py::test_reads_that_cannot_be_served_are_asked_for_rarely[500-6]
 a robot that keeps failing stays in service: test/systems/tasks/test_loads.py::test_a_broken_robot_leaves_service_and_no_order_fails[False-3]
+a robot turns in a shut door: test/systems/zones/test_door_requests.py::test_a_robot_that_is_put_down_against_a_shut_door_does_not_even_turn
 a robot with holes vouches for names: test/systems/tasks/test_history.py::test_a_robot_that_lacks_endings_vouches_for_no_name
 a robot without a link stays where it is: test/worlds/test_known_contacts.py::test_link_that_was_taut_before_an_outage_forms_again[0]
 a rover may land blind: test/safety/test_columns.py::test_rover_never_moves_without_its_lease
 a rover that starts alone reverses: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 a running robot ignores a placement beside it: test/safety/test_base_case.py::test_running_robot_stands_if_another_appears_closer_than_its_tracking_error_explains[1.5-True]
+a silent holder is where it was last heard: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
 a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
 a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
+a speed limit allows for no braking: test/systems/zones/test_speed_limits.py::test_a_vehicle_that_always_takes_the_fastest_command_has_slowed_down
+a speed limit applies to the centre: test/systems/zones/test_speed_limits.py::test_no_source_of_motion_exceeds_a_limit[kinematic-joystick-ideal]
+a speed limit forgets the command timeout: test/systems/zones/test_speed_limits.py::test_a_vehicle_that_always_takes_the_fastest_command_has_slowed_down
 a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
 a sweep ignores braking: test/safety/test_rectangle.py::test_a_vehicle_whose_node_dies_stays_within_the_travel_of_its_last_command[True]
 a sweep ignores reversing: test/safety/test_rectangle.py::test_the_sweep_contains_the_body_for_any_order_of_driving_and_turning
@@ -135,6 +145,7 @@ a view change omits its certificate: test/agreement/test_byzantine.py::test_prot
 advertisements of any epoch count: test/safety/test_topology_control.py::test_link_graph_stays_connected_while_links_change[1]
 an action begins on the way: test/systems/tasks/test_loads.py::test_an_action_begins_at_rest_and_gets_the_data_and_the_name_of_the_place
 an echo has four reports at most: test/safety/test_motion_lease.py::test_the_echo_passes_on_many_different_reports
+an expired lease admits to a zone: test/systems/zones/test_capacity.py::test_a_holder_does_not_enter_once_its_lease_has_expired
 an idle robot keeps pushing towards its start: test/systems/tasks/test_task_runs.py::test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying
 an interrupted action counts as not begun: test/systems/tasks/test_loads.py::test_after_a_restart_in_mid_action_the_executor_tells_what_has_happened[False-False-failed-1]
 an invalid beam counts as free: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
@@ -146,6 +157,7 @@ an order to arm lasts for two minutes: test/robot/test_arm_orders.py::test_an_or
 an unconfirmed picture counts: test/systems/tasks/test_retakes.py::test_pictures_beside_a_lane_replace_its_own_only_if_they_exist_and_show_its_whole_strip
 an unstored release hides its territory: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
 another log is reported at once: test/agreement/test_log_identity.py::test_no_member_reports_another_log_that_is_set_aside_promptly
+any answer opens a door: test/systems/zones/test_door_requests.py::test_only_a_plain_answer_to_its_key_lets_a_robot_enter[result1]
 any chunk of a bundle is accepted: test/network/test_gossip.py::test_a_wrong_length_index_or_proof_is_reported_as_forgery[change2]
 any copy is recovered: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
 any link with a witness is released: test/safety/test_topology_control.py::test_ends_that_disagree_about_walls_stay_connected_only_if_they_advertise_their_marks[True]
@@ -270,10 +282,12 @@ the fallback of separation ignores the other tail: test/safety/test_shield_rules
 the filter has no speed limit: test/safety/test_constraints.py::test_the_result_is_within_the_speed_limit_however_fast_the_request
 the floor ignores the altitude of the tail: test/safety/test_terrain.py::test_tail_that_is_still_low_keeps_the_setpoint_from_leading_it_over_an_edge
 the gate forgets its commands: test/safety/test_rectangle.py::test_a_command_that_has_not_taken_effect_counts_as_momentum
+the gate ignores speed limits: test/systems/zones/test_speed_limits.py::test_the_gate_limits_a_command_from_any_controller
 the gate ignores the rectangle: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 the gate passes a late command: test/safety/test_gate.py::test_command_passes_only_in_the_period_of_its_step[1-0.0]
 the gate passes any speed: test/safety/test_gate.py::test_excessive_command_is_scaled_down_along_its_arc
 the gateway takes any token: test/station/gateway/test_gateway_http.py::test_nothing_is_read_or_changed_without_the_token[Bearer]
+the leader reclaims from a robot inside: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
 the lease of a task never expires: test/systems/tasks/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task0-stranded]
 the ledger is not stored: test/robot/test_membership.py::test_a_robot_that_cannot_store_the_ledger_acknowledges_nothing
 the log takes a part of a batch: test/station/gateway/test_swarm_client.py::test_the_log_takes_all_tasks_of_an_order_or_none

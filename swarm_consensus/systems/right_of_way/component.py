@@ -276,9 +276,12 @@ class RightOfWay(SystemComponent):
         trip, stay = self._trip, self._robot.active_orders.task.stay
         has_goal = self._robot.components.route() is not None  # from the user's program, which overrides a dock
         zones = self._robot.planner.zones
-        if zones is not None and zones.diversion is not None:  # a robot that waits for a zone makes way for all
+        if zones is not None and zones.diversion is not None:
             stay, has_goal = None, True
-        is_new = trip is None or math.dist(trip.target, (u, v)) > (MOVED if stay is None else THERE)
+        queues = zones is not None and zones.diversion is not None and bool(self._robot.progress.awaited_zone)
+        is_new = (
+            trip is None or trip.queues != queues or math.dist(trip.target, (u, v)) > (MOVED if stay is None else THERE)
+        )
         if is_new and not planner.paths.leads(situation.position, np.array((u, v))):
             planner.clear()  # a multirotor crosses above the walls
             self._trip = None
@@ -286,7 +289,7 @@ class RightOfWay(SystemComponent):
         direct, docks = planner.direct(now, x, y, (u, v), speed), self._docks(situation) and not has_goal
         if trip is None or (is_new and (own or (trip.done and math.hypot(u - x, v - y) > AHEAD))):
             planner.clear()
-            trip = self._trip = RankedTrip(self._index, self._rate, (u, v), 0.0 if docks else direct[-1][0])
+            trip = self._trip = RankedTrip(self._index, self._rate, (u, v), 0.0 if docks else direct[-1][0], queues)
             self._tried = now
         trip.target, trip.passes = (u, v), not (own or trip.done) and math.hypot(u - x, v - y) > MOVED
         trip.update(now, x, y, math.inf if docks else stay or 0.0)

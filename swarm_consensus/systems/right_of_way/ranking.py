@@ -21,11 +21,13 @@ class RankedTrip:
 
     The trip that is due first has the highest priority, so no robot waits for ever while others start new trips. A
     robot that has arrived has the lowest, and one that returns to its target after making way has the next lowest.
+    One that `queues` for a zone yields to all other trips, since it waits for one of them.
     """
 
-    def __init__(self, index: int, rate: int, target: tuple[float, float], due: float) -> None:
+    def __init__(self, index: int, rate: int, target: tuple[float, float], due: float, queues: bool = False) -> None:
+        self.queues = queues
         self._index, self._rate = index, rate
-        self.target, self._due = target, round(due * rate)
+        self.target, self._due = target, round(due * rate) + queues * _RETURNING
         self.passes = False  # the target is only a point on the robot's way
         self.done = False  # the robot has been at its target, or as near as it can get
         self._rests = False

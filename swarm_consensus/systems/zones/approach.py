@@ -51,6 +51,7 @@ class ZoneApproach:
         self.needed: set[int] = set()
         self.awaited: int | None = None
         self._watch = ProgressWatch(_THERE)
+        self._patience = _STALLED_S  # it grows with each turn that is given up, since making way may take longer
         self._paused = -math.inf  # s, until which it asks for no lease
         self._retreat = None if access is None else ZoneRetreat(robot, traffic.layout, access, EVERY_S)
         self._place: Array | None = None  # (2,) m, where it waits
@@ -61,14 +62,18 @@ class ZoneApproach:
         """`way` is the robot's path, (k, 2) m; None if it has no goal. It `touched` these zones in this tick."""
         traffic, here, now = self._traffic, context.reference[:2], context.tick / self._robot.config.rate
         apart, gated = self._apart(context), self.limited | closed
-        task = self._robot.active_orders.task
+        task, guide = self._robot.active_orders.task, self._robot.planner.guidance
         waits, retreat = self.awaited is not None, self._retreat
         was_leaving = retreat is not None and retreat.is_active
         exit_place = None if retreat is None else retreat.update(context, way, touched & self.limited, waits)
         if was_leaving and exit_place is None:
             self._paused = now + _PAUSE_S
-        way = way if exit_place is None else self._robot.planner.guidance.way(here, exit_place)
-        crossing = Crossing() if way is None else next_crossing(traffic.layout, gated, way, 3.0 * apart, self.needed)
+        way = way if exit_place is None else guide.way(here, exit_place)
+        crossing = (
+            Crossing()
+            if way is None
+            else next_crossing(traffic.layout, gated, way, guide.free, 3.0 * apart, self.needed)
+        )
         self.crossing = crossing
         ahead = set(crossing.distances) - touched
         reach = 3.0 * apart + _ASKS_S * self._speed
@@ -114,7 +119,10 @@ class ZoneApproach:
             self._watch.restart()
         self._watch.elapse(EVERY_S)
         self._watch.approach(self.crossing.distance)
-        if holds_up and (now <= self._paused or self._watch.idle > _STALLED_S or leases.is_deadlocked):
+        is_stalled = self._watch.idle > self._patience
+        if is_stalled or not ahead:
+            self._patience = min(2.0 * self._patience, 4.0 * _STALLED_S) if ahead else _STALLED_S
+        if holds_up and (now <= self._paused or is_stalled or leases.is_deadlocked):
             self._paused = now + _PAUSE_S
 
 

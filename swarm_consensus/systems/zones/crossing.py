@@ -9,6 +9,7 @@ from typing import Final
 
 import numpy as np
 import shapely
+from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.guidance import PathGuide
@@ -17,6 +18,7 @@ from swarm_consensus.motion.planning.zone_costs import ZoneLayout
 _STEP: Final = 0.25  # m between the points at which a path is examined
 _POINTS: Final = 1000  # of those, at most
 _GRAZE: Final = 0.03  # m by which a path may come too near to a zone, since the safety filter slides the robot past
+_GAP: Final = 0.25  # m between a zone and a wall, beyond both clearances, that a robot needs to pass without a lease
 _TRIED: Final = 60  # candidates for a waiting place
 _GRID: Final = np.indices((21, 21)).reshape(2, -1).T / 10.0 - 1.0
 # The weights of a waiting place's faults, per metre.
@@ -38,15 +40,15 @@ class Crossing:
 
 
 def next_crossing(
-    layout: ZoneLayout, gated: Collection[int], way: Array, room: float, kept: Collection[int] = ()
+    layout: ZoneLayout, gated: Collection[int], way: Array, free: shapely.Geometry, room: float, kept: Collection[int]
 ) -> Crossing:
-    """Return the first crossing of the `gated` zones by a path, (k, 2) m.
+    """Return the first crossing of the `gated` zones by a path, (k, 2) m, in the space that is `free` of walls.
 
     Waiting between two takes `room`, m; twice that before one that is `kept`, so that the result does not flicker.
     """
     ends = np.append(0.0, length(np.diff(way, axis=0)).cumsum())
     line = shapely.linestrings(way) if ends[-1] else shapely.points(way[0])
-    near = [zone for zone in gated if layout.grown[zone].intersects(line)]
+    near = [zone for zone in gated if layout.grown[zone].dwithin(line, _GAP)]
     if not near:
         return Crossing()
     along = np.append(np.arange(0.0, ends[-1], _STEP), ends[-1])[:_POINTS]
@@ -54,6 +56,10 @@ def next_crossing(
     apart = shapely.distance(np.array([layout.polygons[zone] for zone in near])[:, None], shapely.points(points))
     # a robot that is beside a zone needs no permission to move away
     enters = apart <= np.maximum(np.minimum(apart[:, :1], layout.clearance) - _GRAZE, 0.0)
+    for row, zone in enumerate(near):
+        if layout.zones[zone].capacity:
+            gap = _GAP * (1.0 + 0.5 * (zone in kept))
+            enters[row] |= (along > _STEP) & _are_squeezed(layout, zone, points, apart[row], gap, free)
     used = np.flatnonzero(enters.any(axis=0))
     if not len(used):
         return Crossing()
@@ -62,6 +68,18 @@ def next_crossing(
     firsts = {zone: row.argmax() for zone, row in zip(near, enters, strict=True) if row[: last + 1].any()}
     distances = {zone: float(along[first]) for zone, first in firsts.items()}
     return Crossing(distances, points[used[0] : last + 2], frozenset(near) - set(distances))
+
+
+def _are_squeezed(
+    layout: ZoneLayout, zone: int, points: Array, apart: Array, gap: float, free: shapely.Geometry
+) -> NDArray[np.bool_]:
+    """Return which points, `apart` from a zone, m, have less than a `gap`, m, between its clearance and a wall."""
+    wide = layout.clearance + gap
+    found = (apart > layout.clearance - _GRAZE) & (apart < wide)
+    nearest = shapely.get_coordinates(shapely.shortest_line(layout.polygons[zone], shapely.points(points[found])))[::2]
+    aside = nearest + (points[found] - nearest) * (wide / apart[found])[:, None]
+    found[found.copy()] = ~shapely.dwithin(free, shapely.points(aside), _GRAZE)
+    return found
 
 
 def place_to_wait(

@@ -56,10 +56,10 @@ def test_a_holder_that_fails_outside_loses_its_place() -> None:
 
 
 def test_a_holder_does_not_enter_once_its_lease_has_expired() -> None:
-    slow = {"name": "slow", "polygon_m": box(-8, 2, -1, 5), "speed_m_s": 0.15}
+    slow = {"name": "slow", "polygon_m": box(-8, -5, -1, 5), "speed_m_s": 0.15}
     faults = [{"robot": "r2", "crash_s": 6}]  # the only voter, so the robots go on without a log
     sim = Simulation(
-        halls([[-4.5, 3], [7, -3], [7, 3]], [[3, 3]], zones=[ROOM, slow], faults=faults, agreement={"voters": ["r2"]})
+        halls([[-4.5, 3], [7, -3], [7, 3]], [[0, 3]], zones=[ROOM, slow], faults=faults, agreement={"voters": ["r2"]})
     )
     until(sim, 5.9)
     assert report(sim, 0).held == ("room",)
