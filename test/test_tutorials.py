@@ -27,7 +27,7 @@ ROOT = Path(__file__).parents[1]
 TUTORIALS = sorted(page for page in (ROOT / "docs" / "tutorials").glob("*.md") if page.stem not in ("python", "radio"))
 JOBS = [
     ROOT / "docs" / "how-to" / f"{name}.md"
-    for name in ("deliveries", "survey", "explore", "patrol", "formation", "external", "learning")
+    for name in ("deliveries", "building", "survey", "explore", "patrol", "formation", "external", "learning")
 ]
 PAGES = [ROOT / "README.md", *TUTORIALS, *JOBS]  # test/run/api runs the Python tutorial
 MANUAL = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]

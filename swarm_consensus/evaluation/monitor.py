@@ -31,6 +31,7 @@ from swarm_consensus.evaluation.stretch import Ends, Stretch, all_pairs, moments
 from swarm_consensus.evaluation.territories import TerritoryJudge
 from swarm_consensus.motion.metrics import relative_connectivity
 from swarm_consensus.robot.messages import Status
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.limits import Kind, kind_of_label
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
@@ -43,7 +44,7 @@ from swarm_consensus.simulation.physics.ground import TakeOff
 from swarm_consensus.simulation.record import TickRecord
 
 KINDS: tuple[Kind, ...] = ("link", "sight", "near", "obstacle", "fence", "floor", "ceiling", "dock")  # of constraint
-SENSED: tuple[Kind, ...] = ("scan", "unseen", "people")  # further kinds, which have a series only if one was active
+RARE_KINDS: tuple[Kind, ...] = ("scan", "unseen", "people", "zone")  # these have a series only if one was active
 _MOST_EVENTS = 2000  # the verdict keeps fewer, but sorts them by time first
 _BATCH = 40  # ticks per batch; in a longer batch robots move so far that few pairs can be ruled out
 
@@ -59,9 +60,10 @@ class Event:
 class Series:
     """Values per tick for the report, of `count` robots."""
 
-    def __init__(self, count: int) -> None:
+    def __init__(self, count: int, has_rectangles: bool = False) -> None:
         self.time = Column()  # s
         self.path = Column(count, 3)  # m, true positions
+        self.heading = Column(count) if has_rectangles else None  # rad
         self.lambda2 = Column()  # of the radio graph of the live robots
         self.lambda2_held = Column()  # of the graph of maintained links between live robots
         self.estimated = Column(count)  # each robot's estimate of it; NaN if unknown
@@ -100,7 +102,7 @@ class Monitor:
         self._step = 1.0 / (control.rate_hz * substeps)
         self.scenario = scenario
         self.names = tuple(robot.name for robot in robots)
-        self.series, self.totals = Series(count), NetworkTotals()
+        self.series, self.totals = Series(count, any(each.model.footprint for each in robots)), NetworkTotals()
         within, by = scenario.expect.arrived_within_m, scenario.expect.by_s
         self.arrival = None if within is None else ArrivalRecord.start(count, within)
         self._deadline = math.inf if by is None else by - TIME_TOLERANCE  # s, from which robots must have arrived
@@ -267,6 +269,8 @@ class Monitor:
         distance = self._goal_distances(position, sent)
         series.time.extend(times)
         series.path.extend(position)
+        if series.heading is not None:
+            series.heading.extend([[heading_of(turn) for turn in record.truth.orientation] for record in records])
         series.lambda2.extend(lambda2.tolist())
         series.parts.extend(parts.tolist())
         series.connectivity.extend(connectivity.tolist())
@@ -294,7 +298,7 @@ class Monitor:
 
     def _count_active(self, records: Sequence[TickRecord]) -> None:
         active, counts = self.series.active, [_kinds(record) for record in records]
-        for kind in SENSED:
+        for kind in RARE_KINDS:
             if kind not in active and any(kind in each for each in counts):
                 active[kind] = Column(dtype=np.int64)
                 active[kind].extend([0] * len(active["link"]))

@@ -17,7 +17,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.column import PIECE, Column, StoredArray
-from swarm_consensus.evaluation.monitor import KINDS, SENSED, Monitor
+from swarm_consensus.evaluation.monitor import KINDS, RARE_KINDS, Monitor
 from swarm_consensus.simulation.physics.world import Contact
 from swarm_consensus.whole_file import replacing
 
@@ -37,7 +37,9 @@ def series_of(monitor: Monitor, contacts: Sequence[Contact]) -> dict[str, NDArra
         "held": series.held,
         "contact": np.array([contact.time for contact in contacts]),
     }
-    found |= {f"active_{kind}": series.active[kind] for kind in (*KINDS, *SENSED) if kind in series.active}
+    if series.heading is not None:
+        found["body_heading"] = series.heading
+    found |= {f"active_{kind}": series.active[kind] for kind in (*KINDS, *RARE_KINDS) if kind in series.active}
     for key in ("time", "lambda2", "lambda2_held", "separation", "link", "links", "formed", "let_go", "parts"):
         found[key] = getattr(series, key)
     for judge in monitor.judges:

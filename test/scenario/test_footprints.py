@@ -17,12 +17,15 @@ from experiments.rectangles import AMR, BLIND, LENGTH, WIDTH, NarrowSite
 from swarm_consensus.errors import InputError
 from swarm_consensus.run.api.simulation import Simulation
 from swarm_consensus.run.gazebo.sdf import chassis_of
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import free_regions
 from swarm_consensus.scenario.checks.vehicles import consequences
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.station.preflight.meter import ScanMeter
 
 
 def level(layout: str, **sizes: Any) -> NarrowSite:
@@ -136,3 +139,13 @@ def test_the_footprint_survives_the_option_vehicle_and_the_export_to_gazebo() ->
     with Simulation(world, vehicle="amr") as simulation:
         model = model_of(simulation.scenario, simulation.scenario.robots[0].vehicle)
     assert chassis_of(model).hull[:2] == model.footprint == (LENGTH, WIDTH)
+
+
+@pytest.mark.parametrize(("beside", "is_own"), [(0.45, False), (0.2, True)])
+def test_preflight_does_not_take_a_door_jamb_for_the_robot_itself(beside: float, is_own: bool) -> None:
+    meter, ranges = ScanMeter(ScannerModel(), 0.53, (0.89, 0.58)), np.full(360, 5.0)
+    ranges[85:96] = beside
+    for time in (0.0, 0.1, 0.2):
+        meter.arrived(time, time)
+        meter.take(time, Scan(0, time, ranges, (0.0, 0.0, 0.1), 0.0, -math.pi, math.tau / 360, 0.05, 12.0), (0.0, 0.0))
+    assert bool(meter.measured(0.2).body) == is_own

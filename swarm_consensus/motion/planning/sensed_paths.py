@@ -118,7 +118,11 @@ class SensedPaths:
         detour = self._detour(position, goal)
         aim = detour.ahead()
         if aim is None:
-            return ahead if detour.failed or len(detour.rest) or not len(detour.path) else goal
+            if detour.failed or len(detour.rest) or not len(detour.path):
+                return ahead
+            if detour.is_own and abs(detour.goal - detour.start) > self._lattice.reach:  # a gap may be too narrow
+                self._aim = detour.goal
+            return goal
         if detour.is_own:
             self._aim = aim
         return np.array((aim.real, aim.imag, *goal[2:]))

@@ -79,6 +79,10 @@ class VisibilityGraph:
             other._add(new)
         return other
 
+    def are_cut(self, starts: Array, ends: Array) -> NDArray[np.bool_]:
+        """Return which segments, ends (k, 2) m, cross the region that `without` has closed last."""
+        return _crossing(self._closed[-1], starts, ends)
+
     def _ends(self) -> tuple[Array, Array]:
         return self.corners.at[self.links.first], self.corners.at[self.links.second]
 

@@ -17,7 +17,7 @@ from scipy.sparse.csgraph import dijkstra
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.visibility import Places
-from swarm_consensus.motion.planning.visibility_graph import VisibilityGraph, _crossing
+from swarm_consensus.motion.planning.visibility_graph import VisibilityGraph
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 from swarm_consensus.safety.trail import distance_to_segment
 
@@ -71,7 +71,7 @@ class ZoneGraph:
         self._edges: Places = edges[np.isfinite(costs)]  # (m, 2), from and to
         self._costs: Array = costs[np.isfinite(costs)]
         if before is not None:
-            kept = ~_crossing(walls._closed[-1], self._at[before._edges[:, 0]], self._at[before._edges[:, 1]])
+            kept = ~walls.are_cut(self._at[before._edges[:, 0]], self._at[before._edges[:, 1]])
             self._edges = np.concatenate((before._edges[kept], self._edges))
             self._costs = np.concatenate((before._costs[kept], self._costs))
         self._weights: dict[frozenset[int], Any] = {}  # by the avoided zones

@@ -46,6 +46,7 @@ class ScanInput:
         self._models, self._poses = vehicle.scanners, PoseHistory()
         self._body = ""  # the frame that odometry describes; "" until the first message
         self._radius = vehicle.radius
+        self._footprint = vehicle.footprint
         self._meters: list[ScanMeter] = []  # empty unless preflight is measuring
         self._readers = []
         for index, model in enumerate(vehicle.scanners):
@@ -72,7 +73,7 @@ class ScanInput:
 
     def measure(self, enabled: bool) -> None:
         """Start or end the preflight measurements."""
-        self._meters = [ScanMeter(model, self._radius) for model in self._models if enabled]
+        self._meters = [ScanMeter(model, self._radius, self._footprint) for model in self._models if enabled]
 
     def measured(self) -> tuple[ScanStats | None, ...]:
         """Return the preflight measurements of each scanner."""

@@ -29,7 +29,7 @@ def shape_problems(scenario: Scenario) -> Iterator[str]:
     for index, robot in enumerate(sure(lambda: scenario.robots)):
         yield from sure(_spawn_problems, f"robots[{index}]", robot)
     for index, corners in enumerate(sure(lambda: scenario.parking_m)):
-        yield from _polygon_problems(f"parking_m[{index}]", corners)
+        yield from polygon_problems(f"parking_m[{index}]", corners)
     yield from sure(_altitude_problems, scenario)
 
 
@@ -37,16 +37,16 @@ def fence_problems(scenario: Scenario) -> Iterator[str]:
     if len(scenario.bounds_m) == 2:
         yield from _corner_problems("bounds_m", scenario.bounds_m)
     else:
-        yield from _polygon_problems("bounds_m", scenario.bounds_m, " (or 2 opposite corners of a rectangle)")
+        yield from polygon_problems("bounds_m", scenario.bounds_m, " (or 2 opposite corners of a rectangle)")
 
 
 def _outline_problems(path: str, obstacle: Obstacle) -> Iterator[str]:
-    return _polygon_problems(f"{path}.polygon_m", obstacle.polygon_m)
+    return polygon_problems(f"{path}.polygon_m", obstacle.polygon_m)
 
 
 def _spawn_problems(path: str, robot: Robot) -> Iterator[str]:
     if robot.spawn is not None:
-        yield from _polygon_problems(f"{path}.spawn.polygon_m", robot.spawn.polygon_m)
+        yield from polygon_problems(f"{path}.spawn.polygon_m", robot.spawn.polygon_m)
 
 
 def _corner_problems(path: str, corners: Sequence[Point]) -> Iterator[str]:
@@ -58,7 +58,7 @@ def _corner_problems(path: str, corners: Sequence[Point]) -> Iterator[str]:
         yield f"{path} has the corners {corners[0]} and {corners[1]}, the first must be south-west of the second"
 
 
-def _polygon_problems(path: str, corners: Sequence[Point], otherwise: str = "") -> Iterator[str]:
+def polygon_problems(path: str, corners: Sequence[Point], otherwise: str = "") -> Iterator[str]:
     if any(len(corner) != 2 for corner in corners):
         yield f"{path} has a corner that is not [x, y]"
         return

@@ -13,7 +13,7 @@ from swarm_consensus.scenario import Scenario, ZoneSpec
 from swarm_consensus.scenario.checks.fields import angle_problems, unknown_problems, until_problems
 from swarm_consensus.scenario.checks.paths import start_of
 from swarm_consensus.scenario.checks.places import name_problems
-from swarm_consensus.scenario.checks.site import _polygon_problems
+from swarm_consensus.scenario.checks.site import polygon_problems
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.partly import each_sure, sure
 from swarm_consensus.scenario.syntax.form import spell
@@ -50,7 +50,7 @@ def _name_problems(zone: ZoneSpec, index: int, owners: dict[str, int]) -> Iterat
 
 
 def _field_problems(zone: ZoneSpec, path: str) -> Iterator[str]:
-    yield from _polygon_problems(f"{path}.polygon_m", zone.polygon_m)
+    yield from polygon_problems(f"{path}.polygon_m", zone.polygon_m)
     if zone.direction_rad is not None:
         yield from angle_problems(f"{path}.direction_rad", zone.direction_rad)
     if zone.door and capacity_of(zone) > 1:

@@ -44,7 +44,7 @@ from swarm_consensus.scenario.maps.outlines import (
 from swarm_consensus.scenario.maps.route_graphs import add_route_graph
 from swarm_consensus.scenario.maps.traffic import MapTraffic
 from swarm_consensus.scenario.maps.traffic_sections import traffic_sections
-from swarm_consensus.scenario.reading.map_places import with_usable_places
+from swarm_consensus.scenario.maps.usable_places import with_usable_places
 from swarm_consensus.scenario.syntax.form import problems
 from swarm_consensus.scenario.syntax.text import write
 from swarm_consensus.scenario.vehicles import Origin

@@ -16,10 +16,10 @@ from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import staged
 from swarm_consensus.scenario.limits import PROBLEMS, shortened
+from swarm_consensus.scenario.maps.usable_places import of_places, with_usable_places
 from swarm_consensus.scenario.partly import path_of, without
 from swarm_consensus.scenario.places import locate, unlocate
 from swarm_consensus.scenario.reading.inclusion import with_map
-from swarm_consensus.scenario.reading.map_places import of_places, with_usable_places
 from swarm_consensus.scenario.reading.terrain_file import include_terrain
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
@@ -135,6 +135,8 @@ def examine(
 
 
 def _with_cautious_presets(scenario: Scenario) -> Scenario:
+    if any(each.footprint_m for each in scenario.vehicles.values()):  # no earlier release has read such a file
+        return scenario
     vehicles = {name: replace(each, like=each.like or CAUTIOUS[each.kind]) for name, each in scenario.vehicles.items()}
     return replace(scenario, vehicles=vehicles)
 

@@ -227,7 +227,8 @@ class SimulatedPreflight:
         self.agent = agent
         self._ready = now + WINDOW_S
         self._odometry = OdometryMeter(config.roster[config.index].speed)
-        self._scanners = [ScanMeter(model, config.vehicle.radius) for model in config.vehicle.scanners]
+        body = config.vehicle.radius, config.vehicle.footprint
+        self._scanners = [ScanMeter(model, *body) for model in config.vehicle.scanners]
         self._last = TickInput(0, None, ())
 
     def take(self, given: TickInput, now: float) -> None:

@@ -104,7 +104,9 @@ def _scanner(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         if stats is not None and stats.like in SCANNERS and not model.like:
             preset = SCANNERS[stats.like]
             least = preset.model.min_range
-            hidden = max(model.min_range, preset.limits[0]) <= config.vehicle.radius < least
+            vehicle = config.vehicle
+            body = 0.5 * min(vehicle.footprint) if vehicle.footprint else vehicle.radius
+            hidden = max(model.min_range, preset.limits[0]) <= body < least
             why = f", which is blind within {least:g} m, but min_range_m is {model.min_range:g}" if hidden else ""
             yield Problem("scanner", f"{topic} looks like a {stats.like}{why}: set like: {stats.like}", hidden)
 

@@ -23,9 +23,10 @@ WINDOW_S = 3.0  # length of the sliding window
 
 
 class ScanMeter:
-    """Measures a scanner on a body with a `radius` in m."""
+    """Measures a scanner on a body with a `radius`, or a rectangular `footprint`, in m."""
 
-    def __init__(self, model: ScannerModel, radius: float) -> None:
+    def __init__(self, model: ScannerModel, radius: float, footprint: tuple[float, float] | None = None) -> None:
+        self._footprint = footprint or (math.inf, math.inf)
         self._model, self._radius = model, radius
         self._arrivals: deque[tuple[float, float]] = deque()  # time of arrival, stamp
         self._scans: deque[tuple[float, float, Array]] = deque()  # time, share of invalid beams, angles of body returns
@@ -50,7 +51,8 @@ class ScanMeter:
         invalid = np.isnan(ranges[counted]).mean() if counted.any() else 1.0
         hit = np.isfinite(ranges)
         ends = complex(*position) + ranges[hit] * np.exp(1j * (model.heading + angles[hit]))
-        own = (np.abs(ends) <= self._radius) | (scan.ranges[: len(ranges)][hit] == -math.inf)
+        inside = (2.0 * np.abs(ends.real) <= self._footprint[0]) & (2.0 * np.abs(ends.imag) <= self._footprint[1])
+        own = (inside & (np.abs(ends) <= self._radius)) | (scan.ranges[: len(ranges)][hit] == -math.inf)
         self._scans.append((now, float(invalid), angles[hit][own]))
 
     def measured(self, now: float, like: str = "") -> ScanStats | None:

@@ -193,6 +193,8 @@ class LogComponent(SystemComponent):
         return {} if report is None else {"reports": (report,)}
 
     def refused(self) -> Mapping[str, int]:
+        if not (self.query_server.refused or self.devices.refused):  # this runs in every tick
+            return {}
         questions = Counter({f"question {cause}": count for cause, count in self.query_server.refused.items()})
         return questions + self.devices.refused
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import lru_cache
 from types import MappingProxyType
 from typing import Protocol
 
@@ -259,7 +260,7 @@ class LogNode(LogHost):
         if self._replica is None:
             return None
         state = self._replica.node.state
-        return LogStatus(
+        return _shared_status(
             leader="" if state.leader is None else names[state.leader],
             term=state.term,
             commit=state.log.commit,
@@ -271,6 +272,9 @@ class LogNode(LogHost):
             notice=self.notice,
             trouble=self.trouble,
         )
+
+
+_shared_status = lru_cache(maxsize=64)(LogStatus)  # it rarely changes, and a frozen dataclass is slow to build
 
 
 def _waits(state: State) -> str:

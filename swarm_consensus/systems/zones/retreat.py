@@ -45,12 +45,8 @@ class ZoneRetreat:
         self._follow(here, occupied)
         remaining = 0.0 if way is None or context.corridor else float(length(np.diff(way, axis=0)).sum())
         is_awaited = any(map(leases.is_awaited, occupied))
-        if (
-            not (is_awaited or self.is_active or self._shuts_in(context))
-            or waits
-            or remaining < _THERE
-            or self._access.is_opening
-        ):
+        holds_up = is_awaited or self.is_active or self._shuts_in(context)
+        if not holds_up or waits or remaining < _THERE or self._access.is_opening:
             self._watch.restart()
         self._watch.elapse(self._period)
         self._watch.approach(-remaining if self.is_active else remaining, context.here.numbers)

@@ -1,0 +1,13 @@
+"""Zones, doors and rectangles keep their rules under faults, and the work gets done afterwards."""
+
+from __future__ import annotations
+
+import pytest
+from campaign.buildings.search import run
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(4)
+@pytest.mark.parametrize("seed", range(1, 201))
+def test_no_rule_is_broken_and_no_jam_remains(seed: int) -> None:
+    assert not run(seed)
