@@ -22,7 +22,7 @@ from PIL.PngImagePlugin import PngInfo
 from swarm_consensus.evaluation.report import map_png, read_run
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = ("deliveries", "survey", "explore", "patrol", "formation", "external", "learning")
+PAGES = ("deliveries", "building", "survey", "explore", "patrol", "formation", "external", "learning")
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 COLOURS = 128
 GAP = 24  # pixels

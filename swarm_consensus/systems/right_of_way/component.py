@@ -45,6 +45,7 @@ ANNOUNCED: Final = 3.0  # m of progress for which a robot without a goal of its 
 AHEAD: Final = 3.0  # m, how far the preferred velocity is extrapolated if the behaviour's target is unknown
 _LONGEST: Final = 3600.0  # s, the longest trip as far as priorities go
 _LEAD: Final = 0.3  # s by which the point that the robot steers for leads its course
+_LONG_LEAD: Final = 0.9  # s, for a rectangular rover: in a passage it cannot take a small step aside onto the roadmap
 _SAME: Final = 0.02  # m, within which two targets are one
 _SLOW: Final = 0.05  # m/s, speed below which a robot is at rest
 
@@ -58,6 +59,7 @@ class RightOfWay(SystemComponent):
         self._rate: int = config.rate
         self._every: int = max(1, round(EVERY * config.rate))
         self._apart: float = 2.0 * (me.radius + me.reach + me.localisation[0])
+        self._lead = _LEAD if config.vehicle.footprint is None else _LONG_LEAD
         self.grow()
         self._heard: dict[int, tuple[int, bytes]] = {}  # by sender: tick and plan
         self._planner = PrioritisedPlanner(self._index, self._apart, robot.planner.guidance, robot.planner.budget)
@@ -138,7 +140,7 @@ class RightOfWay(SystemComponent):
         if self._level is not None:
             velocity = climbing(velocity, float(here[2]), self._level, situation.speed)
             return replace(preferred, velocity=velocity, arrived=False, keeps_course=True)
-        u, v = planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), _LEAD)
+        u, v = planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), self._lead)
         waits = math.hypot(u, v) < _SLOW or u * float(velocity[0]) + v * float(velocity[1]) < 0.0
         velocity[0], velocity[1] = u, v
         return PreferredVelocity(
@@ -157,7 +159,7 @@ class RightOfWay(SystemComponent):
         control.note_command(math.hypot(velocity[0], velocity[1]))
         if not control.steers:
             return preferred
-        course = self._planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), _LEAD)
+        course = self._planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), self._lead)
         velocity[:2] = saturate(np.array(course), control.speed(situation.speed))
         return PreferredVelocity(
             saturate(velocity, situation.speed),
@@ -356,7 +358,7 @@ class RightOfWay(SystemComponent):
         if self._planner.course is None:
             idle = _is_idle(preferred) or (self._trip is not None and self._trip.rank == PARKED)
         else:
-            idle = math.hypot(*self._planner.velocity(now, x, y, _LEAD)) < 4.0 * _SLOW
+            idle = math.hypot(*self._planner.velocity(now, x, y, self._lead)) < 4.0 * _SLOW
         self._watch.elapse(now - self._watched)
         self._watched = now
         if idle:

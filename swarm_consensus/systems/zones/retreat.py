@@ -27,6 +27,7 @@ class ZoneRetreat:
         self._robot = robot
         self._access = access
         self._period = period
+        self._polygons = layout.polygons
         limited = [area for area, zone in zip(layout.grown, layout.zones, strict=True) if zone.capacity]
         self._zones = shapely.union_all(limited).buffer(_THERE, quad_segs=2)
         shapely.prepare(self._zones)
@@ -74,11 +75,14 @@ class ZoneRetreat:
         self._is_inside = bool(occupied)
 
     def _shuts_in(self, context: TickContext) -> bool:
-        """Return whether a robot next to this one wants a zone that this one has come through, as in a dead end."""
-        neighbours = context.neighbours
-        others = {robot for zone in self._passed for robot in self._access.leases.rivals(zone)}
-        if any(neighbours.places.distance[robot] < 2.0 * neighbours.widest for robot in others & {*neighbours.placed}):
-            self._met = context.tick
+        """Return whether this robot is between another and a zone that it has come through, as in a dead end."""
+        neighbours, places, here = context.neighbours, context.neighbours.places, context.here.numbers[:2]
+        for zone in self._passed:
+            for robot in self._access.leases.rivals(zone).intersection(neighbours.placed):
+                ends = shapely.points([here, (places.x[robot], places.y[robot])])
+                own, other = shapely.distance(self._polygons[zone], ends)
+                if own < other and places.distance[robot] < 2.0 * neighbours.widest:
+                    self._met = context.tick
         return context.tick - self._met < _DEADLOCKED_S * self._robot.config.rate  # the other may be queueing anew
 
     def _is_idle(self, way: Array | None, remaining: float) -> bool:
