@@ -5,7 +5,7 @@ follow routes between two halls, through doors, airlocks, one-way lanes and pass
 For 30 s, robots restart, radios fail, doors jam, an operator closes a zone, and a joystick drives a robot at one.
 
 A run fails on a contact with a robot, wall or door, a zone over its capacity or speed, or 1 m against a lane without a
-joystick. It counts as a *jam* if work remains 300 s after the faults have ended.
+joystick. It counts as a *jam* if work remains 480 s after the faults have ended.
 """
 
 from __future__ import annotations

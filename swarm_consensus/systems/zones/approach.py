@@ -24,6 +24,7 @@ EVERY_S: Final = 0.3  # between two reviews
 _MARGIN: Final = 0.2  # m beyond their separation, at which robots pass each other
 _ASKS_S: Final = 2.0  # before it would have to wait, at which a robot asks for a lease
 _STALLED_S: Final = 10.0  # without progress, after which a holder that is still outside gives up its turn
+_QUEUEING: Final = 0.2  # weight of the time for which it queues for a further lease
 _PAUSE_S: Final = 1.0  # from the release of its leases until it asks again
 _CHOSEN_S: Final = 6.0  # after which a waiting place that was not reached is chosen again
 _THERE: Final = 0.4  # m
@@ -117,7 +118,7 @@ class ZoneApproach:
         holds_up = any(leases.is_granted(zone) and leases.is_awaited(zone) for zone in ahead & self.limited)
         if not holds_up or access.is_opening or (touched & self.limited and self.awaited is None):
             self._watch.restart()
-        self._watch.elapse(EVERY_S)
+        self._watch.elapse(EVERY_S * (1.0 if all(map(leases.is_granted, ahead & self.limited)) else _QUEUEING))
         self._watch.approach(self.crossing.distance)
         is_stalled = self._watch.idle > self._patience
         if is_stalled or not ahead:

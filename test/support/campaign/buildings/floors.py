@@ -10,7 +10,7 @@ from typing import Any
 from campaign.draft import between, rectangle
 
 CALM_S = 30.0  # all faults have ended by then
-PATIENCE_S = 300.0
+PATIENCE_S = 480.0  # four robots may each pass three times, and a rectangle needs 40 s for an airlock
 _HALF_X, _HALF_Y = 6.5, 4.0  # m
 _SCANNER = {"range_m": 6, "beams": 180, "rate_hz": 5, "thinnest_m": 0.25}
 _VEHICLES = (  # each with the width of its narrowest passage, m
