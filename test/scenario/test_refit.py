@@ -40,7 +40,7 @@ STEADY = {
     *("renew_s", "every_s", "quiet_s", "patience_s", "loan_s", "period_s", "lag_s", "silence_s"),
     *("jobs_within_s", "resumes_within_s", "dismissed_obeyed_s"),
     *("drift_s", "jump_every_s", "gap_s", "gap_every_s", "barrier_s", "wait_s"),
-    *("boot_s", "wander_s", "land_after_s", "memory_s"),
+    *("boot_s", "wander_s", "land_after_s", "memory_s", "opens_s"),
 }
 
 

@@ -192,6 +192,14 @@ CASES: dict[str, tuple[dict[str, Any], Callable[[Story], bool] | str]] = {
         ),
         lambda story: all(each.done == 1 for each in story.until(20).reports(TaskStatus)),
     ),
+    "zones": (
+        world(
+            **mission("go_to", routes_m={"r_4": [[-3, -4]]}),
+            agreement={},
+            zones=[{"name": "bay", "polygon_m": [[-4, -5], [-2, -5], [-2, -3], [-4, -3]], "capacity": 1}],
+        ),
+        lambda story: story.until(25).distance(NEW, -3, -4) < 0.4,
+    ),
     "user behaviour": (world(**mission(f"{__name__}:Counting")), has_set_off),
     "user behaviour with grow": (
         world(**mission(f"{__name__}:Remembering")),

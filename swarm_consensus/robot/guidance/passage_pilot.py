@@ -39,6 +39,7 @@ _LINED_UP: Final = 0.04  # m from the line
 _LOOKAHEAD: Final = 0.35  # m, over which a lateral error is corrected; half of that in front of a passage
 _SMOOTHING_S: Final = 0.3  # time constant of the lateral error and of the line
 _PATIENCE_S: Final = 2.5  # without progress, after which it shunts
+_REVERSAL_S: Final = 0.5  # for which the other direction must be wanted; a course may change with every plan
 _PROGRESS: Final = 0.06  # m
 _SHUNTS: Final = 3  # in one place, after which it waits there
 _RETRY_S: Final = 20.0
@@ -67,6 +68,7 @@ class PassagePilot:
         self._line: CentreLine | None = None
         self._is_entering = False  # the rover has not reached the line's point
         self._sign = 1.0  # the direction along the line in which it wants to go
+        self._opposed = 0.0  # s for which the preferred velocity has pointed the other way
         self._gear = 1.0  # -1 if it reverses
         self._left = 0.0  # m from the line, smoothed
         self._mark = complex(math.inf)  # where its front was when it last made progress
@@ -232,7 +234,11 @@ class PassagePilot:
         beyond = here + ahead, here + 0.5 * ahead + _NEAR * wanted / abs(wanted)
         if is_aside and (self._is_entering or any(self._has_room(walls, place) for place in beyond)):
             speed = self._sign * rule.speed  # the path bends before the rover can
-        if speed * self._sign < 0.0:
+        self._opposed = self._opposed + self._period if speed * self._sign < 0.0 else 0.0
+        if 0.0 < self._opposed <= _REVERSAL_S:
+            return STOP
+        if self._opposed:
+            self._opposed = 0.0
             self._sign = -self._sign
             self._is_entering = False
             self._is_shunting = False

@@ -192,7 +192,10 @@ class PrioritisedPlanner:
     ) -> MotionPlan:
         """Return the plan of a robot that neither reaches its target nor escapes. `disc` lies on the direct path."""
         found, pushed, (_, x, y) = self._found, bool(reserved.crossing), direct[-1]
-        if found is None or not (found.exhaustive or pushed or disc is None):
+        # The roadmap may miss a narrow way between zones. A robot that stands in it yields only to an announced path.
+        may_yield = self.known.zones is not None and disc is not None and disc.toll < math.inf
+        is_cut_off = found is not None and found.exhaustive and not (may_yield and not reserved.is_taken(x, y))
+        if found is None or not (is_cut_off or pushed or disc is None):
             # Far detours are left to the behaviour, whose planner knows lost robots too.
             self.course = [direct[0]] if pushed and found is None else None
             return MotionPlan(trip.rank, self.course or direct, stays or pushed, trip.target)
