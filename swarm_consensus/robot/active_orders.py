@@ -43,6 +43,15 @@ class Confirmation:
         return self.tick > since and self.task in (None, task)
 
 
+class ServiceOrders:
+    """The orders that decide whether the robot takes tasks."""
+
+    def __init__(self) -> None:
+        self.suspended = ""  # the operator who has taken the robot out of service
+        self.reinstated = Confirmation()  # the last `reinstate`
+        self.emptied = Confirmation()  # the last `empty`
+
+
 class ActiveOrders:
     """The orders in force; `task` is the initial one."""
 
@@ -62,9 +71,7 @@ class ActiveOrders:
         self.has_goal = False  # the task's goal is an ordered one, including its altitude
         self.altitude: float | None = None  # m, ordered for multirotors; it applies with the next `change`
         self.is_finished = False  # the mission has no work left, so a drone that has an autopilot returns and lands
-        self.suspended = ""  # the operator who has taken the robot out of service
-        self.reinstated = Confirmation()  # the last `reinstate`
-        self.emptied = Confirmation()  # the last `empty`
+        self.service = ServiceOrders()
         self.closed_zones: frozenset[str] = frozenset()  # by name
         self.freed: dict[tuple[str, str], int] = {}  # by the names of a zone and a robot: tick of the last `free`
         self.acting: Hold | None = None  # an action of a task is running

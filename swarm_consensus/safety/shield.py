@@ -79,8 +79,6 @@ class Shield:
         Why the other robots rely on this one to stand; None if they do not.
     reserves
         The vehicle hovers while the setpoint descends, to reserve the column for a landing.
-    speed
-        The robot's speed limit, or that of the zones about it if that is lower, m/s.
     """
 
     def __init__(self, config: SafetyConfig, peers: PeerTable, territories: Territories | None = None) -> None:
@@ -93,9 +91,10 @@ class Shield:
         self.blind_landing = BlindLanding(config)
         self._odometer = Odometer(config)
         self._peer = config.roster[config.index]
-        self.speed: float = self._peer.speed
         self.zones = (
-            ZoneRule(config.zones, config.vehicle, self.speed, config.period, config.gain) if config.zones else None
+            ZoneRule(config.zones, config.vehicle, self._peer.speed, config.period, config.gain)
+            if config.zones
+            else None
         )
         self._keeps_commands: bool = any(peer.silence for peer in config.roster)
         self._setpoint: Vector = (math.nan, math.nan, math.nan)
@@ -196,7 +195,6 @@ class Shield:
             self.filter.follow_corridors(self.peers.here)
         if self.zones is not None:
             self.zones.observe(self.peers.here, position, self.filter.excess_error)
-            self.speed = min(self._peer.speed, self.zones.speed)
 
     def _choose_casting(self, is_down: bool) -> None:
         """Of two robots, let the second break the tie while only the first is on the ground, or may be taken to be."""
@@ -272,6 +270,11 @@ class Shield:
             if self.zones is not None:
                 self.zones.keep(self._constraints, self.peers.here)
         return self._constraints
+
+    @property
+    def speed(self) -> float:
+        """The robot's speed limit, or that of the zones about it if that is lower, m/s."""
+        return self._peer.speed if self.zones is None else min(self._peer.speed, self.zones.speed)
 
     @property
     def command_limit(self) -> float:

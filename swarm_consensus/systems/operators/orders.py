@@ -636,11 +636,11 @@ class OrderDesk:
 
     def _copy_service(self, active_orders: ActiveOrders) -> None:
         obeyed = self._obeyed
-        active_orders.suspended = obeyed["suspension"][1].author if "suspension" in obeyed else ""
+        active_orders.service.suspended = obeyed["suspension"][1].author if "suspension" in obeyed else ""
         if "reinstatement" in obeyed:
-            active_orders.reinstated = self._confirmation(obeyed["reinstatement"][0])
+            active_orders.service.reinstated = self._confirmation(obeyed["reinstatement"][0])
         if "deck" in obeyed:
-            active_orders.emptied = self._confirmation(obeyed["deck"][0])
+            active_orders.service.emptied = self._confirmation(obeyed["deck"][0])
 
     def _confirmation(self, given: StandingOrder) -> Confirmation:
         return Confirmation(self.machine.brought(given.index), task_in(given.order))

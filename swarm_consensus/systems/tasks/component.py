@@ -136,14 +136,14 @@ class TasksComponent(SystemComponent):
         """Carry out `suspend`, `reinstate` or `empty`, in a swarm without operators."""
         orders = self._robot.active_orders
         if order == "suspend":
-            orders.reinstated = Confirmation()
+            orders.service.reinstated = Confirmation()
             self._deck.withdraw(SUSPENDED)
         elif order == "reinstate":
-            orders.reinstated = Confirmation(self._tick + 1)
+            orders.service.reinstated = Confirmation(self._tick + 1)
         elif self._deck.state.action is not None:
             raise InputError([f"an action is running on {self._name}; cancel its task, or wait until it has ended"])
         else:
-            orders.emptied = Confirmation(self._tick + 1)
+            orders.service.emptied = Confirmation(self._tick + 1)
 
     def report_find(self, place: Sequence[float] | None = None) -> None:
         """End the search that this robot works on, or else the oldest. `place` is [x, y], m; None: where it is."""
@@ -287,7 +287,7 @@ class TasksComponent(SystemComponent):
         is_idle = execution is None and deck.action is None and self._client.is_current
         if deck.load and is_idle and deck.load not in self.board.named:
             return f"it has the load of {deck.load}; give it a task that unloads, or unload it and order empty"
-        if self._backfill.forgot_at > self._robot.active_orders.reinstated.tick:
+        if self._backfill.forgot_at > self._robot.active_orders.service.reinstated.tick:
             return "it has lost the names of some ended tasks, which could run again; repeat none, and order reinstate"
         return ""
 

@@ -74,11 +74,11 @@ class Deck:
         state, action = self.state, self.state.action
         # An earlier `reinstate` was meant for something else, such as a suspension.
         overdue_at = self._aborted_at + self._patience
-        if action is not None and action.abort and orders.reinstated.covers(action.task, overdue_at):
+        if action is not None and action.abort and orders.service.reinstated.covers(action.task, overdue_at):
             self._end_unknown(action, "an operator has overridden it")
-        if state.load and action is None and orders.emptied.covers(state.load, state.loaded_at):
+        if state.load and action is None and orders.service.emptied.covers(state.load, state.loaded_at):
             self._change(load="")
-        if state.withdrawn and orders.reinstated.tick > state.withdrawn_at:
+        if state.withdrawn and orders.service.reinstated.tick > state.withdrawn_at:
             self._change(withdrawn="", strikes=0)
         if not self._is_saved:
             self._change()

@@ -117,8 +117,8 @@ class TaskWorker:
     def out_of_service(self) -> str:
         """Why the robot takes no new tasks until an operator reinstates it; '' if it does."""
         orders = self._robot.active_orders
-        if orders.suspended or self._deck.state.withdrawn:
-            return self._deck.state.withdrawn or f"suspended by {orders.suspended}"
+        if orders.service.suspended or self._deck.state.withdrawn:
+            return self._deck.state.withdrawn or f"suspended by {orders.service.suspended}"
         return "" if orders.task.behaviour == BEHAVIOUR else "it follows an order"
 
     @property

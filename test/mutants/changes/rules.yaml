@@ -459,8 +459,8 @@ a loaded robot bids for another load:
   guarantee: loads stay with the robot
 an old order empties a later load:
   file: systems/tasks/deck.py
-  old: orders.emptied.covers(state.load, state.loaded_at)
-  new: orders.emptied.covers(state.load, -1)
+  old: orders.service.emptied.covers(state.load, state.loaded_at)
+  new: orders.service.emptied.covers(state.load, -1)
   origin: docs/specification/stations.md
   guarantee: loads stay with the robot
 a new disk forgets the load:
@@ -543,14 +543,14 @@ the gateway takes any token:
   guarantee: the gateway's token
 a repeated order empties another load:
   file: systems/tasks/deck.py
-  old: orders.emptied.covers(state.load, state.loaded_at)
-  new: orders.emptied.tick > state.loaded_at
+  old: orders.service.emptied.covers(state.load, state.loaded_at)
+  new: orders.service.emptied.tick > state.loaded_at
   origin: docs/specification/gateway.md
   guarantee: loads stay with the robot
 a repeated order overrides another action:
   file: systems/tasks/deck.py
-  old: orders.reinstated.covers(action.task, overdue_at)
-  new: orders.reinstated.tick > overdue_at
+  old: orders.service.reinstated.covers(action.task, overdue_at)
+  new: orders.service.reinstated.tick > overdue_at
   origin: docs/specification/gateway.md
   guarantee: loads stay with the robot
 the log takes a part of a batch:

@@ -16,8 +16,18 @@ ROOTS = ("ros/robot/robot_node", "robot/tracking/pass_through", "robot/planning/
 SHIELD = "safety/shield"
 FOLLOWED = ("safety/", "robot/", "network/", "arrays", "receipts")  # imports elsewhere lead to no motion
 PROPOSERS = ("robot/guidance/", "robot/planning/", "robot/plugins/", "robot/status")  # they only request or report
-# what the shield needs only for line of sight, scans, people, the margin beside walls, and a fleet that changes
-BEYOND_S2 = ("sight/", "sensing/", "link_obstruction", "tangents", "wall_margin", "ledger", "territor")
+# what the shield needs only for line of sight, scans, people, margins, a fleet that changes, rectangles and zones
+BEYOND_S2 = (
+    "sight/",
+    "sensing/",
+    "link_obstruction",
+    "tangents",
+    "wall_margin",
+    "ledger",
+    "territor",
+    "rectangle/",
+    "zones",
+)
 
 
 def imported_from(root: str, without: tuple[str, ...]) -> list[Path]:
@@ -44,4 +54,4 @@ def groups() -> dict[str, list[Path]]:
     core = imported_from(SHIELD, ("network/", "arrays", *[f"safety/{each}" for each in BEYOND_S2]))
     rest = sorted({path for root in ROOTS for path in imported_from(root, PROPOSERS)} - {*core})
     beyond = [path for path in rest if path.is_relative_to(PACKAGE / "safety")]
-    return {"S1 and S2": core, "line of sight, S11 to S14": beyond, "around": sorted({*rest} - {*beyond})}
+    return {"S1 and S2": core, "line of sight, S11 to S18": beyond, "around": sorted({*rest} - {*beyond})}
