@@ -46,7 +46,8 @@ class ZoneRetreat:
         self._follow(here, occupied)
         remaining = 0.0 if way is None or context.corridor else float(length(np.diff(way, axis=0)).sum())
         is_awaited = any(map(leases.is_awaited, occupied))
-        holds_up = is_awaited or self.is_active or self._shuts_in(context)
+        holds_more = bool(occupied) and any(map(leases.is_awaited, self._access.held))  # an airlock's second door
+        holds_up = is_awaited or holds_more or self.is_active or self._shuts_in(context)
         if not holds_up or waits or remaining < _THERE or self._access.is_opening:
             self._watch.restart()
         self._watch.elapse(self._period)
