@@ -2,7 +2,7 @@
 
 A speed limit holds for the true speed of a body that overlaps the zone. It is enforced on the command, so it does not
 matter who drives. A zone with a capacity is a wall until the robot is admitted, and so is one that is closed. See
-"Zones" in docs/specification/guarantees.md.
+docs/specification/zones.md.
 """
 
 from __future__ import annotations

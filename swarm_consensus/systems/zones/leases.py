@@ -111,7 +111,7 @@ class ZoneLeases(LeaseClient):
         return self._robot.active_orders.freed.get((zone, self._robot.config.roster[robot].name), -1)
 
     def _has_left(self, zone: str, grant: PermitGrant) -> bool:
-        """Return whether the holder of an expired lease needs its place no longer."""
+        """Return whether an expired lease can be reclaimed without overfilling its zone."""
         robot, seats = grant.robot, self._robot.fleet.seats
         if not grant.renewed or robot >= len(self._robot.config.roster):  # never valid, or no robot of this fleet
             return True
