@@ -2,7 +2,8 @@
 
 ``python bench/figures/audited_core.py`` counts all lines, including docstrings and blank ones. The list follows the
 imports from the robot's node, except into the code that only proposes motion. The first two groups are the shield. The
-third gives it its inputs and obeys it: admission, the life cycle, the radio, and the controller that keeps A1.
+third gives it its inputs and obeys it: admission, the life cycle, the radio, the leases on zones, and the
+controller that keeps A1.
 """
 
 from __future__ import annotations

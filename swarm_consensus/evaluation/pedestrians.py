@@ -11,6 +11,7 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.safety.rectangle.shape import distances_to
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.pedestrians import Crowd
@@ -89,7 +90,7 @@ class PedestrianJudge(Judge):
             return 0.0
         turns = truth.angular_velocity[robot, 2] * np.linspace(0.0, self._period, len(offsets) + 1)[1:]
         seen = offsets * np.exp(-1j * (heading_of(truth.orientation[robot]) + turns))
-        return length(np.maximum(np.abs(np.column_stack((seen.real, seen.imag))) - 0.5 * np.array(footprint), 0.0))
+        return distances_to(footprint, seen)
 
     def _is_at_fault(self, velocity: Array, towards: complex, aside: float, above: float) -> bool:
         """`towards` leads to the person's axis; their nearest point is `aside` m that way and `above` m lower."""

@@ -97,7 +97,7 @@ class Agent:
 
         # Advance the state machines.
         if shield.filter.perception.has_scanners:
-            robot.near_zones.update(tick, self.decision.cause is None, robot.orders.resume_at)
+            robot.near_zone_store.update(tick, self.decision.cause is None, robot.orders.resume_at)
         if robot.neighbours.lost or robot.neighbours.lease.withheld:
             robot.silence.update(tick)
         admission.observe(robot.neighbours, sortie, robot.systems, tick)
@@ -132,7 +132,7 @@ class Agent:
 
         `now` is the tick by the robot's clock at that moment.
         """
-        share = self.parts.shield.gate.share(spatial(command.linear), command.yaw_rate, now)
+        share = self.parts.shield.gate.release(spatial(command.linear), command.yaw_rate, now)
         if share == 1.0:
             return command
         return VelocityCommand(share * command.linear, share * command.yaw_rate) if share else STOP

@@ -10,11 +10,13 @@ from swarm_consensus.receipts import Receipt
 if TYPE_CHECKING:
     from swarm_consensus.network.gossip import ChunkStore, FileChunk
 
-# The files on which the admission of a robot rests. A user's system cannot write them.
+# The files on which the guarantees rest. A user's system cannot write them.
+CLOSED_ZONES_FILE: Final = "closed_zones"
 LEDGER_FILE: Final = "members"
 NEAR_ZONE_FILE: Final = "near_zone"
 SILENCE_FILE: Final = "silent"
 TERRITORY_FILE: Final = "territories"
+PROTECTED_FILES: Final = frozenset({CLOSED_ZONES_FILE, LEDGER_FILE, NEAR_ZONE_FILE, SILENCE_FILE, TERRITORY_FILE})
 
 
 class Disk(Protocol):

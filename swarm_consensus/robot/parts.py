@@ -50,7 +50,7 @@ class Parts:
         self.silence = SilenceStore(config, self.neighbours.lease, disk)
         self.shield = shield(config, self.neighbours, territories)
         geofence.mind(self.shield.filter.ground)
-        self.near_zones = NearZoneStore(config, self.shield.filter.perception, disk)
+        self.near_zone_store = NearZoneStore(config, self.shield.filter.perception, disk)
         self.tracking = VehicleTracking(config, self.shield)
         self.sortie = SortieControl(config, self.shield, orders, geofence, planner, disk)
         self.excursions = ExcursionControl(

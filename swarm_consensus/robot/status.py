@@ -52,7 +52,7 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         reason, detail = robot.guidance.progress.report()
         if reason is not Reason.ARRIVED or not status.errand:  # a dock is not the goal of its mission
             status.reason, status.detail = reason, detail
-        if shield.filter.perception.has_scanners and (unseen := robot.near_zones.advice):
+        if shield.filter.perception.has_scanners and (unseen := robot.near_zone_store.advice):
             status.reason = Reason.BLOCKED
             status.detail = unseen
         if neighbours.parking_closed:

@@ -1,4 +1,4 @@
-"""The last gate: every command to the vehicle passes `CommandGate.share`, whichever controller has made it.
+"""The last gate: every command to the vehicle passes `CommandGate.release`, whichever controller has made it.
 
 The proofs assume of a command only that it ends in time, that it is no faster than the vehicle may be, and that it is
 zero while the shield keeps the vehicle standing. That the vehicle then stays near its segment is A1. In a passage,
@@ -37,6 +37,13 @@ class CommandGate:
     def close(self) -> None:
         self._tick = None
 
+    def release(self, linear: Vector, yaw_rate: float, now: int) -> float:
+        """Return the `share` of a command, and record that it is sent."""
+        share = self.share(linear, yaw_rate, now)
+        if self._passage is not None and share:
+            self._passage.momentum.note(share * linear[0], share * yaw_rate)
+        return share
+
     def share(self, linear: Vector, yaw_rate: float, now: int) -> float:
         """Return the share of a command that may be sent during the tick `now`: 1 if it is valid, and 0 to stop.
 
@@ -51,7 +58,6 @@ class CommandGate:
         share = self._within_limits(speed, yaw_rate)
         if self._passage is not None:
             share *= self._passage.share(share * forward, share * yaw_rate)
-            self._passage.momentum.note(share * forward, share * yaw_rate)
         return share
 
     def _within_limits(self, speed: float, yaw_rate: float) -> float:

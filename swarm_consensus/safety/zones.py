@@ -1,7 +1,7 @@
 """The shield's rules for zones: speed limits, and zones that a robot may not enter.
 
 A speed limit holds for the true speed of a body that overlaps the zone. It is enforced on the command, so it does not
-matter who drives. A zone with a capacity is a wall until the robot is admitted, and so is one that is closed. See
+matter who drives. A zone with a capacity is a wall until the robot may enter, and so is one that is closed. See
 docs/specification/zones.md.
 """
 
@@ -83,7 +83,7 @@ class ZoneRule:
 
     Attributes
     ----------
-    admitted
+    permitted
         The zones with a capacity that the robot may enter: it has a lease, and their doors are open.
     closed
         The zones that it may not enter in any case.
@@ -115,7 +115,7 @@ class ZoneRule:
         self._clearance = self._stated
         self._near: list[int] = []  # the pieces that can constrain the segment, measured from it
         self._doors: set[int] = set()  # that the body may overlap within the stated bounds
-        self.admitted: frozenset[int] = frozenset()
+        self.permitted: frozenset[int] = frozenset()
         self.closed: frozenset[int] = frozenset()
         self.touched: set[int] = set()
         self.inside: set[int] = set()
@@ -153,12 +153,12 @@ class ZoneRule:
         return self.command_limit * CRUISE / COMMAND
 
     def is_barred(self, zone: int) -> bool:
-        return zone in self.closed or (self._zones[zone].capacity > 0 and zone not in self.admitted)
+        return zone in self.closed or (self._zones[zone].capacity > 0 and zone not in self.permitted)
 
     @property
     def must_stand(self) -> bool:
         """Whether the body may overlap a door that is not known to be open. It could then touch that even in a turn."""
-        return not self._doors <= self.admitted
+        return not self._doors <= self.permitted
 
     def keep(self, into: Constraints, own: RobotPlace) -> None:
         """Keep the segment out of barred zones. One that is inside may move on, unless it `must_stand`."""
@@ -166,5 +166,5 @@ class ZoneRule:
             zone = self._map.sources[index]
             if zone not in self.inside and self.is_barred(zone):
                 self._pieces[index].keep_clear(into, own, self._clearance, self._gain)
-        for zone in sorted(self._doors - self.admitted):
+        for zone in sorted(self._doors - self.permitted):
             into.add_stop(self.limits[zone])

@@ -151,7 +151,7 @@ def test_system_is_told_that_it_may_only_read(agent, change):
         change(GIVEN["robot"], GIVEN["context"])
 
 
-@pytest.mark.parametrize("name", ["members", "territories", "silent", "near_zone", "./local.json"])
+@pytest.mark.parametrize("name", ["members", "territories", "silent", "near_zone", "closed_zones", "./local.json"])
 def test_system_cannot_write_the_files_on_which_guarantees_rest(agent, name):
     with pytest.raises(ValueError, match="only the robot may write it"):
         GIVEN["robot"].disk.save(name, b"")

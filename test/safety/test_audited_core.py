@@ -17,7 +17,8 @@ pytestmark = pytest.mark.slow
 def test_core_contains_the_files_that_feed_the_shield_and_obey_it():
     names = {path.stem for paths in groups().values() for path in paths}
     assert {"stops", "start_check", "landing", "neighbours", "state_relay", "robot_node", "pass_through"} <= names
-    assert not {"guidance", "navigation", "guarded_component"} & names
+    assert {"access", "doors", "leases", "lease_client", "semaphore"} <= names
+    assert not {"crossing", "retreat", "guidance", "navigation", "guarded_component"} & names
 
 
 def test_reading_order_lists_each_file_of_s1_and_s2_once():

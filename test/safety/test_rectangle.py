@@ -64,7 +64,7 @@ class GatedRover:
 
     def drive(self, speed: float, yaw_rate: float, duration: float = PERIOD) -> float:
         """Keep what the gate passes of a command, and return the least gap to the walls meanwhile, m."""
-        share, bodies = self.gate.share((speed, 0.0, 0.0), yaw_rate, self.tick), []
+        share, bodies = self.gate.release((speed, 0.0, 0.0), yaw_rate, self.tick), []
         for _ in range(round(duration / STEP)):
             way, turn = self.response.advance(share * speed, share * yaw_rate)
             self.position += cmath.rect(way, self.heading + 0.5 * turn)

@@ -31,15 +31,15 @@ export function drawZones(pen, zones, states) {
   const isVisible = ([left, top]) => left >= 0 && top >= 0 && left <= pen.view.width && top <= pen.view.height;
   const isFew = zones.filter(({ at }) => isVisible(pen.view.pixel(...at))).length <= DETAILED_ZONES;
   return zones.flatMap(({ name, short, rules, kind, colour, corners, at, arrow }, i) => {
-    const { closed, holders, stranded, shut_for: shut } = states[i] ?? {};
+    const { closed, holders, lost_holders: lost, shut_for: shut } = states[i] ?? {};
     pen.polygon(corners, { fill: closed ? bad : colour, opacity: closed ? 0.3 : 0.15 });
     pen.polygon(corners, closed ? { stroke: bad, width: 2.5, dash: [6, 3] } : { stroke: colour, width: kind === "door" ? 2.5 : 1 });
     pen.line(arrow, { stroke: colour, width: 2 });
     const who = (robots) => (robots.length > 2 ? `${robots.length} robots` : robots.join(" and "));
-    const state = [closed && "closed", shut && "stays shut", stranded && `${who(stranded)} lost`, holders && `held by ${who(holders)}`];
+    const state = [closed && "closed", shut && "stays shut", lost && `${who(lost)} lost`, holders && `held by ${who(holders)}`];
     const notes = [...state, isFew && rules].filter(Boolean).join(", ");
     if (!isFew && !notes) return [];
-    const alarm = closed || stranded ? bad : shut && warn;
+    const alarm = closed || lost ? bad : shut && warn;
     const label = { key: `zone ${name}`, text: notes ? `${short}: ${notes}` : short, at: pen.view.pixel(...at), radius: 4 };
     return { ...label, rank: alarm ? RANK.order : holders ? RANK.dock : RANK.zone, colour: alarm ?? (holders ? ink : soft), far: isFew || Boolean(alarm) };
   });

@@ -165,7 +165,7 @@ class ZoneTraffic:
         The zones that are closed, or whose doors stay shut.
     barred
         Those that the robot cannot enter to pass or make way for another.
-    admitted
+    permitted
         Those with a capacity that it may enter now.
     diversion
         Where it goes instead of to its goal, (2,) m: to wait for a zone, or to leave one. None if it goes on.
@@ -175,7 +175,7 @@ class ZoneTraffic:
         self.layout = layout
         self.avoided: frozenset[int] = frozenset()
         self.barred: frozenset[int] = frozenset()
-        self.admitted: frozenset[int] = frozenset()
+        self.permitted: frozenset[int] = frozenset()
         self.diversion: Array | None = None
         self._doors = {index: _capsule(layout.polygons[index]) for index, e in enumerate(layout.zones) if e.door}
 
@@ -221,7 +221,7 @@ class ZoneTraffic:
 
     def shut_doors(self) -> list[tuple[float, float, float, float, float]]:
         """Return a segment and a radius about each door that may be shut, m. A door is no obstacle for the map."""
-        return [capsule for index, capsule in self._doors.items() if index not in self.admitted]
+        return [capsule for index, capsule in self._doors.items() if index not in self.permitted]
 
 
 def _capsule(polygon: shapely.Polygon) -> tuple[float, float, float, float, float]:

@@ -25,7 +25,7 @@ from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.rectangle.rule import PassageRule
-from swarm_consensus.safety.rectangle.shape import NOISE, STEERING
+from swarm_consensus.safety.rectangle.shape import NOISE, STEERING, distances_to
 
 _SPACING: Final = 0.04  # m between points on mapped walls
 _NEAR: Final = 0.3  # m beyond the turning clearance, within which the rover looks for a passage
@@ -99,8 +99,8 @@ class PassagePilot:
 
     def _gap(self, offsets: Points) -> float:
         """Return the distance from the rectangle to points in its frame, m."""
-        x, y = np.abs(offsets.real) - self._rule.shape.half_length, np.abs(offsets.imag) - self._rule.shape.half_width
-        return float(np.hypot(np.maximum(x, 0.0), np.maximum(y, 0.0)).min(initial=math.inf))
+        shape = self._rule.shape
+        return float(distances_to((2.0 * shape.half_length, 2.0 * shape.half_width), offsets).min(initial=math.inf))
 
     def command(self, wanted: complex, pose: VehiclePose, is_crowded: bool) -> VelocityCommand | None:
         """Return the command for a preferred velocity, m/s; None if the tracking controller can follow that.

@@ -21,7 +21,7 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.excursion import Excursion
 from swarm_consensus.network.gossip import ChunkStore
 from swarm_consensus.receipts import Receipt
-from swarm_consensus.robot.disk import LEDGER_FILE, NEAR_ZONE_FILE, SILENCE_FILE, TERRITORY_FILE, Disk
+from swarm_consensus.robot.disk import PROTECTED_FILES, Disk
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.sortie import local_orders
@@ -39,9 +39,7 @@ _METHODS: Final = {  # that a view offers, by the name of the class
     "Territories": "obstacles",
 }
 _PATH_QUERIES: Final = ("distance", "way", "waypoint")  # of the planner's guidance, which has several classes
-_OWN_FILES: Final = frozenset(
-    {LEDGER_FILE, NEAR_ZONE_FILE, SILENCE_FILE, TERRITORY_FILE, local_orders.FILE, local_orders.UNCHECKED}
-)
+_OWN_FILES: Final = PROTECTED_FILES | {local_orders.FILE, local_orders.UNCHECKED}
 _PLAIN: Final = (type(None), int, float, complex, str, bytes, Enum, np.generic, msgspec.Raw, shapely.Geometry)
 
 

@@ -80,3 +80,9 @@ def corners_at(footprint: tuple[float, float], position: complex, heading: float
 def outline_at(footprint: tuple[float, float], position: complex, heading: float) -> shapely.Polygon:
     corners = corners_at(footprint, position, heading)
     return shapely.Polygon(np.column_stack((corners.real, corners.imag)))
+
+
+def distances_to(footprint: tuple[float, float], points: NDArray[np.complex128]) -> NDArray[np.float64]:
+    """Return the distance from a rectangle of this length and width to each point in its frame, m."""
+    ahead, aside = np.abs(points.real) - 0.5 * footprint[0], np.abs(points.imag) - 0.5 * footprint[1]
+    return np.asarray(np.hypot(np.maximum(ahead, 0.0), np.maximum(aside, 0.0)))

@@ -20,7 +20,7 @@ class ZoneState(msgspec.Struct, frozen=True):
     closed: bool | None  # by the robot that knows the most orders; null if none is heard
     unconfirmed: list[str]  # it is closed, and they do not report that
     holders: list[str]  # they have a valid lease
-    stranded: list[str]  # they are lost, and keep their places until `free`
+    lost_holders: list[str]  # they are lost, and keep their places until `free`
     shut_for: list[str]  # its door has not opened for them
     too_fast: list[str]  # they have exceeded its limit in the last minute
 
@@ -32,7 +32,7 @@ def zone_states(zones: Sequence[ZoneSpec], statuses: Mapping[str, Status | None]
     newest = max(reports, key=lambda name: _rulings(heard[name]), default="")
     gone = {name for name, stage in heard[newest].members if stage != "joining"} if newest else set()
     known = {name: set(reports[name].closed if name in reports else ()) for name in statuses if name not in gone}
-    stranded = sorted({pair for report in reports.values() for pair in report.stranded if pair[1] not in heard})
+    lost_holders = sorted({pair for report in reports.values() for pair in report.lost_holders if pair[1] not in heard})
     states = []
     for zone in zones:
         closed = zone.name in reports[newest].closed if newest else None
@@ -43,7 +43,7 @@ def zone_states(zones: Sequence[ZoneSpec], statuses: Mapping[str, Status | None]
             closed,
             unconfirmed=[robot for robot, names in known.items() if zone.name not in names] if closed else [],
             holders=[robot for robot, report in reports.items() if zone.name in report.held],
-            stranded=[robot for name, robot in stranded if name == zone.name],
+            lost_holders=[robot for name, robot in lost_holders if name == zone.name],
             shut_for=[robot for robot, report in reports.items() if zone.name in report.shut],
             too_fast=[robot for robot, report in reports.items() if zone.name in report.too_fast],
         )

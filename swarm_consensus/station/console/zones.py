@@ -7,8 +7,9 @@ from typing import Any
 
 from swarm_consensus.station.client.zones import ZoneState
 from swarm_consensus.station.console.alarms import Concern
+from swarm_consensus.systems.zones.public import DOOR_SHUT, LOST_HOLDER, TOO_FAST
 
-_SHOWN = ("closed", "unconfirmed", "holders", "stranded", "shut_for")
+_SHOWN = ("closed", "unconfirmed", "holders", "lost_holders", "shut_for")
 
 
 def zone_rows(states: Iterable[ZoneState]) -> list[dict[str, Any]]:
@@ -20,11 +21,8 @@ def zone_concerns(states: Iterable[ZoneState]) -> Iterator[Concern]:
     for state in states:
         name = state.name
         if state.shut_for:
-            text = f"door {name} does not open; robots go another way if there is one"
-            yield Concern("", f"shut {name}", "warning", text)
+            yield Concern("", f"shut {name}", "warning", DOOR_SHUT.format(name))
         for robot in state.too_fast:
-            text = f"too fast in zone {name}; check the vehicle's lag_s and braking_m_s2"
-            yield Concern(robot, f"too fast {name}", "error", text)
-        for robot in state.stranded:
-            text = f"is lost and keeps its place in zone {name}; take it out, then click Free"
-            yield Concern(robot, f"stranded {name}", "error", text)
+            yield Concern(robot, f"too fast {name}", "error", TOO_FAST.format(name))
+        for robot in state.lost_holders:
+            yield Concern(robot, f"lost in {name}", "error", LOST_HOLDER.format(name))

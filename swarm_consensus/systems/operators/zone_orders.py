@@ -14,13 +14,12 @@ from msgspec.structs import replace
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import try_decode
 from swarm_consensus.robot.active_orders import ActiveOrders
-from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.disk import CLOSED_ZONES_FILE, Disk
 from swarm_consensus.systems.operators.order_syntax import ZoneArgs
 from swarm_consensus.systems.operators.roles import CLOSE, FREE, REOPEN
 
 MOST_CLOSED = 1024  # zones at a time
 REMEMBERED = 128  # reopened zones, and freed places; forgetting either never lets a robot enter
-FILE = "closed_zones"
 _names_decoder = msgspec.msgpack.Decoder(frozenset[str])
 
 
@@ -84,17 +83,18 @@ class ZoneFollower:
         self._disk = disk
         self._followed: ZoneOrders | None = None
         self._was_behind = True
-        orders.closed_zones = try_decode(_names_decoder, disk.load(FILE) or b"") or frozenset()
+        self._stored = try_decode(_names_decoder, disk.load(CLOSED_ZONES_FILE) or b"") or frozenset()
+        orders.closed_zones = self._stored
 
     def follow(self, state: ZoneOrders, is_behind: bool) -> None:
         """Apply the state. A log that `is_behind` reopens no zone, since it may lack a later `close`."""
-        if state is self._followed and is_behind == self._was_behind:
-            return
-        self._followed = state
-        self._was_behind = is_behind
-        self._orders.freed = {(zone, robot): tick for zone, robot, tick in state.freed}
-        closed = frozenset(state.closed).union(self._orders.closed_zones if is_behind else ())
-        if closed != self._orders.closed_zones:
-            self._orders.closed_zones = closed
-            with suppress(StorageError):  # the order is obeyed anyway
-                self._disk.save(FILE, msgspec.msgpack.encode(sorted(closed)))
+        orders = self._orders
+        if state is not self._followed or is_behind != self._was_behind:
+            self._followed = state
+            self._was_behind = is_behind
+            orders.freed = {(zone, robot): tick for zone, robot, tick in state.freed}
+            orders.closed_zones = frozenset(state.closed).union(orders.closed_zones if is_behind else ())
+        if orders.closed_zones != self._stored:
+            with suppress(StorageError):  # the robot reports a faulty disk, and the next tick tries again
+                self._disk.save(CLOSED_ZONES_FILE, msgspec.msgpack.encode(sorted(orders.closed_zones)))
+                self._stored = orders.closed_zones

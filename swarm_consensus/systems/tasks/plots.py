@@ -11,7 +11,18 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.drawing import LETTER, rows_of, tooltip
-from swarm_consensus.evaluation.plots import BLUE, GREY, ORANGE, PALETTE, RED, Series, geofence, obstacles, places
+from swarm_consensus.evaluation.plots import (
+    BLUE,
+    GREY,
+    ORANGE,
+    PALETTE,
+    RED,
+    Series,
+    geofence,
+    obstacles,
+    places,
+    zones,
+)
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.tasks.coverage import OUTSIDE
 from swarm_consensus.systems.tasks.status import Activity
@@ -94,6 +105,7 @@ def _waits(scenario: Scenario, series: Series, axes: Axes) -> None:
     x, y, seconds = np.asarray(series["task_waits"]).T
     geofence(axes, scenario)
     obstacles(axes, scenario)
+    zones(axes, scenario, 0)
     places(axes, scenario)
     axes.scatter(x, y, 200.0 * seconds / seconds.max(), RED, alpha=0.5, linewidths=0.0, zorder=3)
     axes.scatter([], [], 200.0, RED, alpha=0.5, linewidths=0.0, label=f"{seconds.max():.1f} s")

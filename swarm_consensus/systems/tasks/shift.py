@@ -76,7 +76,7 @@ class ShiftJudge(Judge):
                 self._spend(robot, "off", f"{self.names[robot]}, which held it and was off")
                 continue
             self._follow_board(robot, report)
-            use, cause = _use_of(status, report)
+            use, cause = use_of(status, report)
             self._spend(robot, use, cause)
             if use == "waiting" and report.task is not None and abs(status.reference).max() <= LARGEST:
                 self._waits[round(status.reference[0] / self._cell), round(status.reference[1] / self._cell)] += 1
@@ -148,7 +148,7 @@ class ShiftJudge(Judge):
         }
 
 
-def _use_of(status: Status, report: TaskStatus) -> tuple[str, str]:
+def use_of(status: Status, report: TaskStatus) -> tuple[str, str]:
     """Return one of `USES`, and what the robot waits for."""
     use = _USE_OF.get(report.activity, report.activity)
     if use not in ("driving", "waiting"):

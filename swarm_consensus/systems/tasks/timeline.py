@@ -15,6 +15,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.tasks.listing import row_of
 from swarm_consensus.systems.tasks.parts import OpenTask, Part
+from swarm_consensus.systems.tasks.shift import use_of
 from swarm_consensus.systems.tasks.status import Activity, TaskStatus
 from swarm_consensus.systems.tasks.task import TaskStop
 
@@ -37,7 +38,7 @@ class TimelineJudge(Judge):
     def look(self, record: TickRecord) -> None:
         for robot, status in enumerate(record.status):
             report = None if status is None else status.report_of(TaskStatus)
-            if report is None:
+            if status is None or report is None:
                 self._open_spans.pop(robot, None)
                 if not record.alive[robot] and robot not in self._loaded:  # its lease on the task ends
                     self._follow_task(robot, _OFF, record.time)
@@ -45,7 +46,8 @@ class TimelineJudge(Judge):
             if report.is_loaded != (robot in self._loaded):
                 self._loaded ^= {robot}
             self._follow_task(robot, report, record.time)
-            self._extend_span(robot, report, record.time)
+            is_held_up = report.activity == "travelling" and use_of(status, report)[0] == "waiting"
+            self._extend_span(robot, report, "waiting" if is_held_up else report.activity, record.time)
 
     def _follow_task(self, robot: int, report: TaskStatus, time: float) -> None:
         task = report.task
@@ -56,11 +58,11 @@ class TimelineJudge(Judge):
         row = None if task is None else row_of(OpenTask(report.number, task, [part], 0))
         self._changes.extend(msgspec.json.encode({"time": round(time, 2), "robot": robot, "task": row}) + b"\n")
 
-    def _extend_span(self, robot: int, report: TaskStatus, time: float) -> None:
+    def _extend_span(self, robot: int, report: TaskStatus, activity: Activity, time: float) -> None:
         task = -1 if report.task is None else self._tasks.setdefault(report.task.name, len(self._tasks))
-        key, (last, span) = (robot, task, report.activity), self._open_spans.get(robot) or (None, [])
+        key, (last, span) = (robot, task, activity), self._open_spans.get(robot) or (None, [])
         if key != last:
-            span = [robot, task, _ACTIVITIES.index(report.activity), time, time]
+            span = [robot, task, _ACTIVITIES.index(activity), time, time]
             self._open_spans[robot] = key, span
             self._spans.append(span)
         span[4] = time + self._period

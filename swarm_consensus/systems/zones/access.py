@@ -19,7 +19,7 @@ class ZoneAccess:
     ----------
     held
         The zones with a valid lease and room for this robot.
-    admitted
+    permitted
         Those of them whose doors, if any, are open.
     shut
         The doors that have stayed shut at this robot's last attempt, with the tick of that.
@@ -31,7 +31,7 @@ class ZoneAccess:
         self.leases = leases
         self.doors = DoorClient(self._zones, robot.config.rate)
         self.held: frozenset[int] = frozenset()
-        self.admitted: frozenset[int] = frozenset()
+        self.permitted: frozenset[int] = frozenset()
         self.shut: dict[int, int] = {}
 
     @property
@@ -58,6 +58,6 @@ class ZoneAccess:
             elif doors.is_open(door):
                 self.shut.pop(door, None)
         usable = self.held if is_complete else self.held & touched
-        self.admitted = frozenset([zone for zone in usable if not self._zones[zone].door or doors.is_open(zone)])
+        self.permitted = frozenset([zone for zone in usable if not self._zones[zone].door or doors.is_open(zone)])
         leases.wanted = wanted.union(doors.in_use)
         leases.context = context

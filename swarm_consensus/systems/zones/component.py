@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import deque
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
@@ -30,7 +31,7 @@ from swarm_consensus.systems.zones.doors import ACTION, RESULT, TOPIC, DoorResul
 from swarm_consensus.systems.zones.leases import ZONES, ZoneLeases
 from swarm_consensus.systems.zones.status import ZoneStatus
 
-_OPENS_S: Final = 5.0  # before it could reach a door, at which a robot asks it to open
+_ASKS_DOOR_S: Final = 5.0  # before it could reach a door, at which a robot asks it to open
 _PUSHES_S: Final = 3.0  # for which a robot without a path wants a zone after it was held at its border
 _KEPT_S: Final = 2.0  # for which a goal counts after the robot has last steered for it
 _AT_DOOR: Final = 0.5  # m from where the shield would stop it, at which a robot waits for a door
@@ -70,11 +71,11 @@ class ZonesComponent(SystemComponent):
         self._speeds: dict[int, float] = {}  # m/s, mean by odometry in each zone that the robot is in
         self._too_fast: dict[int, int] = {}  # by zone: last tick at which that exceeded the limit
         self._heard_shut: dict[int, int] = {}  # by zone: last tick at which another robot said that it stays shut
-        self._stranded: tuple[tuple[str, str], ...] = ()
+        self._lost_holders: tuple[tuple[str, str], ...] = ()
 
     def begin(self, tick: int) -> None:
         self._tick = tick
-        self._rule.admitted = frozenset()
+        self._rule.permitted = frozenset()
         if self.access is not None:
             self.access.doors.tick = tick
 
@@ -96,10 +97,13 @@ class ZonesComponent(SystemComponent):
         if (context.tick + self._robot.config.index) % self._every == 0:
             self._review(context)
         if access is not None:
-            pushed, reach = self._pushes(context), _OPENS_S * self._robot.config.roster[self._robot.config.index].speed
+            pushed, reach = (
+                self._pushes(context),
+                _ASKS_DOOR_S * self._robot.config.roster[self._robot.config.index].speed,
+            )
             near = {zone for zone, distance in approach.crossing.distances.items() if distance < reach + _AT_DOOR}
             access.update(context, rule.touched & approach.limited, approach.needed | pushed, near | pushed)
-            rule.admitted = self._traffic.admitted = access.admitted
+            rule.permitted = self._traffic.permitted = access.permitted
         awaited = self._door_ahead() if approach.awaited is None else approach.awaited
         self._robot.progress.awaited_zone = "" if awaited is None else self._zones[awaited].name
 
@@ -112,9 +116,11 @@ class ZonesComponent(SystemComponent):
         if self._route is not None and (rule.closed or access is not None):
             is_plan = len(self._route) > 1
             way = np.vstack((here, self._route)) if is_plan else self._robot.planner.guidance.way(here, self._route[0])
-        occupied = rule.inside | (rule.touched & traffic.admitted - rule.closed)
+        occupied = rule.inside | (rule.touched & traffic.permitted - rule.closed)
         self._approach.review(context, way, occupied, rule.closed)
-        self._stranded = access.leases.stranded(context) if access is not None and context.neighbours.lost else ()
+        self._lost_holders = (
+            access.leases.lost_holders(context) if access is not None and context.neighbours.lost else ()
+        )
         self._watch_speed(context)
 
     def _recent(self, ticks: Mapping[int, int], seconds: float) -> set[int]:
@@ -132,9 +138,9 @@ class ZonesComponent(SystemComponent):
     def _door_ahead(self) -> int | None:
         """Return the door for which the robot waits, or None."""
         if self._rule.must_stand:
-            return min(zone for zone in self._rule.touched - self._rule.admitted if self._zones[zone].door)
+            return min(zone for zone in self._rule.touched - self._rule.permitted if self._zones[zone].door)
         for zone, distance in self._approach.crossing.distances.items():
-            if distance <= _AT_DOOR and self._zones[zone].door and zone not in self._rule.admitted:
+            if distance <= _AT_DOOR and self._zones[zone].door and zone not in self._rule.permitted:
                 return zone
         return None
 
@@ -183,10 +189,16 @@ class ZonesComponent(SystemComponent):
     # The executor of doors: a simulated one on the radio, or the user's on ROS topics
 
     def say(self, room: int) -> tuple[Raw, ...]:
+        """Return as many notes as fit. They take turns to be the first, so that each is sent in a full frame too."""
         notes: list[tuple[str, object]] = [(TOPIC, each) for each in (self.access.doors.due() if self.access else ())]
         if self._tick % self._robot.config.rate == 0 and self._shut:
             notes.append((_SHUT, sorted(self._shut)))
-        return tuple([part for topic, words in notes for part in note(topic, msgspec.msgpack.encode(words))])
+        messages = deque([part for topic, words in notes for part in note(topic, msgspec.msgpack.encode(words))])
+        if self.access is not None:
+            messages.rotate(self._tick // self.access.doors.every)
+        while messages and sum(map(len, messages)) > room:
+            messages.pop()
+        return tuple(messages)
 
     def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         return {DOOR: self._on_packet}
@@ -219,7 +231,7 @@ class ZonesComponent(SystemComponent):
             closed=self._names(self._rule.closed),
             shut=self._names(self._shut),
             too_fast=self._names(self._recent(self._too_fast, _ALARM_S)),
-            stranded=self._stranded,
+            lost_holders=self._lost_holders,
         )
         return {"reports": (report,)}
 

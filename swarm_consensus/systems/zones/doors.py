@@ -18,7 +18,7 @@ from swarm_consensus.safety.zones import Zone
 ACTION, RESULT = "door/action", "door/action_result"  # ROS topics
 TOPIC: Final = "door"  # of a request in a frame, for a simulated door
 CONFIRMED_S: Final = 3.0  # for which an answer shows a door to be open
-OPENS_S: Final = 30.0  # without such an answer, after which a door counts as shut
+SHUT_AFTER_S: Final = 30.0  # without such an answer, after which a door counts as shut
 PATIENCE_S: Final = 5.0  # for which a robot waits for the answer to `close`, and between two attempts to open
 AGAIN_S: Final = 0.2  # between two messages for one request
 
@@ -51,7 +51,7 @@ class DoorClient:
     def __init__(self, zones: Sequence[Zone], rate: int) -> None:
         self._zones = zones
         self._rate = rate
-        self._every = max(round(AGAIN_S * rate), 1)
+        self.every = max(round(AGAIN_S * rate), 1)  # ticks between two messages for one request
         self._requests: dict[int, _DoorRequest] = {}
         self.left_open: set[int] = set()  # the doors that it may have opened before a restart
         self.tick = 0
@@ -103,9 +103,9 @@ class DoorClient:
         request = self._opening(door)
         if request is None:
             return False
-        return request.has_failed or self.tick - max(request.answered, request.action.token) > OPENS_S * self._rate
+        return request.has_failed or self.tick - max(request.answered, request.action.token) > SHUT_AFTER_S * self._rate
 
     def due(self) -> list[DoorAction]:
         """Return the requests to send in this tick."""
         actions = [request.action for request in self._requests.values()]
-        return [action for action in actions if (self.tick - action.token) % self._every == 0]
+        return [action for action in actions if (self.tick - action.token) % self.every == 0]

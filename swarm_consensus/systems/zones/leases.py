@@ -85,7 +85,7 @@ class ZoneLeases(LeaseClient):
             and not (robot in neighbours.lost and self._freed_at(name, robot) > alive[robot])
         }
 
-    def stranded(self, context: TickContext) -> tuple[tuple[str, str], ...]:
+    def lost_holders(self, context: TickContext) -> tuple[tuple[str, str], ...]:
         """Return the names of each zone and lost robot that keeps its place there."""
         return tuple(
             (name, self._robot.config.roster[robot].name)

@@ -8,6 +8,10 @@ from dataclasses import dataclass
 from swarm_consensus.robot.messages import StatusReport
 
 _LISTS = ("zones_held", "zones_closed", "doors_shut", "zones_too_fast")
+# The warnings, for the name of a zone.
+DOOR_SHUT = "door {} does not open; robots go another way if there is one"
+TOO_FAST = "too fast in zone {}; check the vehicle's lag_s and braking_m_s2"
+LOST_HOLDER = "is lost and keeps its place in zone {}; take it out, then free the zone"
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,27 +22,27 @@ class ZoneStatus(StatusReport):
     closed: tuple[str, ...] = ()  # by an operator
     shut: tuple[str, ...] = ()  # their doors have not opened for this robot, or have not stayed open
     too_fast: tuple[str, ...] = ()  # the robot's odometry has recently exceeded their limits
-    stranded: tuple[tuple[str, str], ...] = ()  # a zone, and a lost robot that keeps its place there
+    lost_holders: tuple[tuple[str, str], ...] = ()  # a zone, and a lost robot that keeps its place there
 
     def entries(self) -> dict[str, str]:
         lists = zip(_LISTS, (self.held, self.closed, self.shut, self.too_fast), strict=True)
-        stranded = ",".join(map(":".join, self.stranded))
-        return {key: ",".join(names) for key, names in lists} | {"zones_stranded": stranded}
+        lost_holders = ",".join(map(":".join, self.lost_holders))
+        return {key: ",".join(names) for key, names in lists} | {"zones_lost_holders": lost_holders}
 
     def recorded(self) -> dict[str, str]:
         return self.entries()
 
     def warnings(self) -> tuple[str, ...]:
         return (
-            *[f"door {zone} does not open; robots go another way if there is one" for zone in self.shut],
-            *[f"too fast in zone {zone}; check the vehicle's lag_s and braking_m_s2" for zone in self.too_fast],
-            *[f"{robot} is lost and keeps its place in zone {zone}; order `free`" for zone, robot in self.stranded],
+            *map(DOOR_SHUT.format, self.shut),
+            *map(TOO_FAST.format, self.too_fast),
+            *[f"{robot} {LOST_HOLDER.format(zone)}" for zone, robot in self.lost_holders],
         )
 
 
 def read(entries: Mapping[str, str]) -> Iterator[ZoneStatus]:
     if _LISTS[0] in entries:
         held, closed, shut, too_fast, pairs = [
-            tuple(filter(None, entries.get(key, "").split(","))) for key in (*_LISTS, "zones_stranded")
+            tuple(filter(None, entries.get(key, "").split(","))) for key in (*_LISTS, "zones_lost_holders")
         ]
         yield ZoneStatus(held, closed, shut, too_fast, tuple([pair.partition(":")[::2] for pair in pairs]))

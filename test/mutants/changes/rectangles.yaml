@@ -7,7 +7,7 @@ the gate ignores the rectangle:
   guarantee: S16
 the gate forgets its commands:
   file: safety/gate.py
-  old: 'self._passage.momentum.note(share * forward, share * yaw_rate)'
+  old: 'self._passage.momentum.note(share * linear[0], share * yaw_rate)'
   new: 'pass'
   origin: docs/specification/guarantees.md
   guarantee: S16

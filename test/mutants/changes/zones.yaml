@@ -25,7 +25,7 @@ a speed limit applies to the centre:
   guarantee: S17
 a full zone is no wall:
   file: safety/zones.py
-  old: self._zones[zone].capacity > 0 and zone not in self.admitted
+  old: self._zones[zone].capacity > 0 and zone not in self.permitted
   new: 'False'
   origin: docs/specification/zones.md
   guarantee: S18
@@ -37,7 +37,7 @@ a closed zone is no wall:
   guarantee: S18
 a robot turns in a shut door:
   file: safety/zones.py
-  old: return not self._doors <= self.admitted
+  old: return not self._doors <= self.permitted
   new: return False
   origin: docs/specification/zones.md
   guarantee: S18

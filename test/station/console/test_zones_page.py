@@ -34,7 +34,7 @@ def test_a_closure_follows_a_halt_and_names_the_robot_that_has_missed_it() -> No
 def test_a_condition_that_several_robots_report_is_one_alarm() -> None:
     with closing(Session(Options(zoned_world(), physics="kinematic"))) as session:
         session.advance(1.0)
-        station, report = session.station, ZoneStatus(shut=("gate",), stranded=(("room", "a"),))
+        station, report = session.station, ZoneStatus(shut=("gate",), lost_holders=(("room", "a"),))
         status = station.running()["b"]
         for now in (10.0, 20.0):
             for name, own in (("b", report), ("c", replace(report, too_fast=("aisle_4",)))):

@@ -11,11 +11,29 @@ from pathlib import Path
 import swarm_consensus
 
 PACKAGE = Path(swarm_consensus.__file__).parent
-# the node, and the two files on which a guarantee rests although only proposers import them
-ROOTS = ("ros/robot/robot_node", "robot/tracking/pass_through", "robot/planning/geofence")
+# the node, and the files on which a guarantee rests although only proposers import them
+ROOTS = ("ros/robot/robot_node", "robot/tracking/pass_through", "robot/planning/geofence", "systems/zones/component")
 SHIELD = "safety/shield"
-FOLLOWED = ("safety/", "robot/", "network/", "arrays", "receipts")  # imports elsewhere lead to no motion
-PROPOSERS = ("robot/guidance/", "robot/planning/", "robot/plugins/", "robot/status")  # they only request or report
+# imports elsewhere lead to no motion
+FOLLOWED = (
+    "safety/",
+    "robot/",
+    "network/",
+    "arrays",
+    "receipts",
+    "systems/zones/",
+    "agreement/lease",
+    "agreement/semaphore",
+)
+# they only request or report
+PROPOSERS = (
+    "robot/guidance/",
+    "robot/planning/",
+    "robot/plugins/",
+    "robot/status",
+    "systems/zones/approach",
+    "systems/zones/status",
+)
 # what the shield needs only for line of sight, scans, people, margins, a fleet that changes, rectangles and zones
 BEYOND_S2 = (
     "sight/",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from itertools import permutations
 from typing import Any
+from unittest.mock import DEFAULT, Mock
 
 import msgspec
 import pytest
@@ -12,6 +13,7 @@ from support.zoned_world import zoned_world
 from systems.operators.test_robot_orders import ALICE, BOB, PEOPLE, SWARM, Robot, said
 
 from swarm_consensus import Simulation
+from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.network.keys import PrivateKey
@@ -99,6 +101,17 @@ def test_a_restarted_robot_keeps_a_zone_closed_until_its_log_has_caught_up() -> 
     for is_behind in (True, False):
         follower.follow(state, is_behind)
         assert ("room" in orders.closed_zones) == is_behind
+
+
+def test_closure_is_stored_once_the_disk_works_again() -> None:
+    disk, task = MemoryDisk(), Task("go_to")
+    faulty = Mock(wraps=disk)
+    faulty.save.side_effect = [StorageError("full"), DEFAULT]
+    follower, state = ZoneFollower(ActiveOrders(task), faulty), ZoneOrders().after("close", ZoneArgs("room"), 1, "bob")
+    for _ in range(3):
+        follower.follow(state, False)
+    ZoneFollower(restarted := ActiveOrders(task), disk)
+    assert restarted.closed_zones == {"room"}
 
 
 def test_the_log_denies_an_unknown_zone() -> None:

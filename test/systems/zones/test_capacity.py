@@ -35,7 +35,7 @@ def test_a_robot_that_fails_inside_keeps_its_place_until_an_operator_frees_it() 
     sim = Simulation(world)
     until(sim, 39.0)  # more than two leases after the failure
     assert sim.state.status[1].detail == "zone room"
-    assert report(sim, 1).stranded == (("room", "r0"),)
+    assert report(sim, 1).lost_holders == (("room", "r0"),)
     arrive(sim)
     assert judged(sim)["entries"] == {"room": 2}
 

@@ -6,6 +6,7 @@ import pytest
 from two_halls import arrive, halls, judged, opening, report, until
 
 from swarm_consensus import Simulation
+from swarm_consensus.systems.zones.component import ZonesComponent
 from swarm_consensus.systems.zones.device import DoorExecutor
 
 NEAR, FAR = opening("near", -3.0, door=True), opening("far", 3.0, door=True)
@@ -103,3 +104,21 @@ def test_a_robot_that_is_put_down_against_a_shut_door_does_not_even_turn() -> No
     while not sim.step(commands=[[0, 0, 0, 1.0]]).commands.any():
         pass
     assert door(sim).opening == 1.0
+
+
+def test_requests_to_many_doors_take_turns_in_a_full_frame():
+    openings = (-3.0, 0.0, 3.0)
+    zones = [opening(f"door_{index}", y, door=True) for index, y in enumerate(openings)]
+    sim = Simulation(halls([[-6.0, y] for y in openings], [], openings, zones=zones))
+    component, sent = sim._loop.agents[0].part(ZonesComponent), set()
+    for door in range(len(zones)):
+        component.access.doors.update(door, is_needed=True, is_granted=True, is_valid=True)
+    requests = {bytes(message) for message in component.say(1000)}
+    room = max(map(len, requests))
+    for tick in range(len(zones) * component.access.doors.every):
+        component.begin(tick)
+        messages = component.say(room)
+        assert len(messages) <= 1
+        sent.update(map(bytes, messages))
+    assert sent == requests
+    assert len(requests) == len(zones)

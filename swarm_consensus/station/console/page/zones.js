@@ -27,26 +27,26 @@ export class ZoneList {
     this.#states = states;
     const wanted = get("zone-filter").value.trim().toLowerCase();
     this.#zones.forEach(({ name, rules }, i) => {
-      const { closed, unconfirmed, holders, stranded, shut_for: shut } = states[i] ?? {};
+      const { closed, unconfirmed, holders, lost_holders: lost, shut_for: shut } = states[i] ?? {};
       const item = get("zone-list").children[i];
       const [title, note, free, toggle] = item.children;
       const offer = (button, label) => {
         write(button, label);
-        Object.assign(button, { ariaLabel: `${label} ${name}`, onclick: () => this.order(label.toLowerCase(), name, stranded) });
+        Object.assign(button, { ariaLabel: `${label} ${name}`, onclick: () => this.order(label.toLowerCase(), name, lost) });
       };
       const notes = [
         unconfirmed && `not confirmed by ${listed(unconfirmed)}`,
-        stranded && `lost: ${listed(stranded)}`,
+        lost && `lost: ${listed(lost)}`,
         shut && "stays shut",
         holders && `held by ${listed(holders)}`,
         rules,
       ];
-      mark(item, stranded ? "error" : closed || shut ? "warning" : "");
+      mark(item, lost ? "error" : closed || shut ? "warning" : "");
       write(title, closed ? `${name}: closed` : name);
       write(note, notes.filter(Boolean).join(" · ") || "no rules");
       offer(toggle, closed ? "Reopen" : "Close");
       offer(free, "Free");
-      free.hidden = !stranded || !this.takesOrders;
+      free.hidden = !lost || !this.takesOrders;
       item.hidden = !`${title.textContent} ${note.textContent}`.toLowerCase().includes(wanted);
     });
   }
