@@ -28,6 +28,7 @@ _QUEUEING: Final = 0.2  # weight of the time for which it queues for a further l
 _PAUSE_S: Final = 1.0  # from the release of its leases until it asks again
 _CHOSEN_S: Final = 6.0  # after which a waiting place that was not reached is chosen again
 _THERE: Final = 0.4  # m
+_WAY_POINTS: Final = 6
 
 
 class ZoneApproach:
@@ -94,20 +95,38 @@ class ZoneApproach:
         return max(context.neighbours.widest, 2.0 * self._traffic.layout.clearance) + _MARGIN
 
     def _find_place(self, context: TickContext, gated: frozenset[int], now: float) -> None:
-        """Choose where to wait; again if the robot does not get there, and when it becomes the head of the queue."""
+        """Choose where to wait; again if the robot does not get there, is in a holder's way, or heads the queue."""
         was_next, here, apart = self._is_next, context.reference[:2], self._apart(context)
         self._is_next = self._access is not None and any(map(self._access.leases.is_next, self.needed))
         if self.awaited is None or (self._is_next and not was_next):
             self._place = None
-        is_stale = self._place is None or (now - self._chosen > _CHOSEN_S and math.dist(here, self._place) > _THERE)
-        if self.awaited is None or not is_stale:
+        if self.awaited is None or (self._place is not None and now - self._chosen <= _CHOSEN_S):
+            return
+        ways = self._ways_of_holders(context, apart)
+        is_in_the_way = (length(ways - here) < apart).any()
+        if self._place is not None and math.dist(here, self._place) <= _THERE and not is_in_the_way:
             return
         neighbours, layout, points = context.neighbours, self._traffic.layout, self.crossing.points
         is_gated = np.any([shapely.contains_xy(layout.grown[each], *points.T) for each in gated], axis=0)
-        others = neighbours.positions(list(neighbours.placed))[:, :2]
+        others = np.vstack((neighbours.positions(list(neighbours.placed))[:, :2], ways))
         entrance, guide = points[is_gated.argmax()], self._robot.planner.guidance
         self._place = place_to_wait(layout, gated, here, entrance, others, apart, guide, self._is_next)
         self._chosen = now
+
+    def _ways_of_holders(self, context: TickContext, apart: float) -> Array:
+        """Return points on the lines to the entrance from the holders that are close behind this robot, (k, 2) m."""
+        access, neighbours, here, entrance = (
+            self._access,
+            context.neighbours,
+            context.reference[:2],
+            self.crossing.points[0],
+        )
+        holders = {robot for zone in self.needed for robot in access.leases.holders(zone)} if access else set()
+        places = neighbours.positions(sorted(holders.intersection(neighbours.placed).difference(neighbours.lost)))[
+            :, :2
+        ]
+        is_behind = (length(places - here) < 1.5 * apart) & (length(places - entrance) > math.dist(here, entrance))
+        return np.linspace(places[is_behind], entrance, _WAY_POINTS).reshape(-1, 2)
 
     def _give_up_turn(self, now: float, ahead: set[int], touched: set[int]) -> None:
         """Go to the end of the queue if the robot holds others up: in a circular wait, or because they block it."""

@@ -54,8 +54,11 @@ class ZoneLeases(LeaseClient):
 
     def rivals(self, zone: int) -> set[int]:
         """Return the other robots that hold a zone or wait for it."""
-        place = self.machine.places[self._names[zone]]
-        return {*place.waiting, *[grant.robot for grant in place.grants]} - {self._own}
+        return self.holders(zone).union(self.machine.places[self._names[zone]].waiting) - {self._own}
+
+    def holders(self, zone: int) -> set[int]:
+        """Return the other robots that hold a zone."""
+        return {grant.robot for grant in self.machine.places[self._names[zone]].grants} - {self._own}
 
     def is_next(self, zone: int) -> bool:
         """Return whether this robot is at the head of the queue."""

@@ -122,3 +122,16 @@ def test_requests_to_many_doors_take_turns_in_a_full_frame():
         sent.update(map(bytes, messages))
     assert sent == requests
     assert len(requests) == len(zones)
+
+
+@pytest.mark.release
+def test_waiting_robots_let_the_holder_behind_them_through():
+    """With this seed the lease reaches r4 behind two others. If they stood fast, it would have to queue again."""
+    starts = [[x, y] for x in (-7.0, 7.0) for y in (-3.9, -1.3, 1.3, 3.9)]
+    routes = {f"r{index}": [[-x, y], [x, y]] for index, (x, y) in enumerate(starts)}
+    mission = {"behaviour": "go_to", "routes_m": routes, "repeat": True}
+    world = halls(starts, [], (0.0,), zones=[opening("door", 0.0, door=True)], mission=mission)
+    sim, passed = Simulation(world, seed=2, duration=90.0), set()
+    while not sim.done and len(passed) < len(starts):
+        passed |= {robot for robot, (x, *_) in enumerate(sim.step().positions) if x * starts[robot][0] < 0.0}
+    assert len(passed) == len(starts)
