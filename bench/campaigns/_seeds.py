@@ -26,4 +26,6 @@ def search(run: Callable[[int], list[Finding]], seeds: range) -> tuple[int, int]
         for finding in findings[:1]:
             failed, jams = failed + (finding.kind != JAM), jams + (finding.kind == JAM)
             print(f"seed {seed}: {finding}", flush=True)
+        if (done := seeds.index(seed) + 1) % 50 == 0:
+            print(f"{done} of {len(seeds)} runs", flush=True)
     return failed, jams

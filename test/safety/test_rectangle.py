@@ -108,7 +108,7 @@ def test_a_vehicle_whose_node_dies_stays_within_the_travel_of_its_last_command(i
 def test_a_command_that_has_not_taken_effect_counts_as_momentum() -> None:
     rover = GatedRover()
     rover.look()
-    assert rover.gate.share((0.3, 0.0, 0.0), 0.0, rover.tick) == 1.0
+    assert rover.gate.release((0.3, 0.0, 0.0), 0.0, rover.tick) == 1.0
     rover.look()
     assert rover.rule.momentum.travel(0.0, 0.0).forward == rover.config.vehicle.stopping(0.3)
 
