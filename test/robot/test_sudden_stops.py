@@ -1,23 +1,42 @@
 """A vehicle does not overshoot a setpoint that stops while it speeds up, or while it is at its autopilot's limit."""
 
+import numpy as np
 import pytest
 from robot.fault_rig import RATE, FaultRig, towards_wall
 
 from swarm_consensus import Simulation
+from swarm_consensus.robot.messages import ExternalInput, VelocityCommand
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.scenario.models import tracking_for
 
+FAST = [("copter_450", 8), ("copter_450", 12), ("jackal", 2), ("outdoor_rover", 3)]
+
 
 @pytest.mark.slow
 @pytest.mark.release_after(1)
-@pytest.mark.parametrize(
-    ("like", "speed"), [("copter_450", 8), ("copter_450", 12), ("jackal", 2), ("outdoor_rover", 3)]
-)
+@pytest.mark.parametrize(("like", "speed"), FAST)
 def test_vehicle_stays_near_its_segment(like, speed):
+    stop_repeatedly(fast_rig(like, speed))
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize(("like", "speed"), FAST)
+def test_vehicle_under_a_users_command_stays_near_its_segment(like, speed):
+    rig = fast_rig(like, speed, external={"robots": ["a"]})
+    full_speed = ExternalInput(VelocityCommand(np.array((speed, 0.0, 0.0)), 0.0))
+    rig.change = lambda given: setattr(given, "external", full_speed)
+    stop_repeatedly(rig)
+
+
+def fast_rig(like, speed, **sections):
     preset = presets()[like]
     vehicle = {"speed_m_s": speed, "tracking_m": tracking_for(preset, preset, speed)}
-    rig = FaultRig(towards_wall(like, 400, vehicle, control={"margin_m": 1.0}))
+    return FaultRig(towards_wall(like, 400, vehicle, control={"margin_m": 1.0}, **sections))
+
+
+def stop_repeatedly(rig):
     shield, errors = rig.agent.parts.shield, []
 
     def measure(_):
@@ -25,7 +44,7 @@ def test_vehicle_stays_near_its_segment(like, speed):
         errors.append(off_by((x, y, shield.setpoint[2]), shield.tail, shield.setpoint))
 
     for share in (0.5, 1.0, 1.5, 2.0):  # of the time in which it could brake from that speed
-        rig.run(share * speed / preset.braking)
+        rig.run(share * shield.config.vehicle.speed / shield.config.vehicle.braking)
         shield.announce_stop(shield.peers.liveness.tick + 7 * RATE)
         rig.run(7.0, until=measure)
     assert 0.0 < max(errors) <= shield.config.vehicle.reach
