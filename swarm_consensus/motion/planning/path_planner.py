@@ -16,7 +16,7 @@ from collections.abc import Collection, Sequence
 from functools import lru_cache
 from heapq import heappop, heappush
 from importlib import import_module
-from typing import Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import numpy as np
 import shapely
@@ -29,6 +29,9 @@ from swarm_consensus.motion.planning.free_space import ROUND, free_space, walls_
 from swarm_consensus.motion.planning.routes import MeshIndex, Routes, is_tangent
 from swarm_consensus.motion.planning.visibility_graph import VisibilityEdges, VisibilityGraph
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.planning.zone_routes import ZoneRoute, ZoneRoutes
 
 KEPT: Final = 128  # cached goals; bounds the memory that a moving goal uses
 COMPLETE: Final = 8192  # most corners for which a robot builds the whole graph before its first tick
@@ -88,7 +91,7 @@ class ShortestPaths:
         self._taken: tuple[shapely.Geometry, ...] = ()  # closed regions not yet subtracted from it
         self._index: MeshIndex | None = None  # of a large map, once a robot uses it
         self._routes: Routes | None = None  # replace the graph in one robot's copy of such a map
-        self.zoned: Any = None  # `ZoneRoutes`, likewise in one robot's copy of a map with zones
+        self.zoned: ZoneRoutes | None = None  # likewise in one robot's copy of a map with zones
         self._original: ShortestPaths | None = None  # of that copy
         self._is_prebuilt = self._open
         if not self._open:
@@ -181,7 +184,8 @@ class ShortestPaths:
         other.zoned = import_module(_ZONE_ROUTES).ZoneRoutes(graph, traffic)
         return other
 
-    def _zone_route(self, position: Array, goal: Array) -> Any:
+    def _zone_route(self, position: Array, goal: Array) -> ZoneRoute:
+        assert self.zoned is not None
         return self.zoned.route(self._project(position[:2]), self.nearest_free_point(goal))
 
     def work(self) -> None:
