@@ -128,9 +128,18 @@ class TaskClient(LogClient):
         leases = Place(len(parts), [PermitGrant(0, part.token, part.renewed) for part in parts])
         for overdue in self._grantor.overdue({TASKS: leases}, self._tick, leads)[:1]:
             self._send("expiry", Expire(overdue.token, overdue.renewed, self._tick))
+        if leads:
+            self._strand_overdue()
         if leads and self.is_current:
             self._submit_filed()
             self._check_next()
+
+    def _strand_overdue(self) -> None:
+        """Strand a delivery whose holder is overdue by a lease. That revokes nothing, so a new leader need not wait."""
+        for entry, part in self._board.held.values():
+            is_late = part.due > 0 and self._tick >= max(part.due, part.renewed) + self._lease.lease_ticks
+            if is_late and entry.task.area is None and not part.stranded:
+                self._send("expiry", Expire(part.token, part.renewed, self._tick))
 
     def _send_queued(self, command: Command) -> None:
         if isinstance(command, Cancel | Redirect):

@@ -1,6 +1,7 @@
 """A robot requests an action only while the log keeps the task for it, and never gives a load back."""
 
 import json
+from types import SimpleNamespace
 from unittest.mock import patch
 
 import pytest
@@ -24,6 +25,24 @@ def test_the_lease_of_a_task_ends_by_the_holders_own_clock():
         client.begin(tick)
         held += [tick] * client.has_lease(part)
     assert held == list(range(10, 10 + lease.hold_ticks))
+
+
+@pytest.mark.parametrize(
+    ("area", "due", "renewed", "counts_from"),
+    [(None, 100, 10, 100), (None, 100, 103, 103), (None, 0, 10, 105), ("field", 100, 10, 105)],
+    ids=["overdue", "heard since", "not apart", "survey"],
+)
+def test_election_restarts_a_lease_but_not_the_time_for_which_a_delivery_is_overdue(area, due, renewed, counts_from):
+    lease, board, proposed, tick = LeaseSettings(), TaskBoard(), [], 104
+    entry = SimpleNamespace(task=SimpleNamespace(area=area))
+    board.held["bot_1"] = entry, Part(0, 1, "bot_1", token=1, renewed=renewed, due=due)
+    client = TaskClient(board, TaskHistory(board, MemoryDisk()), lease, [], 1000, lambda _: "")
+    client.submit = proposed.append
+    while not proposed and tick < 1000:
+        tick += 1
+        client.begin(tick)
+        client.act(leads=True)
+    assert tick == counts_from + lease.lease_ticks
 
 
 def step_until(sim, condition):
