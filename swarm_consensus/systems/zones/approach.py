@@ -26,9 +26,9 @@ _ASKS_S: Final = 2.0  # before it would have to wait, at which a robot asks for 
 _STALLED_S: Final = 10.0  # without progress, after which a holder that is still outside gives up its turn
 _QUEUEING: Final = 0.2  # weight of the time for which it queues for a further lease
 _PAUSE_S: Final = 1.0  # from the release of its leases until it asks again
-_CHOSEN_S: Final = 6.0  # after which a waiting place that was not reached is chosen again
+_CHOSEN_S: Final = 6.0  # after which a waiting place may be chosen again
 _THERE: Final = 0.4  # m
-_WAY_POINTS: Final = 6
+_SAMPLES: Final = 6  # points on the line from a holder to the entrance
 
 
 class ZoneApproach:
@@ -115,18 +115,13 @@ class ZoneApproach:
 
     def _ways_of_holders(self, context: TickContext, apart: float) -> Array:
         """Return points on the lines to the entrance from the holders that are close behind this robot, (k, 2) m."""
-        access, neighbours, here, entrance = (
-            self._access,
-            context.neighbours,
-            context.reference[:2],
-            self.crossing.points[0],
-        )
+        access, neighbours = self._access, context.neighbours
+        here, entrance = context.reference[:2], self.crossing.points[0]
         holders = {robot for zone in self.needed for robot in access.leases.holders(zone)} if access else set()
-        places = neighbours.positions(sorted(holders.intersection(neighbours.placed).difference(neighbours.lost)))[
-            :, :2
-        ]
+        heard = holders.intersection(neighbours.placed).difference(neighbours.lost)
+        places = neighbours.positions(sorted(heard))[:, :2]
         is_behind = (length(places - here) < 1.5 * apart) & (length(places - entrance) > math.dist(here, entrance))
-        return np.linspace(places[is_behind], entrance, _WAY_POINTS).reshape(-1, 2)
+        return np.linspace(places[is_behind], entrance, _SAMPLES).reshape(-1, 2)
 
     def _give_up_turn(self, now: float, ahead: set[int], touched: set[int]) -> None:
         """Go to the end of the queue if the robot holds others up: in a circular wait, or because they block it."""

@@ -97,10 +97,8 @@ class ZonesComponent(SystemComponent):
         if (context.tick + self._robot.config.index) % self._every == 0:
             self._review(context)
         if access is not None:
-            pushed, reach = (
-                self._pushes(context),
-                _ASKS_DOOR_S * self._robot.config.roster[self._robot.config.index].speed,
-            )
+            pushed = self._pushes(context)
+            reach = _ASKS_DOOR_S * self._robot.config.roster[self._robot.config.index].speed
             near = {zone for zone, distance in approach.crossing.distances.items() if distance < reach + _AT_DOOR}
             access.update(context, rule.touched & approach.limited, approach.needed | pushed, near | pushed)
             rule.permitted = self._traffic.permitted = access.permitted
