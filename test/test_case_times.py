@@ -34,6 +34,7 @@ def test_the_file_with_the_most_time_starts_first_and_keeps_its_order():
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_resumed_run_repeats_only_what_has_not_passed_and_times_are_stored(tmp_path):
     (tmp_path / "support").mkdir()
     shutil.copy(SUPPORT / "case_times.py", tmp_path / "support")

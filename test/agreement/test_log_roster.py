@@ -266,6 +266,7 @@ class RandomDays:
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("seed", range(3))
 def test_random_days_keep_one_log(seed: int) -> None:
     RandomDays(seed).week()

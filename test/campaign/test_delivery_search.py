@@ -7,7 +7,7 @@ from campaign.deliveries.search import run
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(4)
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("seed", range(1, 101))
 def test_loads_are_handled_safely(seed: int) -> None:
     assert not run(seed)

@@ -94,6 +94,7 @@ def test_split_network_is_found_unless_a_fault_came_first() -> None:
     assert "connected" not in kinds(run(case(mission=PARTING, faults=[early]), UNFILTERED))
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("reason", [Reason.NO_QUORUM, Reason.NONE, Reason.DISARMED, Reason.ARRIVED])
 def test_robot_that_never_resumes_is_found_whatever_excuse_it_gives(reason: Reason) -> None:
     found = run(case(faults=[CRASH]), partial(NeverResumes, reason=reason))

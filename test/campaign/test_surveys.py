@@ -10,7 +10,7 @@ REPAIRED = (57, 102, 220, 257, 269, 417, 523, 1160)  # each has shown a fault of
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(1)
+@pytest.mark.release
 @pytest.mark.parametrize("seed", [*range(30), *REPAIRED])
 def test_surveys_come_home_with_their_pictures(seed: int) -> None:
     assert not [each for each in run(seed) if each.kind != JAM]

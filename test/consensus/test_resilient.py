@@ -139,6 +139,7 @@ def test_no_honest_value_leaves_the_honest_interval_on_any_network(seed: int, f:
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(3)
 @pytest.mark.parametrize("name", ADVERSARIES)
 @pytest.mark.parametrize("f", [1, 2])
 def test_honest_robots_meet_in_their_interval_on_robust_networks(name: str, f: int) -> None:

@@ -88,6 +88,7 @@ def places(domain: int, count: int) -> ExitStack:
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.skipif("fastrtps" not in middleware(), reason="the profiles are for Fast DDS")
 @pytest.mark.parametrize(
     ("reach", "profile", "robots"),

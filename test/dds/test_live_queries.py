@@ -235,6 +235,7 @@ def swarm(*arguments: str, domain: int) -> subprocess.Popen[str]:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_robot_is_queried_by_name_from_the_command_line(hosted: Hosted) -> None:
     domain = int(os.environ["ROS_DOMAIN_ID"])
     live = ("a", "--live", str(hosted.world), "--seal", "simulated", "--wait", str(PATIENCE_S))

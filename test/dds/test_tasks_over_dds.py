@@ -51,6 +51,7 @@ def _on_this_computer(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
     tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:

@@ -34,13 +34,14 @@ def filled(places: np.ndarray) -> list[int]:
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(1)
+@pytest.mark.release
 @pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.slow)])
 def test_a_spare_takes_the_slot_of_a_failed_robot(seed):
     assert {*filled(run(seed, "", 50)[-1])} == {0, 2, 3, 4}  # all but r_2
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_restarted_robot_becomes_the_spare():
     assert {*filled(run(0, ", restart_s: 35", 60)[-1])} == {0, 2, 3, 4}
 

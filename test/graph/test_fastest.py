@@ -106,8 +106,8 @@ HARD = {
 }
 
 
-@pytest.mark.release_after(7)
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("name", HARD)
 def test_the_optimum_is_proved_on_graphs_of_many_links(name: str) -> None:
     reached, least = proved(split, nx.to_numpy_array(HARD[name], nodelist=sorted(HARD[name])))

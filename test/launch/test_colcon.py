@@ -119,6 +119,7 @@ def test_the_start_script_of_an_earlier_release_launches_its_robot(workspace: Pa
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
     ("arguments", "executables"),
     [

@@ -43,6 +43,7 @@ def test_model_keeps_its_claims_in_every_state(model: Path, tmp_path: Path) -> N
 
 @needs_spin
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
     ("model", "mutant"),
     [pytest.param(model, name, id=f"{model.stem}-{name}") for model in MODELS for name in listed(model, "Mutant")],

@@ -22,6 +22,7 @@ def assert_arrives(world: dict[str, Any], seed: int = 0) -> None:
     assert run.contacts == 0
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_a_rover_passes_a_mapped_opening_of_90_cm(layout: str) -> None:
     assert_arrives(NarrowSite(layout).world(BLIND))
@@ -52,7 +53,7 @@ def test_a_joystick_drives_a_rover_through_a_door() -> None:
         assert simulation.state.velocities[0, 0] > 0.6  # twice its speed in the door
 
 
-@pytest.mark.release_after(1)
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(9))
 def test_rovers_change_sides_through_one_opening(seed: int) -> None:
     site = NarrowSite(("door", "aisle", "automatic door")[seed % 3], seed)

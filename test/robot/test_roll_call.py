@@ -125,7 +125,7 @@ def nearest(path: np.ndarray) -> float:
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(1)
+@pytest.mark.release
 @pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.slow)])
 def test_swarm_starts_without_robots_that_are_switched_off(seed):
     path = true_path(parse(LATE % (0.2, 99, 99), "late"), seed)
@@ -136,7 +136,7 @@ def test_swarm_starts_without_robots_that_are_switched_off(seed):
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(1)
+@pytest.mark.release
 @pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.slow)])
 def test_late_comers_join_and_arrive(seed):
     path = true_path(parse(LATE % (0.2, 3, 25), "late"), seed)

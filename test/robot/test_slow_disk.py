@@ -71,6 +71,7 @@ def log_of(loop: TickLoop, robot: int) -> Any:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("seal", "fault", "value", "text"),
     [("none", "broken", "the disk is full", "the disk is full"), ("identity", "hangs", True, "has not finished")],
@@ -115,6 +116,7 @@ def test_a_drone_whose_disk_fails_lands() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_one_leader_stays_and_a_lease_is_renewed_on_slow_disks() -> None:
     loop = TickLoop(rovers("identity"), make_agent=SlowDisks(FSYNC_S))
     run_until(loop, 1)

@@ -57,6 +57,7 @@ def test_robot_at_an_unmapped_obstacle_stops_pushing_and_goes_on_once_it_is_gone
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
     "vehicle",
     [

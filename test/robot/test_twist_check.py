@@ -60,8 +60,8 @@ def test_twist_is_used_again_once_it_has_agreed_for_a_while() -> None:
     assert rig.replaced == before > 10 * RATE
 
 
-@pytest.mark.release_after(3)
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
     ("like", "localisation", "sensors"),
     [

@@ -45,6 +45,7 @@ def dash(height, direction, down):
         return states, sim.verdict().metrics["above_ground_min_m"]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("direction", [1, -1])
 def test_drone_crosses_a_slope_as_fast_as_level_ground_although_its_behaviour_knows_no_ground(direction):
     (states, least), (level, _) = dash(slope, direction, 2.0), dash(lambda *_: 0.0, direction, 0.0)
@@ -54,6 +55,7 @@ def test_drone_crosses_a_slope_as_fast_as_level_ground_although_its_behaviour_kn
     assert not any("floor" in state.status[0].active for state in states[10:])
 
 
+@pytest.mark.release
 def test_two_drones_survey_a_slope_from_pads_at_different_heights():
     area = {"polygon_m": [[0, 0], [30, 0], [30, 16], [0, 16]], "swath_m": 10, "above_ground_m": 10, "angle_rad": 0}
     work = {"mission": {"behaviour": "tasks"}, "agreement": {}, "tasks": [{"name": "field", "survey": area}]}
@@ -66,6 +68,7 @@ def test_two_drones_survey_a_slope_from_pads_at_different_heights():
     assert states[-1].positions[:, 2] == pytest.approx([-2.4 + 0.15, 5.0 + 0.15], abs=0.1)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("autopilot", "faults"),
     [("ardupilot", []), pytest.param("px4", [{"kind": "driver_restart", "at_s": 20}], marks=pytest.mark.release)],
@@ -85,6 +88,7 @@ def test_drone_returns_over_a_ridge(autopilot, faults):
     assert not verdict.breaches or autopilot == "px4"  # a driver restart at speed breaks A1 on level ground too
 
 
+@pytest.mark.release
 def test_drone_that_is_cut_off_lands_on_the_slope_below_it():
     starts, mission = ([0, -8, 6], [0, 8, 6]), {"behaviour": "go_to", "goals_m": {"drone_1": [-30, -8, 0]}}
     mission["goals_m"]["drone_2"] = [25, 8, 11]
@@ -109,7 +113,7 @@ def test_ground_hit_is_a_contact():
     assert verdict.metrics["above_ground_min_m"] == pytest.approx(0.15)
 
 
-@pytest.mark.release_after(1)
+@pytest.mark.release
 @pytest.mark.parametrize("autopilot", ["px4", "ardupilot"])
 def test_pictures_keep_their_height_up_and_down_a_slope_that_exceeds_the_autopilots_rate_of_descent(autopilot):
     area = {"polygon_m": [[0, 0], [160, 0], [160, 36], [0, 36]], "swath_m": 20, "trigger_m": 10, "above_ground_m": 25}

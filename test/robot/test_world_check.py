@@ -62,6 +62,7 @@ def test_running_robots_stop_for_one_that_restarts_with_another_file_until_it_is
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(2)
 @STARTS
 @SEALS
 @pytest.mark.parametrize(("control", "named"), [({}, "robots"), ({"rate_hz": 10}, "control.rate_hz, robots")])

@@ -242,6 +242,7 @@ LEASES = st.builds(
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @given(
     st.builds(
         Status,

@@ -160,6 +160,7 @@ def site(tmp_path: Path) -> str:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_robot_shows_its_defaults(
     reader: ParameterReader, site: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -190,6 +191,7 @@ def test_driver_starts_from_a_file_under_its_node_name(reader: ParameterReader, 
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_ground_station_shows_its_parameters(reader: ParameterReader, site: str) -> None:
     given = {"scenario": site, "operator": "ada", "seal": "simulated"}
     with running("station.ground_station", *as_arguments(given)):
@@ -197,6 +199,7 @@ def test_ground_station_shows_its_parameters(reader: ParameterReader, site: str)
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_world_shows_its_parameters(reader: ParameterReader, site: str, tmp_path: Path) -> None:
     given = {"world": site, "physics": "kinematic", "out": str(tmp_path / "run")}
     with running("sim.world_node", *as_arguments(given)):

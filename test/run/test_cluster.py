@@ -82,11 +82,13 @@ def test_a_worker_that_is_killed_loses_no_seed(scheduler: str, tmp_path: Path) -
     assert varied == sweep(world, [0], jobs=1, settings=SETTINGS)
 
 
+@pytest.mark.release
 def test_scheduler_without_workers_gives_a_clear_error(scheduler: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["sweep", "swap", "--cluster", scheduler]) == 2
     assert f"swarm: --cluster {scheduler}: the scheduler has no workers; start some with" in capsys.readouterr().err
 
 
+@pytest.mark.release
 def test_unreachable_scheduler_gives_a_clear_error(capsys: pytest.CaptureFixture[str]) -> None:
     with socket.socket() as taken:  # bound, and not listening
         taken.bind(("127.0.0.1", 0))

@@ -109,6 +109,7 @@ def run_swap(folder, durations):
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_robots_that_miss_ticks_stay_apart_and_those_that_miss_none_run_as_without_a_budget(tmp_path):
     free = run_world(Options("swap", duration=8.0, out=tmp_path / "free")).verdict.metrics
     punctual, _ = run_swap(tmp_path / "punctual", [])

@@ -70,6 +70,7 @@ def test_without_a_terminal_a_line_comes_each_ten_simulated_seconds(monkeypatch:
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("pace", [0.0001, 0.01, 1.0])
 def test_on_a_terminal_it_is_drawn_at_most_ten_times_a_second(monkeypatch: pytest.MonkeyPatch, pace: float) -> None:
     _, drawn = shown(monkeypatch, terminal=True, pace=pace)

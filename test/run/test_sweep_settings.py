@@ -51,6 +51,7 @@ def scenarios(*texts: str, world: str = "pair.yaml") -> list[Any]:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_the_table_has_a_row_for_each_run_and_the_summary_for_each_setting(capsys: pytest.CaptureFixture[str]) -> None:
     varied = ["--set", "robots[1].position_m=[2,0],[0,0]", "--set", "expect.min_separation_m=1,3"]
     assert main(["sweep", "pair.yaml", "--seeds", "0..1", "--jobs", "2", *varied]) == 1
@@ -148,6 +149,7 @@ def test_an_interrupted_table_has_the_finished_runs_and_no_formula() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_sweep_over_the_number_of_robots_compares_their_deliveries(tmp_path, capsys, monkeypatch):
     monkeypatch.setenv("COLUMNS", "200")
     stops = [[{"at_m": [3, y], "stay_s": 8}] for y in (1, 3, 5)]

@@ -107,6 +107,7 @@ MUTANTS = {
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("mutant", MUTANTS)
 def test_a_weaker_rule_lets_a_link_grow_too_long(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(*MUTANTS[mutant])

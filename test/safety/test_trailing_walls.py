@@ -63,6 +63,7 @@ def test_a_segment_stays_clear_of_walls_and_fence(seed: int, dims: int) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("dims", [2, 3])
 def test_ignoring_the_tail_cuts_corners(dims: int) -> None:
     assert min(run(seed, dims, whole=False) for seed in range(8)) < CLEARANCE - 0.1

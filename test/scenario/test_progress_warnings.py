@@ -90,6 +90,7 @@ def test_number_of_warnings_is_bounded() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
     "parts",
     [

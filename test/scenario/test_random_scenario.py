@@ -36,6 +36,7 @@ def test_loss_and_delay_approach_but_never_exceed_their_limits(sample: list[Scen
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("walls", ["pass", "block"])
 def test_random_scenarios_are_valid(walls: Literal["pass", "block"], sample: list[Scenario]) -> None:
     hard = Hardship(walls=walls, obstacles=12)

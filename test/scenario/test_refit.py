@@ -59,6 +59,7 @@ def fields(kind: inspect.Type) -> Iterator[tuple[type, str]]:
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(11)
 @pytest.mark.parametrize("name", WORLDS)
 def test_every_world_accepts_large_vehicles(name: str) -> None:
     scenario = load(find_world(name))

@@ -151,6 +151,7 @@ def with_hole(row, column, value):
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(2)
 @pytest.mark.parametrize(
     "options",
     [

@@ -52,6 +52,7 @@ STILL = [0.0, 0.0, 0.0, 0.0]
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("rate", [5, 20])
 @pytest.mark.parametrize("kind", [COPTER, CAR])
 def test_stopping_distance_matches_the_vehicle_model(kind: VehicleModel, rate: int) -> None:

@@ -232,8 +232,8 @@ def test_there_is_a_case_for_every_shipped_behaviour_and_system() -> None:
     assert {*BEHAVIOURS, *SYSTEMS} <= {word for name in CASES for word in name.split()}
 
 
-@pytest.mark.release_after(3)
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("name", CASES)
 def test_an_added_robot_takes_part_or_the_world_is_refused(name: str) -> None:
     described, expected = CASES[name]

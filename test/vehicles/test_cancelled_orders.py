@@ -147,8 +147,8 @@ def test_repair_does_not_start_the_motors(kind: Kind, fault: str, cause: str, is
     drone.assert_needs_a_new_order(cause)
 
 
-@pytest.mark.release_after(3)
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
     ("fault", "cause"), [("switch", "switch"), ("refuse", "refused"), ("unplug", "waiting for the autopilot")]
 )
@@ -267,7 +267,7 @@ def late_start(kind: Kind, seed: int) -> str:
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(4)
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 5))])
 def test_motors_start_only_soon_after_an_order_that_met_no_fault(kind: Kind, seed: int) -> None:
     assert late_start(kind, seed) == ""

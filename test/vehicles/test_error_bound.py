@@ -152,6 +152,7 @@ def test_vertical_bound_grows_with_the_height_by_the_barometer() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("rate", [0.5, -0.5])  # m/s, as fast as PX4 1.16.0 strayed
 @pytest.mark.parametrize("restarted", [False, True], ids=["from the ground", "driver restarted"])
 def test_barometer_reveals_a_height_that_strays_from_it(rate: float, restarted: bool) -> None:
@@ -260,6 +261,7 @@ def test_reset_that_a_short_gap_cannot_explain_is_no_correction() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @BOTH
 @pytest.mark.parametrize("metres", [2.0, 4.2], ids=["accepted", "rejected at first"])
 def test_step_that_the_estimator_follows_gradually_widens_the_bound(kind: Kind, metres: float) -> None:
@@ -299,7 +301,7 @@ def random_flight(seed: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(4)
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in SEEDS)])
 def test_true_error_stays_within_the_bound_in_random_flights(seed: int) -> None:
     random_flight(seed)

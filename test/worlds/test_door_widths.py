@@ -79,7 +79,7 @@ def explored(door: Door, **changes: Any) -> tuple[Status, float]:
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(5)
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("known", [True, pytest.param(False, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("spare", [BAND, -BAND, -0.6])
 def test_an_explorer_enters_a_room_or_reports_it_as_unreachable(known: bool, spare: float) -> None:

@@ -55,6 +55,7 @@ def test_rovers_that_start_within_their_position_errors_stand_and_say_how_far_to
     assert {each.reason for each in run.state.status} <= {Reason.NO_CLEARANCE, Reason.MISPLACED}
 
 
+@pytest.mark.release
 def test_drone_that_is_steered_above_a_rover_lands_beside_it_when_all_radios_fail(seed):
     cut = shifted(seed, 26, 4)
     run = simulation(
@@ -95,6 +96,7 @@ def test_drones_at_different_altitudes_land_apart_when_all_radios_fail(seed):
     assert run.verdict().metrics["contacts"] == 0
 
 
+@pytest.mark.release
 def test_halted_rover_resumes_clear_of_a_lost_drone_that_has_landed(seed):
     order = {"operator": "ada", "heard_by": ["a", "b"]}
     run = simulation(
@@ -116,6 +118,7 @@ def test_halted_rover_resumes_clear_of_a_lost_drone_that_has_landed(seed):
     assert has_landed(run.state, [2])
 
 
+@pytest.mark.release
 def test_robots_wait_for_one_whose_last_position_a_restart_has_erased(seed):
     crash = shifted(seed, 14, 3)
     run = simulation(
@@ -210,6 +213,7 @@ def test_robot_that_restarts_beside_a_failed_one_stands_until_that_is_switched_o
     assert run.state.status[0].reason is Reason.ARRIVED
 
 
+@pytest.mark.release
 def test_all_radios_fail_while_three_drones_and_a_rover_cross(seed):
     cut = round(Random(seed).uniform(15, 27), 2)
     goals = {"a": [10, 0, 3], "b": [-5, -8.7, 6], "c": [-5, 8.7, 9], "r": [0, -5]}

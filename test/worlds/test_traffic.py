@@ -83,7 +83,7 @@ def test_robots_deadlock_without_right_of_way(monkeypatch: pytest.MonkeyPatch) -
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(4)
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("world", [DOOR, AISLES, BAY, AT_HOME], ids=["door", "aisles", "bay", "at_home"])
 @pytest.mark.parametrize("seed", range(3))
 def test_all_arrive_where_only_one_fits(world: str, seed: int) -> None:

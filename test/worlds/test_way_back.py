@@ -208,7 +208,7 @@ def patrol():
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(1)
+@pytest.mark.release
 @pytest.mark.parametrize("down", [0, pytest.param(1, marks=slow)])
 def test_a_drone_that_is_unplugged_on_its_pad_does_not_ground_the_other(down):
     flight = patrol().order("home", down)
@@ -235,7 +235,7 @@ def test_the_first_of_two_drones_does_not_take_off_while_the_other_may_count_on_
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(1)
+@pytest.mark.release
 @pytest.mark.parametrize("beside", [0.0, pytest.param(4.0, marks=slow)])
 def test_drones_without_any_radio_land_within_the_region_that_the_others_assume(beside):
     vehicle = {"localisation_m": [2.5, 0.5] if beside else [0, 0]}

@@ -150,6 +150,7 @@ def test_threads_share_syncs_and_the_log_rolls_over(
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_member_with_a_full_disk_says_so_and_the_others_go_on(start: Start, monkeypatch: pytest.MonkeyPatch) -> None:
     members = start()
     members[0].log.append("before", PATIENCE_S)
@@ -166,6 +167,7 @@ def test_member_with_a_full_disk_says_so_and_the_others_go_on(start: Start, monk
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("peers", [NAMES, ("alpha", *NAMES), NAMES[1:]], ids=["same", "added", "removed"])
 def test_folders_of_version_0_2_keep_their_lines_and_tokens(
     start: Start, tmp_path: Path, peers: tuple[str, ...]

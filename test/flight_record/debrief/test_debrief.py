@@ -218,6 +218,7 @@ def test_a_robot_that_never_had_a_position_gets_a_report(tmp_path: Path) -> None
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_the_report_names_the_dead_robot_that_has_delayed_an_order(tmp_path: Path) -> None:
     """b fails in the only door, and returns after 25 s. Its own record is not needed."""
     walls = [

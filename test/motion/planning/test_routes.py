@@ -54,6 +54,7 @@ def _walk(site: ShortestPaths, start: Array, goal: Array, push: float = 0.0) -> 
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(("start", "goal"), [((1.5, 1.5), (61.5, 58.5)), ((28.5, 25.5), (40.5, 28.5))])
 def test_robot_stands_until_its_search_ends_and_takes_nearly_the_shortest_path(
     site: ShortestPaths, start: tuple, goal: tuple

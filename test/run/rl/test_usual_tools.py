@@ -181,6 +181,7 @@ def test_the_preceding_scan_fills_only_the_seam_and_only_while_it_is_fresh() -> 
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(2)
 @pytest.mark.parametrize("like", SCANNERS)
 def test_with_each_preset_exactly_the_sectors_in_view_read_as_free_also_while_the_robot_turns(like: str) -> None:
     walls = [[[2, -3], [2.5, -3], [2.5, 3], [2, 3]], [[-2.5, -1], [-2, -1], [-2, 1], [-2.5, 1]]]

@@ -106,6 +106,7 @@ WRAPPERS = {
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(4)
 @pytest.mark.filterwarnings("ignore:.*precision lowered")
 @pytest.mark.parametrize("name", WRAPPERS)
 def test_a_wrapper_gives_the_same_results_as_on_gymnasiums_vector_environment(name):

@@ -97,7 +97,7 @@ def test_near_zone_is_free_after_a_jump_only_if_it_was_before(discs, moves):
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(4)
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 8))])
 def test_clearance_holds_among_posts_that_hide_in_the_near_zone_and_behind_each_other(seed):
     rng = np.random.default_rng(seed)

@@ -184,6 +184,7 @@ def test_a_place_that_no_vehicle_fits_is_left_out_unless_the_world_uses_it(tmp_p
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_copies_of_the_world_need_no_map(tmp_path) -> None:
     faster = house(tmp_path, "[3, 0.2]", "[3, 0.3]")
     site = house(tmp_path, battery={"capacity_j": 1e5}, claims={"lease_s": 30})

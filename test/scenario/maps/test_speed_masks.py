@@ -70,6 +70,7 @@ def test_a_fast_island_in_a_slow_area_stays_fast(tmp_path) -> None:
     assert limits_at(content, [0.5, 1.5, 2.5], 1.5).tolist() == [0.5, math.inf, 0.5]
 
 
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
     "seed", [pytest.param(seed, marks=pytest.mark.slow if seed < 4 else pytest.mark.release) for seed in range(60)]
 )

@@ -78,6 +78,7 @@ def test_100_of_100_clicks_land_while_states_alarms_and_orders_change(in_browser
                 assert await received(station, len(expected)) == expected
 
 
+@pytest.mark.release
 def test_an_order_for_all_robots_names_its_scope_and_needs_confirmation(
     in_browser: Any, station: ScriptedStation
 ) -> None:
@@ -245,6 +246,7 @@ def test_a_halt_waits_for_the_station_and_the_login_and_says_so(in_browser: Any,
             await browser.until(f"{element('#outdated')}.hidden")
 
 
+@pytest.mark.release
 def test_without_a_login_nothing_is_ordered_but_the_journal_is_public(
     in_browser: Any, station: ScriptedStation
 ) -> None:

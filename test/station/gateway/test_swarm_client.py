@@ -169,6 +169,7 @@ def test_reinstate_overrides_only_the_action_that_it_names(swarm):
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_the_most_open_tasks_are_listed_over_a_lossy_radio(swarm):
     client, rng = swarm.connect("guest"), Random(0)
     swarm.lost = lambda _: rng.random() < 0.1
@@ -180,6 +181,7 @@ def test_the_most_open_tasks_are_listed_over_a_lossy_radio(swarm):
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_names_that_no_robot_has_are_given_up_with_an_alarm_and_submissions_go_on(swarm):
     client = swarm.connect("wms")
     swarm.submit(client, delivery("a"))
@@ -257,7 +259,7 @@ def test_a_robot_with_a_new_disk_learns_old_names_and_events_from_the_others():
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(1)
+@pytest.mark.release
 @pytest.mark.parametrize("seed", range(10))
 def test_each_acknowledged_order_runs_once_despite_faults_and_blind_retries(seed):
     shift = run_shift(12, seed, fault_s=10.0)

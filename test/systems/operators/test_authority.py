@@ -132,6 +132,7 @@ def test_no_robot_obeys_a_revoked_operator_beyond_the_bound(first: int) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("name", revocation.MUTANTS)
 def test_a_planted_bug_is_found(name: str) -> None:
     parts = revocation.MUTANTS[name]

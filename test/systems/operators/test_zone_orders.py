@@ -156,6 +156,7 @@ def entry_time(world: dict[str, Any]) -> tuple[float, list[str]]:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_waits_for_a_closed_zone_also_after_a_restart() -> None:
     orders = [{"at_s": at, "order": action, "zone": "room"} for at, action in ((0, "close"), (25, "reopen"))]
     world = zoned_world(*orders, faults=[{"robot": "b", "crash_s": 8, "restart_s": 10}])
@@ -164,6 +165,7 @@ def test_a_robot_waits_for_a_closed_zone_also_after_a_restart() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_only_a_free_after_the_failure_gives_the_place_to_another_robot() -> None:
     orders = [{"at_s": at, "order": "free", "zone": "room", "to": ["a"]} for at in (7, 45)]
     time, denials = entry_time(zoned_world(*orders, faults=[{"robot": "a", "crash_s": 8}]))

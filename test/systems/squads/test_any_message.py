@@ -88,6 +88,7 @@ def test_no_message_ends_a_tick(start: Callable[[], SquadCluster], said: list[tu
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @settings(max_examples=150, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(entries=st.lists(ENTRY, min_size=1, max_size=12))
 def test_no_entry_ends_a_tick(start: Callable[[], SquadCluster], entries: list[tuple[str, bytes]]) -> None:

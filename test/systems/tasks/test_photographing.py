@@ -91,6 +91,7 @@ def test_drone_keeps_its_speed_on_a_straight_leg_and_stops_at_its_goal(speed, ra
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_drone_is_on_its_lane_and_under_way_at_each_picture(tmp_path):
     sim = Simulation(world())
     assert ended(sim).state == "done"
@@ -102,7 +103,7 @@ def test_drone_is_on_its_lane_and_under_way_at_each_picture(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(1)
+@pytest.mark.release
 @pytest.mark.parametrize("autopilot", ["ardupilot", "px4"])
 def test_picture_that_the_autopilot_does_not_confirm_is_taken_again(autopilot):
     sortie = {"autopilot": autopilot, "faults": [{"robot": "a", "kind": "camera", "at_s": 44, "until_s": 45.5}]}
@@ -115,6 +116,7 @@ def test_picture_that_the_autopilot_does_not_confirm_is_taken_again(autopilot):
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_last_drone_in_the_air_finishes_its_lanes_and_lands_at_home_while_the_others_are_switched_off():
     starts, faults = [(0, -40, 10), (30, -40, 10), (60, -40, 10)], [{"robot": name, "crash_s": 48} for name in "bc"]
     low = [{"robot": name, "kind": "low_battery", "at_s": 18} for name in "bc"]

@@ -41,6 +41,7 @@ def test_a_robot_that_fails_inside_keeps_its_place_until_an_operator_frees_it() 
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_holder_that_fails_outside_loses_its_place() -> None:
     slow = {"name": "slow", "polygon_m": box(-8, 2, -4, 5), "speed_m_s": 0.05}
     faults = [{"robot": "r0", "crash_s": 8}]
@@ -68,6 +69,7 @@ def test_a_holder_does_not_enter_once_its_lease_has_expired() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_robots_in_adjacent_zones_swap_places() -> None:
     zones = [{"name": name, "polygon_m": box(x, -2, x + 3, 2), "capacity": 1} for name, x in (("a", -3), ("b", 0))]
     sim = Simulation(halls([[-1.5, 0], [1.5, 0]], [[1.5, 0], [-1.5, 0]], zones=zones))
@@ -76,6 +78,7 @@ def test_robots_in_adjacent_zones_swap_places() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_does_not_enter_an_aisle_whose_exit_a_failed_robot_blocks() -> None:
     aisle, faults = opening("aisle", 0.0, 2.0, capacity=1), [{"robot": "r1", "crash_s": 2}]
     world = halls([[-7, 4], [2.7, 0], [7, 4]], [[6, 0]], (0.0,), 2.0, zones=[aisle], faults=faults)
@@ -87,6 +90,7 @@ def test_a_robot_does_not_enter_an_aisle_whose_exit_a_failed_robot_blocks() -> N
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_the_fleet_works_on_while_orders_wait_for_a_closed_zone() -> None:
     tasks = [{"name": f"inside_{y}", "at_s": 4 * y, "stops": [{"at_m": [2, y]}]} for y in range(3)]
     tasks.append({"name": "outside", "at_s": 10, "stops": [{"at_m": [-4, -4]}]})
@@ -99,6 +103,7 @@ def test_the_fleet_works_on_while_orders_wait_for_a_closed_zone() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("half", [1.5, 2.5], ids=["from the door", "from behind it"])
 def test_a_robot_backs_out_for_the_one_in_the_dead_end_behind_a_door(half: float) -> None:
     end = [half - 0.6, 0]

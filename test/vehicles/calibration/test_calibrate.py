@@ -137,6 +137,7 @@ def test_a_driver_is_calibrated_over_its_topics(start: Callable[..., subprocess.
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.dds
 @NEEDS_ROS
 def test_an_interrupt_stops_the_vehicle_first(start: Callable[..., subprocess.Popen[str]]) -> None:

@@ -137,6 +137,7 @@ def sound(_: Body, place: Array, velocity: Array) -> tuple[Array, Array]:
 
 
 @pytest.mark.slow
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
     ("traits", "spoil", "room", "words"),
     [
