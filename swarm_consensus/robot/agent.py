@@ -132,7 +132,7 @@ class Agent:
 
         `now` is the tick by the robot's clock at that moment.
         """
-        share = self.parts.shield.gate.release(spatial(command.linear), command.yaw_rate, now)
+        share = self.parts.shield.gate.let_through(spatial(command.linear), command.yaw_rate, now)
         if share == 1.0:
             return command
         return VelocityCommand(share * command.linear, share * command.yaw_rate) if share else STOP

@@ -1,4 +1,4 @@
-"""The last gate: every command to the vehicle passes `CommandGate.release`, whichever controller has made it.
+"""The last gate: every command to the vehicle passes `CommandGate.let_through`, whichever controller has made it.
 
 The proofs assume of a command only that it ends in time, that it is no faster than the vehicle may be, and that it is
 zero while the shield keeps the vehicle standing. That the vehicle then stays near its segment is A1. In a passage,
@@ -37,7 +37,7 @@ class CommandGate:
     def close(self) -> None:
         self._tick = None
 
-    def release(self, linear: Vector, yaw_rate: float, now: int) -> float:
+    def let_through(self, linear: Vector, yaw_rate: float, now: int) -> float:
         """Return the `share` of a command, and record that it is sent."""
         share = self.share(linear, yaw_rate, now)
         if self._passage is not None and share:

@@ -300,6 +300,7 @@ the shield ignores a stop: test/safety/test_shield.py::test_a_stop_overrules_the
 the shield ignores an announced stop: test/safety/test_shield.py::test_an_announced_stop_is_kept_and_cannot_be_shortened
 the shield ignores stale neighbours: test/safety/test_shield.py::test_stale_data_stops_the_setpoint_although_the_caller_names_no_stop
 the shield's gate has no rectangle: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
+the tick sends a command that the gate has not recorded: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 the tokens of a new owner begin anew: test/systems/squads/test_parts.py::test_acquired_dock_starts_empty_with_higher_tokens_and_a_job_resumes
 the trajectory of PX4 ignores its speed limits: test/robot/test_sudden_stops.py::test_px4_does_not_sink_past_its_goal_after_a_descent_at_its_limit
 the upper drone does not wait for the lower: test/safety/test_columns.py::test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it

@@ -64,7 +64,7 @@ class GatedRover:
 
     def drive(self, speed: float, yaw_rate: float, duration: float = PERIOD) -> float:
         """Keep what the gate passes of a command, and return the least gap to the walls meanwhile, m."""
-        share, bodies = self.gate.release((speed, 0.0, 0.0), yaw_rate, self.tick), []
+        share, bodies = self.gate.let_through((speed, 0.0, 0.0), yaw_rate, self.tick), []
         for _ in range(round(duration / STEP)):
             way, turn = self.response.advance(share * speed, share * yaw_rate)
             self.position += cmath.rect(way, self.heading + 0.5 * turn)
@@ -108,7 +108,7 @@ def test_a_vehicle_whose_node_dies_stays_within_the_travel_of_its_last_command(i
 def test_a_command_that_has_not_taken_effect_counts_as_momentum() -> None:
     rover = GatedRover()
     rover.look()
-    assert rover.gate.release((0.3, 0.0, 0.0), 0.0, rover.tick) == 1.0
+    assert rover.gate.let_through((0.3, 0.0, 0.0), 0.0, rover.tick) == 1.0
     rover.look()
     assert rover.rule.momentum.travel(0.0, 0.0).forward == rover.config.vehicle.stopping(0.3)
 
@@ -120,6 +120,8 @@ def test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it() -> None:
         agent.tick(TickInput(tick, odometry, ()))
     assert 0.0 < agent.gated(VelocityCommand(np.zeros(3), 1.0), 9).yaw_rate <= 0.25
     assert agent.gated(VelocityCommand(np.array((1.0, 0.0, 0.0)), 0.0), 9).linear[0] == pytest.approx(0.3)
+    momentum = agent.parts.shield.filter.passage.momentum
+    assert momentum.travel(0.0, 0.0).forward == pytest.approx(agent.config.vehicle.stopping(0.3))
 
 
 def test_a_robot_in_an_aisle_does_not_turn_to_relocalise_when_its_pose_jumps_into_the_open() -> None:

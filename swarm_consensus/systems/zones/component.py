@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections import deque
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import accumulate
 from typing import Any, Final
 
 import msgspec
@@ -39,7 +40,7 @@ _SLOW: Final = 0.05  # m/s
 _TOO_FAST: Final = 1.1  # share of a limit that the mean speed by odometry must exceed for an alarm
 _MEAN_S: Final = 1.0  # time constant of that mean
 _ALARM_S: Final = 60.0  # for which it is reported
-_SHUT: Final = "shut"  # the topic of a note with the doors that have stayed shut, sent once a second
+_SHUT: Final = "shut"  # the topic of a note with the doors that have stayed shut
 _HEARD_S: Final = 5.0  # for which such a note counts
 _shut_decoder: msgspec.msgpack.Decoder[list[int]] = msgspec.msgpack.Decoder(list[int])
 _json_decoder = msgspec.json.Decoder(DoorResult)
@@ -188,15 +189,16 @@ class ZonesComponent(SystemComponent):
 
     def say(self, room: int) -> tuple[Raw, ...]:
         """Return as many notes as fit. They take turns to be the first, so that each is sent in a full frame too."""
-        notes: list[tuple[str, object]] = [(TOPIC, each) for each in (self.access.doors.due() if self.access else ())]
-        if self._tick % self._robot.config.rate == 0 and self._shut:
+        if self.access is None:
+            return ()
+        turn, phase = divmod(self._tick, self.access.doors.every)
+        notes: list[tuple[str, object]] = [(TOPIC, each) for each in self.access.doors.due()]
+        if phase == 0 and self._shut:
             notes.append((_SHUT, sorted(self._shut)))
         messages = deque([part for topic, words in notes for part in note(topic, msgspec.msgpack.encode(words))])
-        if self.access is not None:
-            messages.rotate(self._tick // self.access.doors.every)
-        while messages and sum(map(len, messages)) > room:
-            messages.pop()
-        return tuple(messages)
+        messages.rotate(turn)
+        sizes = accumulate(map(len, messages))
+        return tuple([message for message, size in zip(messages, sizes, strict=True) if size <= room])
 
     def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         return {DOOR: self._on_packet}

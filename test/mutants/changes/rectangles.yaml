@@ -107,3 +107,9 @@ a rectangle believes a pose that has jumped:
   new: 'if pose is not None:'
   origin: docs/specification/guarantees.md
   guarantee: S16
+the tick sends a command that the gate has not recorded:
+  file: robot/agent.py
+  old: 'gate.let_through('
+  new: 'gate.share('
+  origin: docs/specification/guarantees.md
+  guarantee: S16

@@ -106,22 +106,23 @@ def test_a_robot_that_is_put_down_against_a_shut_door_does_not_even_turn() -> No
     assert door(sim).opening == 1.0
 
 
-def test_requests_to_many_doors_take_turns_in_a_full_frame():
-    openings = (-3.0, 0.0, 3.0)
+def test_requests_to_many_doors_and_the_news_of_a_shut_one_take_turns_in_a_full_frame():
+    openings = (-3.6, -1.2, 1.2, 3.6)
     zones = [opening(f"door_{index}", y, door=True) for index, y in enumerate(openings)]
     sim = Simulation(halls([[-6.0, y] for y in openings], [], openings, zones=zones))
     component, sent = sim._loop.agents[0].part(ZonesComponent), set()
     for door in range(len(zones)):
         component.access.doors.update(door, is_needed=True, is_granted=True, is_valid=True)
+    component.access.shut[0] = 0
     requests = {bytes(message) for message in component.say(1000)}
     room = max(map(len, requests))
-    for tick in range(len(zones) * component.access.doors.every):
+    for tick in range(len(requests) * component.access.doors.every):
         component.begin(tick)
         messages = component.say(room)
         assert len(messages) <= 1
         sent.update(map(bytes, messages))
     assert sent == requests
-    assert len(requests) == len(zones)
+    assert len(requests) == len(zones) + 1
 
 
 @pytest.mark.release
