@@ -140,6 +140,7 @@ nav:
       - specification/tasks.md
       - specification/stations.md
       - specification/zones.md
+      - specification/dead-spots.md
       - specification/gateway.md
       - specification/traffic.md
       - specification/autopilots.md

@@ -137,7 +137,7 @@ class AssumptionJudge(Judge):
         speed = length(velocity)
         for tick, robot in np.argwhere(speed > self._speed + ROUND_OFF)[:1].tolist():
             self._note(records[tick].time, "A2", robot, "setpoint speed in m/s", speed[tick, robot], self._speed[robot])
-        for tick, record in enumerate(records):
+        for tick, record in enumerate(records if self._scenario.control.separation == "radio" else ()):
             lost = {name for status in record.status if status is not None for name in status.lost}
             if self._unseen or any(record.status[self._index[name]] for name in lost & self._index.keys()):
                 self._check_lost(record, velocity[tick])

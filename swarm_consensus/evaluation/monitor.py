@@ -16,6 +16,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.evaluation.access_point_graph import AccessPointGraph
 from swarm_consensus.evaluation.appointed import judges_of
 from swarm_consensus.evaluation.arrival import ArrivalRecord
 from swarm_consensus.evaluation.column import Column
@@ -36,6 +37,7 @@ from swarm_consensus.safety.limits import Kind, kind_of_label
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import goal_of
+from swarm_consensus.scenario.dead_spots import access_points_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
 from swarm_consensus.scenario.roster import base_of, is_worker
 from swarm_consensus.scenario.terrain import band_of, levelled, terrain_of
@@ -44,7 +46,7 @@ from swarm_consensus.simulation.physics.ground import TakeOff
 from swarm_consensus.simulation.record import TickRecord
 
 KINDS: tuple[Kind, ...] = ("link", "sight", "near", "obstacle", "fence", "floor", "ceiling", "dock")  # of constraint
-RARE_KINDS: tuple[Kind, ...] = ("scan", "unseen", "people", "zone")  # these have a series only if one was active
+RARE_KINDS: tuple[Kind, ...] = ("scan", "unseen", "people", "teammates", "zone")  # with a series only if active
 _MOST_EVENTS = 2000  # the verdict keeps fewer, but sorts them by time first
 _BATCH = 40  # ticks per batch; in a longer batch robots move so far that few pairs can be ruled out
 
@@ -127,7 +129,7 @@ class Monitor:
         self.frames = FrameNetwork(self.names, age, self.add_event, self._parted)
         self.judges = (self.territories, self.frames, *self._appoint(robots))
         self._sight = SightLines([(it.polygon, it.height) for it in blocking(scenario)], scenario.radio.attenuation)
-        self._graph = RadioGraph(count, radio_range, self._sight)
+        self._graph = _radio_graph(scenario, count, self._sight)
         self._pairs = all_pairs(self._graph.living)
         self._goals, self._goalless = _goals(scenario, robots)
         self._base = base_of(scenario)
@@ -427,6 +429,11 @@ class Monitor:
                     wrong = name in self.names and bool(record.alive[self.names.index(name)])
                     what = f"{self.names[index]} marks {name} as lost{', although it is alive' if wrong else ''}"
                     self.add_event(record.time, what)
+
+
+def _radio_graph(scenario: Scenario, count: int, sight: SightLines) -> RadioGraph | AccessPointGraph:
+    wired = access_points_of(scenario)
+    return RadioGraph(count, scenario.radio.range_m, sight) if wired is None else AccessPointGraph(count, wired)
 
 
 def _goals(scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[Array, NDArray[np.bool_]]:

@@ -139,6 +139,8 @@ def _failed(series: Series) -> Any:
 
 def final_links(scenario: Scenario, series: Series) -> list[tuple[int, int]]:
     """Return the pairs of live robots in radio range at the last tick, unless walls block the radio between them."""
+    if scenario.radio.access_points_m:  # no frame passes directly
+        return []
     position: Array = series["path"][-1]
     alive = ~_failed(series)
     linked = np.triu((distances(position) <= scenario.radio.range_m) & alive & alive[:, None], 1)

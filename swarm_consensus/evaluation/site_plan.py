@@ -19,6 +19,7 @@ from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import half_width
+from swarm_consensus.scenario.dead_spots import access_points_of, are_covered
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import Unread, sure
 from swarm_consensus.scenario.world import is_temporary, top_of
@@ -28,11 +29,12 @@ if TYPE_CHECKING:
 
 _SAMPLES = 50_000  # most points along the walls
 _NAMED_ZONES = 120
+_CELLS = 80  # along each side of the site, for the radio coverage
 _DETOUR = 3.0  # passage widths; two points that are nearer than this along a wall lie in a corner
 
 
 def draw_site(scenario: Scenario, path: Path) -> None:
-    """Save the site with its zones, starts, goals, stops and narrow passages as a picture."""
+    """Save the site with its zones, starts, goals, stops, narrow passages and dead spots as a picture."""
     with figure_of(lambda axes: _site(axes, scenario), 10.0, 10.0) as figure:
         path.parent.mkdir(parents=True, exist_ok=True)
         figure.savefig(path, dpi=140)
@@ -55,7 +57,7 @@ def narrow_passages(walls: shapely.Geometry, fence: shapely.Polygon, width: floa
 
 
 def _site(axes: Axes, scenario: Scenario) -> None:
-    for draw in (plots.geofence, plots.obstacles, plots.tasks, plots.places, plots.goals, _vehicles):
+    for draw in (plots.geofence, plots.obstacles, plots.tasks, plots.places, plots.goals, _vehicles, _coverage):
         with suppress(Unread):
             draw(axes, scenario)
     zones = plots.zones(axes, scenario, _NAMED_ZONES)
@@ -66,6 +68,19 @@ def _site(axes: Axes, scenario: Scenario) -> None:
     axes.set(xlabel="x, m", ylabel="y, m", aspect="equal", axisbelow=False)
     if labels := (starts if len(starts) <= plots.MOST_ON_MAP else []) + zones:
         label_points(axes, [name for name, _ in labels], np.array([at for _, at in labels]))
+
+
+def _coverage(axes: Axes, scenario: Scenario) -> None:
+    """Draw the access points, and shade the places that reach none."""
+    access_points = access_points_of(scenario)
+    if access_points is None:
+        return
+    corners = fence_corners(scenario.bounds_m)
+    xs, ys = np.linspace(corners.min(axis=0), corners.max(axis=0), _CELLS).T
+    covered = np.array([are_covered(access_points, [[x, y] for x in xs]) for y in ys], dtype=float)
+    axes.contourf(xs, ys, covered, levels=[-0.5, 0.5], colors=[plots.ORANGE], alpha=0.25, zorder=0)
+    axes.fill([], [], color=plots.ORANGE, alpha=0.25, label="no radio coverage")
+    axes.plot(*access_points.positions[:, :2].T, "^", color=plots.BLACK, zorder=3, label="access point")
 
 
 def _start(axes: Axes, entry: Any) -> Iterator[tuple[str, list[float]]]:

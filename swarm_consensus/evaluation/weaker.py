@@ -18,7 +18,10 @@ def weaker(scenario: Scenario) -> tuple[str, ...]:
     notes = []
     if not scenario.control.redundancy:
         what = "no links are maintained, so connectivity is not guaranteed"
-        notes.append(f"control.redundancy is 0: {what}")
+        cause = "radio.access_points_m is given" if scenario.radio.access_points_m else "control.redundancy is 0"
+        notes.append(
+            f"{'control.separation is scanner' if scenario.control.separation == 'scanner' else cause}: {what}"
+        )
     control = scenario.control
     outages = {f"radio.partitions[{i}]": each.until_s - each.from_s for i, each in enumerate(scenario.radio.partitions)}
     for index, fault in enumerate(scenario.faults):

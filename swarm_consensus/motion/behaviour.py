@@ -195,6 +195,8 @@ class Briefing(msgspec.Struct, frozen=True):
         Radio range within which a link may still cross unmapped walls, m; 0 without ``radio.wall_loss_db``.
     excursion : Excursion
         Takes the robot out of radio range, if the world has ``control.apart_s``.
+    roams : bool
+        Whether robots may leave radio range freely, because their scanners keep them apart.
     """
 
     task: Task
@@ -216,6 +218,7 @@ class Briefing(msgspec.Struct, frozen=True):
     walls_block: bool = False
     wall_range: float = 0.0
     excursion: Excursion = msgspec.field(default_factory=Excursion)
+    roams: bool = False
 
 
 def straight(ahead: Array, goal: Array) -> Array:

@@ -16,6 +16,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.network.access_points import AccessPoints
 from swarm_consensus.network.airtime import SharedMedium, Wifi
 from swarm_consensus.network.stagger import phase
 from swarm_consensus.network.walls import Attenuation, Wall, cut_by_walls
@@ -54,6 +55,7 @@ class ChannelModel:
     partitions: tuple[Outage, ...] = field(default=())
     wifi: Wifi | None = None  # None: airtime is free
     attenuation: Attenuation | None = None  # None: one wall blocks a frame
+    access_points: AccessPoints | None = None  # None: frames pass directly
 
 
 class _Arrivals(NamedTuple):
@@ -118,7 +120,7 @@ class Channel:
         if self.cut:
             works = np.array([robot not in self.cut for robot in range(count)])
             open_ = self._keep(open_, works[:, None] & works, "partition")
-        if model.walls:
+        if model.walls and model.access_points is None:
             open_ = self._keep(open_, self._in_sight(open_, position), "walls")
         arrival: Array | float = now + model.delay
         if self._medium is not None:
@@ -210,6 +212,8 @@ class Channel:
         return kept
 
     def _in_range(self, position: Array) -> NDArray[np.bool_]:
+        if self._model.access_points is not None:
+            return self._model.access_points.connect(position)
         along = np.ascontiguousarray(position.T)  # twice as fast as an inner product
         apart = along[:, :, None] - along[:, None]
         apart *= apart

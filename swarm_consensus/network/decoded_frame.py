@@ -35,6 +35,7 @@ RESERVED: Final = frozenset(
         "echo",
         "here",
         "members",
+        "pairing",
         "replies",
         "sight",
         "territories",

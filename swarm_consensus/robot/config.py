@@ -16,6 +16,7 @@ from swarm_consensus.robot.identity import Trust
 from swarm_consensus.safety.config import Peer, PeopleModel, SafetyConfig
 from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.teammates.model import TeammateModel
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.zones import Zone
@@ -73,6 +74,7 @@ class AgentConfig(SafetyConfig):
     corridors: tuple[ApproachCorridor, ...] = ()  # of those places; none for a multirotor
     terrain: Terrain | None = None  # None: the ground is level, at z = 0
     zones: tuple[Zone, ...] = ()
+    teammates: TeammateModel | None = None  # None: the radio alone keeps robots apart
 
     @property
     def dims(self) -> int:

@@ -57,6 +57,11 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
             status.detail = unseen
         if neighbours.parking_closed:
             _report_closed_goal(status, robot)
+    if shield.filter.teammates is not None and (invisible := shield.filter.teammates.visibility.invisible):
+        name = robot.names[min(invisible)]
+        status.errand = f"its scanner does not show {name}; make that robot visible in the scan plane, and restart"
+        if not shield.filter.teammates.pace and decision.is_moving:
+            status.mode, status.reason, status.detail = f"stopped: {status.errand}", Reason.NO_SCAN, name
     return status
 
 

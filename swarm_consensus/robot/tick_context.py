@@ -55,6 +55,8 @@ class TickContext:
         self.readings: tuple[float, ...] = given.readings  # values of the systems' sensors
         self.external: ExternalInput | None = given.external  # what the user's program has sent since the last tick
         self.corridor = shield.filter.corridor.active  # the approach corridor that the robot is in, or None
+        teammates = shield.filter.teammates
+        self.is_unheard: bool = teammates is not None and not teammates.contact.is_in_contact  # and free to move
         self.scans: tuple[Scan, ...] = shield.filter.perception.newest  # the valid ones of this tick, `cleaned`
 
     @property

@@ -99,11 +99,13 @@ class BaseCase:
         """A robot may escape from a drone that is out of control in the air. In a territory, the border protects it.
 
         A vehicle on the ground counts even if it is misplaced or out of control, since it may be where it reports.
+        Robots that their scanners keep apart have their own base case (`Pairing`).
         """
         peers, places, peer = self._peers, self._peers.places, self._config.roster[robot]
         ground = ground_at(self._config.terrain, places.x[robot], places.y[robot])
         is_up = peer.flies and min(places.z[robot], places.w[robot]) > ground + peer.height + LIFT
-        return not (peers.is_confined or (is_up and (robot in peers.adrift or robot in peers.misplaced)))
+        is_protected = peers.is_confined or peers.pairing is not None
+        return not (is_protected or (is_up and (robot in peers.adrift or robot in peers.misplaced)))
 
     def _check_walls(self) -> None:
         wall = self._filter.nearest_obstacle(self._peers.here, self._clearance)

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from swarm_consensus.arrays import Array
 from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.teammates.model import TeammateModel
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.zones import Zone
@@ -93,6 +94,7 @@ class SafetyConfig:
     land_after: int
     terrain: Terrain | None
     zones: tuple[Zone, ...]
+    teammates: TeammateModel | None
 
     @property
     def restarted(self) -> bool:

@@ -26,6 +26,7 @@ from swarm_consensus.safety.sensing.perception import Perception
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.separation import keep_apart
 from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.safety.teammates.rule import TeammateRule
 from swarm_consensus.safety.terrain import GroundRule
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.wall_margin import WallMargin
@@ -82,7 +83,7 @@ def wall_clearance(config: SafetyConfig) -> float:
     Only a rectangular rover needs less than its `turning_clearance`.
     """
     vehicle, turning = config.vehicle, turning_clearance(config)
-    if vehicle.footprint is None or config.senses_walls:
+    if vehicle.footprint is None or config.senses_walls or config.teammates is not None:
         return turning
     shape = Rectangle(vehicle)
     noise: float = max(NOISE - max([0.0, *[each.error for each in vehicle.scanners]]), 0.0)  # unless scans need it too
@@ -152,6 +153,7 @@ class SafetyFilter:
         # m beyond the clearance, within which a wall constrains or slows the robot
         self.lookout = self.horizon if margin is None else max(margin.span, margin.widest + self.horizon)
         self.perception = Perception(config, self.lookout)
+        self.teammates = None if config.teammates is None else TeammateRule(config, config.teammates, self.perception)
         self._extra_error = 0.0  # m, extra tracking error
         self._error = 0.0  # m, of position error beyond the world file's bound
 
@@ -202,6 +204,13 @@ class SafetyFilter:
         if was_active and not passage.is_active and self.outline is not None:
             self.perception.retrace(own, self.clearance)
 
+    def follow_teammates(self, peers: PeerTable, speed: float, is_admitted: bool) -> None:
+        """Update `teammates` with the vehicle's measured speed, m/s. Call it in every tick, after `see`."""
+        assert self.teammates is not None
+        own, clearance = peers.here, turning_clearance(self._config) - CLEARANCE
+        is_on_floor = self.corridor.active is not None or self._space.is_clear(own, clearance)
+        self.teammates.update(peers, speed, is_admitted, self.outline is not None, is_on_floor)
+
     @property
     def is_in_passage(self) -> bool:
         return self.passage is not None and self.passage.is_active
@@ -220,7 +229,8 @@ class SafetyFilter:
     @property
     def speed(self) -> float:
         """The speed limit, m/s."""
-        return min(self._speed, self.close_speed)
+        speed = min(self._speed, self.close_speed)
+        return speed if self.teammates is None else min(speed, self.teammates.pace)
 
     def off_walls(self, velocity: Vector) -> Vector:
         """Turn a preferred velocity, m/s, away from walls that would slow the robot down. Call it after `limits`."""
@@ -280,6 +290,8 @@ class SafetyFilter:
         for disc in closed:
             self._keep_out(into, own, disc)
         self._avoid_unlocated(into, peers)
+        if self.teammates is not None:
+            self.teammates.keep(into, self._gain)
         if self.perception.fault is not None and self.outline is not None:  # a drone may still climb and land
             into.add_stop(UNSEEN)
         return into

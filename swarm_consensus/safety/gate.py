@@ -2,7 +2,7 @@
 
 The proofs assume of a command only that it ends in time, that it is no faster than the vehicle may be, and that it is
 zero while the shield keeps the vehicle standing. That the vehicle then stays near its segment is A1. In a passage,
-the gate also keeps a rectangular rover from the walls.
+the gate also keeps a rectangular rover from the walls. It keeps rovers apart whose separation rests on scanners.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from typing import Final
 from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.rectangle.rule import PassageRule
+from swarm_consensus.safety.teammates.rule import TeammateRule
 from swarm_consensus.safety.vehicle import RESERVE
 
 _ROUNDING: Final = 1e-9  # relative
@@ -21,7 +22,10 @@ _ROUNDING: Final = 1e-9  # relative
 class CommandGate:
     """The shield calls `open` or `close` in each step. The gate is closed before the first."""
 
-    def __init__(self, config: SafetyConfig, passage: PassageRule | None = None) -> None:
+    def __init__(
+        self, config: SafetyConfig, passage: PassageRule | None = None, teammates: TeammateRule | None = None
+    ) -> None:
+        self._teammates = teammates
         self._passage = passage
         self._flies: bool = config.vehicle.dims == 3
         self._fastest: float = config.roster[config.index].speed
@@ -42,6 +46,8 @@ class CommandGate:
         share = self.share(linear, yaw_rate, now)
         if self._passage is not None and share:
             self._passage.momentum.note(share * linear[0], share * yaw_rate)
+        if self._teammates is not None and share:
+            self._teammates.path.note(share * linear[0])
         return share
 
     def share(self, linear: Vector, yaw_rate: float, now: int) -> float:
@@ -56,6 +62,8 @@ class CommandGate:
         if now != self._tick or not is_possible:
             return 0.0
         share = self._within_limits(speed, yaw_rate)
+        if self._teammates is not None and share * speed > self._teammates.limit:
+            share = self._teammates.limit / speed
         if self._passage is not None:
             share *= self._passage.share(share * forward, share * yaw_rate)
         return share

@@ -18,6 +18,7 @@ Kind: TypeAlias = Literal[
     "scan",  # something that a scanner sees, or the shadow behind it
     "unseen",  # space outside the scanners' field of view
     "people",  # a person could reach the robot before it has slowed down
+    "teammates",  # a robot that is not in radio contact could be near
     "fence",
     "floor",
     "ceiling",

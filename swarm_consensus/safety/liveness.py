@@ -51,6 +51,15 @@ class Liveness:
             return self._ledger.is_quorum(robots)
         return is_majority(robots, self._everybody & ~robots, self.casting)
 
+    def needs_admission(self, robot: int) -> bool:
+        """Return whether a robot has shut down or is retired. One that was declared away may not know of that."""
+        ledger = self._ledger
+        return (
+            ledger is not None
+            and ledger.is_gone(robot)
+            and (ledger.seats[robot].place is not None or ledger.is_retired(robot))
+        )
+
     def _running(self) -> int:
         return self._everybody if self._ledger is None else self._ledger.members | self._ledger.joiners
 

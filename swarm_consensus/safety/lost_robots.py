@@ -30,7 +30,7 @@ class LostRobots:
     departed
         The robots that have left or are away, each with a tick by which it had stopped.
     accounted
-        The robots that need no state, because they are in their territories or off the site.
+        The robots that need no state, because they are in their territories, off the site, or left to scanners.
     floors
         By robot index, the tick before which states are obsolete, because the robot was taken elsewhere.
     doubted

@@ -142,6 +142,10 @@ class FreeSpace:
         self._update_nearby(own.x, own.y, radius + norm(own.x - own.u, own.y - own.v))
         return [piece for piece in self._near if piece.measure(own, False) <= radius]
 
+    def is_clear(self, own: RobotPlace, clearance: float) -> bool:
+        """Return whether a ground robot's segment is inside the fence, and over `clearance`, m, from all walls."""
+        return not self.within(own, clearance) and self._is_fenced
+
     def nearest_obstacle(self, own: RobotPlace, radius: float, flies: bool) -> WallPiece | None:
         """Return the nearest piece of an obstacle within `radius`, m, measured from a robot's segment; or None."""
         self._locate(own)

@@ -29,6 +29,7 @@ from swarm_consensus.safety.link_maintenance import LinkMaintenance
 from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.lost_robots import LostRobots
 from swarm_consensus.safety.margins import Margins
+from swarm_consensus.safety.teammates.pairing import Pairing
 from swarm_consensus.safety.tracking_monitor import max_extra_error
 from swarm_consensus.safety.travel import farthest_travel
 
@@ -52,6 +53,8 @@ class PeerTable:
         self.places = KnownPlaces(config)
         self.here = self.places.here
         self.margins = Margins(config)
+        teammates = config.teammates
+        self.pairing = None if teammates is None else Pairing(config, teammates, self.places, self.margins)
         self._advertisements = Advertisements()
         self.silent = LostRobots(config, self.places, self.liveness, self._advertisements)
         self.census = PeerCensus(config.index)
@@ -163,9 +166,9 @@ class PeerTable:
                 is_exact = robot == sender and frame.stays > 0  # any other state in a message is rounded
                 self._learn(robot, seen.tick, entry.x, entry.y, entry.z, 0.0 if is_exact else ROUNDING)
         if self.sensed is not None:
-            self.sensed.hear(frame, self._is_placed(int(sender)))
+            self.sensed.hear(frame, self.is_at_state(int(sender)))
 
-    def _is_placed(self, robot: int) -> bool:
+    def is_at_state(self, robot: int) -> bool:
         """Return whether a robot has reported no doubt about its position."""
         report = self.margins.bounds.reports.get(robot)
         is_off = robot in self.adrift or self.margins.extra_errors[robot] > 0.0
@@ -313,6 +316,8 @@ class PeerTable:
             self.here.trail(x, y, z)
         if self.is_apart and self.links.maintained:
             self.links.drop_all()
+        if self.pairing is not None:
+            self._leave_to_scanners(tick - self.pairing.keep)
         self._mark_lost(tick)
         if not self.census.is_current:
             self._note_known()
@@ -320,15 +325,26 @@ class PeerTable:
         self.silent.doubted = None
         for robot in self.lost:
             is_covered = self.silent.is_covered(robot) or (self.is_apart and not self.liveness.quorate(tick))
-            self.places.travel_ticks[robot] = 0 if is_covered else self.silent.travel_ticks(robot, tick)
+            if is_covered:
+                self.places.travel_ticks[robot] = 0
+            else:  # a robot that its scanners keep apart needs no lease, so it may not have stopped
+                is_leased = self.pairing is None
+                self.places.travel_ticks[robot] = self.silent.travel_ticks(robot, tick) if is_leased else FOR_EVER
         if self.silent.absent:
             self._place_absent_drones(self.here.z)
         self.places.measure(tick)
         for robot in self.lost:
             self._confine(robot)
         if self.sensed is not None:
-            self.sensed.update(tick, self._is_placed(self._own) and not self.links.suspended)
+            self.sensed.update(tick, self.is_at_state(self._own) and not self.links.suspended)
         self._turn_links(setpoint, tick)
+
+    def _leave_to_scanners(self, oldest: int) -> None:
+        """Drop the states from before a tick, and need no others of these robots."""
+        for robot in range(int(self.places.count)):
+            if max(self.newest(robot), self.liveness.boot) < oldest and not self.silent.is_covered(robot):
+                self.silent.accounted.add(robot)
+                self.forget(robot, oldest - 2)
 
     def _turn_links(self, setpoint: Vector, tick: int) -> None:
         if self.links.topology.is_due(tick):

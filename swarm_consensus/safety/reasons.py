@@ -34,6 +34,7 @@ class Reason(str, Enum):
     STALE_NEIGHBOUR = "stale_neighbour"
     NO_QUORUM = "no_quorum"
     ALONE = "alone"
+    OUT_OF_CONTACT = "out_of_contact"  # it returns into radio contact, or has been without for too long
     PARTING = "parting"  # it waits for a territory, or returns from one
     GIVING_WAY = "giving_way"  # to a drone that lands, or to a robot whose position is uncertain
     ARRIVED = "arrived"  # the behaviour has reached its goal

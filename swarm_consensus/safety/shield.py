@@ -87,7 +87,7 @@ class Shield:
         self.filter = SafetyFilter(config)
         self.territories = territories or Territories(config, peers, (), lambda _: None)  # then none can be stored
         self.base_case = BaseCase(config, peers, self.filter, self.territories)
-        self.gate = CommandGate(config, self.filter.passage)
+        self.gate = CommandGate(config, self.filter.passage, self.filter.teammates)
         self.blind_landing = BlindLanding(config)
         self._odometer = Odometer(config)
         self._peer = config.roster[config.index]
@@ -207,9 +207,9 @@ class Shield:
 
     def supervise(self, admitted: bool, barred: Hold | None) -> None:
         """Decide whether the robot is cut off. `barred` is the admission protocol's reason to stop, if it has one."""
-        before = self.cut_off
+        before, teammates = self.cut_off, self.filter.teammates
         self.admitted = admitted
-        self.cut_off = barred or self._out_of_contact()
+        self.cut_off = barred or (self._out_of_contact() if teammates is None else teammates.hold)
         self.territories.update(self._tick, admitted and self.cut_off is None)
         if self.territories.holds:
             self.admitted = True
@@ -283,7 +283,7 @@ class Shield:
 
     def travel_limit(self) -> float:
         """Return the speed at which the robot's unacknowledged `travel` stays within what the others assume, m/s."""
-        if self._is_blind or self._other_landed or self.territories.holds:
+        if self._is_blind or self._other_landed or self.territories.holds or self.filter.teammates is not None:
             return math.inf
         return self._odometer.speed_limit(self._tick, self.peers.places, self.peers.lease, self.peers.margins.contact)
 

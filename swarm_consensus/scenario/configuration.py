@@ -18,6 +18,7 @@ from swarm_consensus.safety.config import Peer, PeopleModel
 from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point
+from swarm_consensus.scenario.dead_spots import teammates_of
 from swarm_consensus.scenario.fingerprint import fingerprint_of
 from swarm_consensus.scenario.identities import simulated_notice, trust_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking, prisms, solids, start_links, unlocated
@@ -52,6 +53,7 @@ def agent_configs(
     trust, fingerprint = trust_of(scenario), fingerprint_of(scenario, robots)
     terrain, band = terrain_of(scenario), band_of(scenario)
     systems = systems_of(scenario) if equipped else ()
+    teammates = teammates_of(scenario)
     configs = tuple(
         AgentConfig(
             index=index,
@@ -94,6 +96,7 @@ def agent_configs(
             places=_destinations(scenario, robot),
             corridors=tuple(filter(None, [corridor_of(place, robot.model) for place in scenario.places])),
             zones=zones_of(scenario, robot.speed, robot.model.dims == 3),
+            teammates=teammates,
         )
         for index, robot in enumerate(robots)
     )

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from typing import Annotated, Any, Literal
 
 from msgspec import Meta, convert
-from msgspec.structs import force_setattr
+from msgspec.structs import force_setattr, replace
 
 from swarm_consensus.scenario import declared
 from swarm_consensus.scenario.basics import (
@@ -167,8 +167,9 @@ class Radio(Strict, frozen=True):
     rate_mbit_s: Annotated[float, Meta(ge=0.01, le=10_000)] | None = None  # bit rate; default: unlimited airtime
     header_bytes: Annotated[int, Meta(ge=0, le=1500)] = 178  # IP, UDP and DDS overhead; 28 with `link:=udp`
     wall_loss_db: NotNegative | None = None  # attenuation per wall; implies `walls: block`, but short links cross walls
+    access_points_m: list[Point] = []  # up to 64, wired together: frames pass only through these, and no links are kept
 
-    uncompared = "loss delay_s jitter_s duplicate reorder partitions rate_mbit_s header_bytes"
+    uncompared = "loss delay_s jitter_s duplicate reorder partitions rate_mbit_s header_bytes access_points_m"
 
     def __post_init__(self) -> None:
         if self.wall_loss_db is not None:
@@ -301,6 +302,8 @@ class Control(Strict, frozen=True):
     drift_m_s: Positive = 5.0  # fastest drift of a drone without a position estimate: the strongest wind
     apart_s: NotNegative = 0.0  # robots may work out of radio range for this long; 0: only on their way home
     stacked_flight: bool | None = None  # drones with autopilots may be above robots; default: if the file needs it
+    separation: Literal["radio", "scanner"] = "radio"  # scanner: rovers keep apart without a radio, and keep no links
+    unheard_s: Annotated[float, Meta(ge=10, le=3600)] = 450.0  # with scanner: longest time of motion out of contact
 
 
 class Battery(Strict, frozen=True):
@@ -528,6 +531,8 @@ class Scenario(Strict, frozen=True):
         given = {key: getattr(self, key) for key in DECLARED}
         for key, kind in declared_types(given).items():
             force_setattr(self, key, convert(given[key], kind))
+        if self.control.redundancy == 1 and (self.radio.access_points_m or self.control.separation == "scanner"):
+            force_setattr(self, "control", replace(self.control, redundancy=0))
 
     @property
     def power_faults(self) -> list[Fault]:

@@ -10,6 +10,7 @@ import numpy as np
 from swarm_consensus.network.airtime import Wifi
 from swarm_consensus.network.channel import ChannelModel, Outage
 from swarm_consensus.scenario import Fault, Partition, Scenario
+from swarm_consensus.scenario.dead_spots import access_points_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
 from swarm_consensus.scenario.roster import group_of
 from swarm_consensus.scenario.world import stop_of
@@ -33,6 +34,7 @@ def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot], antennas: i
         partitions=tuple(outages),
         wifi=wifi_of(scenario),
         attenuation=radio.attenuation,
+        access_points=access_points_of(scenario),
     )
 
 

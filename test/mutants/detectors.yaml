@@ -71,12 +71,14 @@ a newcomer shrinks the region of a lost robot: test/safety/test_base_case.py::te
 a parcel that many have relayed does not yield: test/network/test_mesh.py::test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped[8-new]
 a path cannot end in the region of a lost drone: test/systems/tasks/test_survey_days.py::test_drone_whose_pad_a_lost_one_closes_lands_at_the_edge_that_is_nearest_to_the_pad
 a patrol does not plan around one lost robot: test/worlds/test_dead_in_the_way.py::test_a_patrol_in_the_open_plans_around_a_single_failed_robot
+a placed robot moves at once: test/worlds/test_dead_spots.py::test_a_robot_that_restarts_in_a_dead_spot_stands_until_its_states_have_expired_and_then_returns
 a placement ignores borders: test/safety/test_territory_rules.py::test_holder_that_is_placed_too_near_its_border_retreats_or_stands[0.02-True]
 a placement ignores misplaced robots: test/safety/test_base_case.py::test_misplaced_or_uncontrolled_vehicle_counts_for_a_placement_but_stops_no_running_robot[True-misplaced]
 a placement ignores position errors: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_another_stands_and_says_how_far_to_move_it[vague-1.0]
 a placement is not checked: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_a_wall_stands[rover-0.0]
 a position error is ignored: test/safety/test_shield_rules.py::test_a_position_error_widens_the_separation
 a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
+a promise ends before the window: test/worlds/test_dead_spots.py::test_both_robots_keep_the_separation_constraint_for_a_window_after_either_was_paired[mute_s]
 a proposed value is not validated: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[forges+forges]
 a proposer ignores old names: test/station/gateway/test_swarm_client.py::test_a_robot_with_a_new_disk_learns_old_names_and_events_from_the_others
 a rectangle believes a pose that has jumped: test/safety/test_rectangle.py::test_a_robot_in_an_aisle_does_not_turn_to_relocalise_when_its_pose_jumps_into_the_open
@@ -109,17 +111,25 @@ a robot goes on before its mark is durable: test/robot/test_near_zone_store.py::
 a robot grants one that its disk calls silent: test/safety/test_restarted_witness.py::test_robot_that_returns_gets_no_grant_while_the_disk_may_say_that_it_is_silent[slow]
 a robot moves before it is admitted: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason1]
 a robot moves on a link without an echo: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[1-6]
+a robot moves unheard for ever: test/worlds/test_dead_spots.py::test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly
 a robot moves without a lease: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
+a robot off the floor moves: test/safety/test_teammate_rule.py::test_a_robot_outside_the_fence_does_not_move_where_teammates_expect_none
+a robot pairs inside the separation: test/worlds/test_dead_spots.py::test_robots_that_are_closer_than_the_separation_when_the_radio_returns_do_not_pair
+a robot pairs without a promise: test/worlds/test_dead_spots.py::test_both_robots_keep_the_separation_constraint_for_a_window_after_either_was_paired[mute_s]
 a robot starts without a confirmed view: test/robot/test_roll_call.py::test_robots_that_leave_their_start_all_know_each_other
 a robot stays below a descending drone: test/worlds/test_landings.py::test_the_column_below_a_failsafe_landing_is_cleared[-failures0]
+a robot takes the whole gap: test/safety/test_teammate_rule.py::test_both_nodes_may_fail_at_full_speed
 a robot that is behind keeps asking for reads: test/systems/shared_log/test_reads_while_behind.py::test_reads_that_cannot_be_served_are_asked_for_rarely[500-6]
 a robot that keeps failing stays in service: test/systems/tasks/test_loads.py::test_a_broken_robot_leaves_service_and_no_order_fails[False-3]
 a robot turns in a shut door: test/systems/zones/test_door_requests.py::test_a_robot_that_is_put_down_against_a_shut_door_does_not_even_turn
 a robot with holes vouches for names: test/systems/tasks/test_history.py::test_a_robot_that_lacks_endings_vouches_for_no_name
 a robot without a link stays where it is: test/worlds/test_known_contacts.py::test_link_that_was_taut_before_an_outage_forms_again[0]
+a robot without its gap keeps its speed: test/safety/test_teammate_rule.py::test_a_wall_hides_no_teammate_if_it_is_mapped_or_has_no_gap[True-None-0.17-pace3]
 a rover may land blind: test/safety/test_columns.py::test_rover_never_moves_without_its_lease
 a rover that starts alone reverses: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
+a run of returns spans any gap: test/safety/test_teammate_rule.py::test_a_teammate_beside_an_unmapped_wall_is_no_part_of_it
 a running robot ignores a placement beside it: test/safety/test_base_case.py::test_running_robot_stands_if_another_appears_closer_than_its_tracking_error_explains[1.5-True]
+a scan of any age allows a command: test/safety/test_teammate_rule.py::test_an_old_scan_allows_no_command
 a silent holder is where it was last heard: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
 a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
 a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
@@ -149,6 +159,7 @@ an expired lease admits to a zone: test/systems/zones/test_capacity.py::test_a_h
 an idle robot keeps pushing towards its start: test/systems/tasks/test_task_runs.py::test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying
 an interrupted action counts as not begun: test/systems/tasks/test_loads.py::test_after_a_restart_in_mid_action_the_executor_tells_what_has_happened[False-False-failed-1]
 an invalid beam counts as free: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
+an invisible teammate goes unnoticed: test/worlds/test_dead_spots.py::test_a_robot_that_looks_through_a_teammate_says_so_and_stands_without_the_radio
 an old order empties a later load: test/systems/tasks/test_loads.py::test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty[actions0-unsigned]
 an old scan stays current: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[5.0-60-False]
 an old state outlasts a shutdown: test/safety/test_restarted_witness.py::test_place_of_a_clean_shutdown_replaces_an_older_state
@@ -179,6 +190,7 @@ line of sight trusts old data: test/safety/test_shield_rules.py::test_a_robot_do
 links constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_at_the_end_of_its_link
 missing joiners are ignored: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it
 no pictures from the edge of a closed space: test/systems/tasks/test_photographing.py::test_space_around_a_lost_drone_is_photographed_from_its_edge
+no teammate hides in a shadow: test/safety/test_teammate_rule.py::test_robots_meet_at_a_blind_corner_without_touching
 one clock sets the time of the log: test/agreement/test_clocks.py::test_time_reports_are_not_journalled_and_change_nothing_else
 one grant counts as that of a quorum: test/safety/test_restarted_witness.py::test_robot_counts_its_travel_from_a_grant_of_the_neighbour_or_of_a_quorum
 one liar too few is trimmed: test/consensus/test_resilient.py::test_extremes_are_discarded_on_each_side_of_the_own_value
@@ -274,6 +286,7 @@ separation trusts old data: test/safety/test_shield_rules.py::test_old_data_ends
 sessions are left out of snapshots: test/agreement/test_sessions.py::test_a_snapshot_remembers_what_was_done
 shared views hide the shadows: test/robot/test_shared_views.py::test_an_old_view_frees_nothing
 snapshot chunks are repeated under congestion: test/agreement/test_raft_rules.py::test_congestion_holds_snapshot_chunks_back_until_it_clears
+teammates count as stationary obstacles: test/safety/test_teammate_rule.py::test_robots_that_drive_at_each_other_come_close_without_touching
 the altitude band has no ceiling: test/safety/test_shield_rules.py::test_a_drone_stays_in_its_altitude_band[1.0-3.0]
 the driver ignores switches: test/vehicles/test_cancelled_orders.py::test_safety_switch_counts_although_the_autopilot_would_arm[SimulatedArduPilot]
 the driver retries after a refusal: test/vehicles/test_cancelled_orders.py::test_repair_does_not_start_the_motors[before the order-refuse-refused-SimulatedArduPilot]
@@ -292,6 +305,9 @@ the lease of a task never expires: test/systems/tasks/test_task_board.py::test_s
 the ledger is not stored: test/robot/test_membership.py::test_a_robot_that_cannot_store_the_ledger_acknowledges_nothing
 the log takes a part of a batch: test/station/gateway/test_swarm_client.py::test_the_log_takes_all_tasks_of_an_order_or_none
 the oldest certificate counts: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[newest_binds]
+the path before a scan does not count: test/safety/test_teammate_rule.py::test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_an_older_scan
+the path ignores commands: test/safety/test_teammate_rule.py::test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_an_older_scan
+the path ignores the command timeout: test/safety/test_teammate_rule.py::test_commands_alone_bound_the_path_and_the_time_to_rest[vehicle0]
 the region of a lost robot ignores its lease: test/safety/test_shield_rules.py::test_the_region_of_a_lost_robot_is_smaller_only_if_its_last_links_are_known[False]
 the region of a lost robot rests on dropped links: test/safety/test_shield_rules.py::test_the_region_of_a_lost_robot_is_smaller_only_if_its_last_links_are_known[False]
 the robot keeps a cancelled order: test/robot/test_arm_orders.py::test_a_failed_check_cancels_an_earlier_order_but_no_later_one
@@ -300,6 +316,7 @@ the shield ignores a stop: test/safety/test_shield.py::test_a_stop_overrules_the
 the shield ignores an announced stop: test/safety/test_shield.py::test_an_announced_stop_is_kept_and_cannot_be_shortened
 the shield ignores stale neighbours: test/safety/test_shield.py::test_stale_data_stops_the_setpoint_although_the_caller_names_no_stop
 the shield's gate has no rectangle: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
+the shield's gate has no teammates: test/worlds/test_dead_spots.py::test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly
 the tick sends a command that the gate has not recorded: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 the tokens of a new owner begin anew: test/systems/squads/test_parts.py::test_acquired_dock_starts_empty_with_higher_tokens_and_a_job_resumes
 the trajectory of PX4 ignores its speed limits: test/robot/test_sudden_stops.py::test_px4_does_not_sink_past_its_goal_after_a_descent_at_its_limit

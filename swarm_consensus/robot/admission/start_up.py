@@ -37,6 +37,11 @@ def admission_for(config: AgentConfig, disk: Disk, on_growth: Callable[[], None]
     return OpenStart(config, Membership(config, disk, on_growth)) if config.anywhere else FixedStart(config)
 
 
+def _needs_no_majority(config: AgentConfig, neighbours: Neighbours, tick: int) -> bool:
+    """Return whether a member starts unacknowledged, because scanners keep the robots apart and it has waited."""
+    return config.teammates is not None and tick >= neighbours.liveness.boot + config.absent_after
+
+
 class FixedStart(Admission):
     """Every robot is a member, and starts where the world file says (`RollCall`)."""
 
@@ -73,7 +78,9 @@ class FixedStart(Admission):
         self._roll_call.observe(neighbours, tick)
         self.out = self._roll_call.out
         self.hold = None
-        if neighbours.census.unknown:
+        if _needs_no_majority(self._config, neighbours, tick):
+            self.out = True
+        elif neighbours.census.unknown:
             name = self._config.roster[neighbours.census.unknown[0]].name
             self.hold = Hold(Reason.WAITING_FOR_ROBOT, f"waiting for {name}", name)
         elif not self.out and neighbours.liveness.has_quorum and not neighbours.liveness.has_lease:
@@ -152,6 +159,10 @@ class OpenStart(Admission):
         membership.observe(neighbours, tick, self.started and is_checked)
         self.out = membership.out
         self.hold = membership.hold
+        is_member = membership.ledger.members >> self._config.index & 1 and not membership.is_retired
+        if is_member and self.started and _needs_no_majority(self._config, neighbours, tick):
+            self.out = True
+            self.hold = self.hold if self.hold is not None and self.hold.reason is Reason.WORLD_DIFFERS else None
         if membership.is_leaving:
             self._handed_over = systems.leave()
             self.leaves = _RETIRED if membership.is_retired else LEAVING

@@ -1,7 +1,8 @@
 """Selects a robot's preferred velocity by priority. The safety filter runs afterwards.
 
 Highest priority first: an ordered descent; returning inside the geofence; leaving a wall's radio shadow; staying, for
-the base robot; a system's override; following a yield request; the mission's behaviour.
+the base robot; a system's override; a detour out of radio contact;
+following a yield request; the mission's behaviour.
 """
 
 from __future__ import annotations
@@ -25,6 +26,7 @@ from swarm_consensus.network.walls import unmapped_range
 from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.active_orders import ActiveOrders, TripGoal
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.guidance.dead_spots import DeadSpotPilot
 from swarm_consensus.robot.guidance.yield_requests import HOME, KEPT, YieldRequests
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.lazy_situation import LazySituation, whole
@@ -49,7 +51,9 @@ class BehaviourArbiter:
         planner: PathPlanner,
         parts: Components,
         requests: YieldRequests,
+        dead_spots: DeadSpotPilot | None = None,
     ) -> None:
+        self._dead_spots = dead_spots
         self._config = config
         self._active_orders = active_orders
         self._geofence = geofence
@@ -140,6 +144,9 @@ class BehaviourArbiter:
             preferred = self._follow_override(override, context, situation)
             if override.hurries:
                 return preferred
+        elif self._dead_spots is not None and self._dead_spots.goal is not None:
+            preferred = self.head_back(context, self._dead_spots.goal)
+            self.override = Override(preferred, cause=self._dead_spots.cause)
         else:
             preferred = self._behaviour_velocity(situation)
             if self._stops_at_goal and situation.goal is not None:
@@ -303,4 +310,5 @@ class BehaviourArbiter:
             walls_block=config.walls_block,
             wall_range=unmapped_range(config.wall_ranges)[0],
             excursion=planner.excursion,
+            roams=config.teammates is not None,
         )

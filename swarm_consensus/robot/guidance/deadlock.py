@@ -100,5 +100,5 @@ class DeadlockResolver:
 
 def _can_step_aside(active: Iterable[Limit], guided: bool) -> bool:
     """Turning aside does not help against links or unseen space, nor against walls alone if the path planner leads."""
-    kinds = {limit.kind for limit in active if limit.kind != "people"}
+    kinds = {limit.kind for limit in active if limit.kind not in ("people", "teammates")}
     return not kinds <= {"link", "unseen"} and not (guided and kinds <= _STATIC)

@@ -15,6 +15,7 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.airspace import Airspace
 from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter
+from swarm_consensus.robot.guidance.dead_spots import DeadSpotPilot
 from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
 from swarm_consensus.robot.guidance.docking import leaving
 from swarm_consensus.robot.guidance.excursions import RETURNING, ExcursionControl
@@ -35,6 +36,7 @@ from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
 from swarm_consensus.safety.shield import STILL, MotionRequest, Shield, ShieldStep
+from swarm_consensus.safety.teammates.rule import TEAMMATES
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.guidance.passage_pilot import PassagePilot
@@ -75,8 +77,12 @@ class MotionGuidance:
         self._period: float = config.period
         self._speed: float = config.roster[config.index].speed
         self.deadlock = DeadlockResolver(config, planner.ahead)
-        self.arbiter = BehaviourArbiter(config, orders, geofence, planner, systems, self.deadlock.requests)
         self.progress = ProgressMonitor(config)
+        rule = shield.filter.teammates
+        self._dead_spots = None if rule is None else DeadSpotPilot(config, rule, self.progress, planner)
+        self.arbiter = BehaviourArbiter(
+            config, orders, geofence, planner, systems, self.deadlock.requests, self._dead_spots
+        )
         self._airspace = Airspace(config)
         self._pass_through = PassThrough(config, tracking.body.traits)
         self._pilot: PassagePilot | None = None
@@ -103,6 +109,8 @@ class MotionGuidance:
         if started:
             self.arbiter.observe(now)
             self._systems.observe(now)
+            if self._dead_spots is not None:
+                self._dead_spots.observe(now)
 
     def look_out(self) -> None:
         """Check whether a drone needs the space that this robot is in."""
@@ -225,7 +233,8 @@ class MotionGuidance:
             original = self._airspace.overfly(self._neighbours, original, self._geofence.band)
             original = original if preferred.keeps_course else self._airspace.keep_right(self._neighbours, original)
         self._original, body, perception = original, tracking.body, self._perception
-        velocity = shield.filter.off_walls(self.deadlock.before_filter(original, preferred.keeps_course))
+        velocity = self.deadlock.before_filter(original, preferred.keeps_course)
+        velocity = shield.filter.off_walls(velocity if self._dead_spots is None else self._dead_spots.steered(velocity))
         if body.strayed:
             velocity = body.towards(shield.setpoint)
         if shield.filter.ground is not None:
@@ -237,6 +246,8 @@ class MotionGuidance:
         x, y, z = eased(body.traits, velocity, before, self._period)
         if perception.has_scanners:
             x, y, z = shortened(x, y, z, perception.setpoint_limit(self._speed))
+        if shield.filter.teammates is not None:
+            x, y, z = shortened(x, y, z, shield.filter.teammates.pace)
         # away from its setpoint, a drone only descends
         return MotionRequest((x, y, z)) if body.off is None else MotionRequest((0.0, 0.0, z), True)
 
@@ -300,7 +311,9 @@ class MotionGuidance:
         elif original is None:
             deadlock.after_fixed_course(tick, requested, velocity, active)
         else:
-            active = self._perception.noted(active, original)
+            active, teammates = self._perception.noted(active, original), self._shield.filter.teammates
+            if teammates is not None and teammates.pace < norm(original[0], original[1]) and TEAMMATES not in active:
+                active = (*active, TEAMMATES)
             if pose is not None and self._perception.is_working and not preferred.arrived:
                 tracking.gaze.update(requested, step.result, pose.heading)
             override = self.arbiter.override

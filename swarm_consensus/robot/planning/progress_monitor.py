@@ -1,4 +1,4 @@
-"""Tells whether a robot that follows its mission has arrived, waits or is blocked. It affects only the status."""
+"""Tells whether a robot that follows its mission has arrived, waits or is blocked."""
 
 from __future__ import annotations
 
@@ -36,6 +36,8 @@ class ProgressMonitor:
         self.queues_behind: int | None = None  # a robot that is ahead of it at a station; set it in each tick
         self._awaited: int | None = None  # that robot, once this one stands in the queue
         self.awaited_zone = ""  # for whose lease, door or reopening it waits
+        self.awaits_log = False  # its work cannot go on without the log
+        self.is_manual = False  # a joystick has taken it over from its mission
         self.handover = "", -1  # the place and tick at which the robot last waited for the user's docking controller
 
     def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...]) -> None:

@@ -30,6 +30,7 @@ from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.people import PeopleLimit
 from swarm_consensus.safety.sensing.shared_views import TOPIC as VIEW
 from swarm_consensus.safety.shield import Shield
+from swarm_consensus.safety.teammates.pairing import TOPIC as PAIRING
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory_table import DIGEST, ENTRIES
 
@@ -159,6 +160,8 @@ class Transceiver:
                 self._requests.note_request(sender, payload, tick)
             elif received.topic == BOUNDS:
                 bounds = (*bounds, payload)
+            elif received.topic == PAIRING and neighbours.pairing is not None:
+                neighbours.pairing.hear(sender, frame.tick, payload)
             elif received.topic == VIEW and self._views is not None:
                 self._views.hear(sender, payload)
             elif received.topic not in RESERVED:
@@ -185,6 +188,8 @@ class Transceiver:
             own = (packed(Trails((Trail(self._own, tick + 1, x, y, z, tail, body.extra_error, body.adrift),))), *own)
         if neighbours.margins.bounds.reports:
             own = (*own, *neighbours.margins.bounds.note((self._own,)))
+        if neighbours.pairing is not None:
+            own = (*own, *neighbours.pairing.notes())
         entries: tuple[Raw, ...] = ()
         if self._territories.is_used:
             digest, entries = self._territories.table.notes()

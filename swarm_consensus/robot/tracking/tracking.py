@@ -234,6 +234,9 @@ class VehicleTracking(SetpointFollower):
         if self._perception.has_scanners:
             off = None if body.off is None else RobotPlace(*body.rest_point)
             shield.filter.see(given.tick, given.scans, shield.peers.here, off, bool(body.away) or not started)
+        if shield.filter.teammates is not None:
+            speed = 0.0 if pose is None else abs(spatial(pose.odometry.velocity)[0])
+            shield.filter.follow_teammates(shield.peers, speed, shield.admitted)
         passage = shield.filter.passage
         if passage is not None:
             if pose is not None:
@@ -297,6 +300,9 @@ class VehicleTracking(SetpointFollower):
         if self._shield.filter.is_in_passage:  # the monitors must not expect a motion that the gate refuses
             share = self._shield.gate.share(spatial(command.linear), command.yaw_rate, self._tick)
             command = VelocityCommand(share * command.linear, share * command.yaw_rate) if share else STOP
+        teammates = self._shield.filter.teammates
+        if teammates is not None and abs(spatial(command.linear)[0]) > teammates.limit:  # it may still turn
+            command = VelocityCommand(command.linear.clip(-teammates.limit, teammates.limit), command.yaw_rate)
         if not self.body.traits.flies:
             self.stall.command(command)
         self.body.response.command(command)

@@ -74,6 +74,10 @@ class FreeOutline:
             x, y = self._xs[corner] - self._xs[before], self._ys[corner] - self._ys[before]
             self._lengths[corner], before = math.sqrt(x * x + y * y), corner
 
+    def corners(self) -> tuple[list[float], list[float]]:
+        """Return x and y, m."""
+        return list(self._xs[: self._corners]), list(self._ys[: self._corners])
+
     def measure(self, own: RobotPlace, beam_range: float) -> float:
         """Find the edges within `beam_range` of a robot's segment, and return the least distance, at most that; m."""
         xs, ys, nearest = self._xs, self._ys, beam_range

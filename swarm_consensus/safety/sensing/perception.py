@@ -70,6 +70,7 @@ class Perception:
         self.outline = FreeOutline()
         self.fault: Hold | None = None
         self.has_scanners = count > 0
+        self.least_range = 0.0  # m, up to which views are kept in any case
         self.newest: tuple[Scan, ...] = ()  # the result of the last `receive`
         self.people = None if config.people is None or not count else PeopleLimit(config, config.people)
 
@@ -77,6 +78,11 @@ class Perception:
     def is_working(self) -> bool:
         """Whether the robot has scanners, and all of them deliver."""
         return self.has_scanners and self.fault is None
+
+    @property
+    def views(self) -> list[ScanView]:
+        """The newest view of each scanner; empty unless all have one."""
+        return list(self._views.values()) if len(self._views) == len(self._models) else []
 
     def receive(self, tick: int, scans: Sequence[Scan]) -> tuple[Scan, ...]:
         """Check the scans that have arrived, set `fault`, and return each scanner's newest usable one, `cleaned`."""
@@ -163,12 +169,11 @@ class Perception:
         if people is not None:
             radius = max(radius, clearance + margin + self._stopping + people.distance(self._age))
         for scan, doubtful in zip(scans, doubts, strict=True):
-            self._add(scan, doubtful, radius + self._travel, horizon, clearance)
+            self._add(scan, doubtful, max(radius + self._travel, self.least_range), horizon, clearance)
         if scans or not self._is_traced:
             self._trace(own, clearance, horizon)
         if people is not None:
-            views = list(self._views.values()) if len(self._views) == len(self._models) else []
-            people.update(views, own, self._now, clearance + margin)
+            people.update(self.views, own, self._now, clearance + margin)
 
     def retrace(self, own: RobotPlace, clearance: float) -> None:
         """Trace the outline again, because the last one began with a `clearance` that may not have been free, m."""

@@ -55,6 +55,7 @@ class ScanView:
     ) -> None:
         self.scanner: int = scan.scanner
         self.time: float = scan.time
+        self.duration: float = scan.time_increment * len(scan.ranges)  # s; negative if the last beam came first
         self.heading: float = scan.heading
         self.position: tuple[float, float, float] = scan.position
         self.xs: vec[float] = vec[float]()

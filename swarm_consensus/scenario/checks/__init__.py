@@ -12,6 +12,7 @@ from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.checks import (
     apart,
     control,
+    dead_spots,
     fleet,
     missions,
     places,
@@ -47,6 +48,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
         places.form_problems: True,
         zones.form_problems: True,
         terrain.grid_problems: True,
+        dead_spots.access_point_problems: True,
     },
     {
         robots.robot_problems: True,
@@ -68,6 +70,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
     {
         vehicles.stopping_problems: False,
         apart.apart_problems: False,
+        dead_spots.separation_problems: False,
         missions.goal_problems: True,
         places.site_problems: True,
         starts.start_problems: False,

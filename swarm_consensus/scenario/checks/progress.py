@@ -22,6 +22,7 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.quorum import is_majority
 from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.arrivals import link_warnings
+from swarm_consensus.scenario.checks.dead_spots import dead_spot_warnings
 from swarm_consensus.scenario.checks.paths import (
     ObstacleIndex,
     free_regions,
@@ -60,6 +61,8 @@ def standstills(scenario: Scenario) -> Iterator[Standstill]:
 
     A robot moves only while it is in radio contact with a majority.
     """
+    if scenario.control.separation == "scanner" or scenario.radio.access_points_m:  # see `dead_spot_warnings`
+        return
     anywhere = scenario.control.starts == "anywhere"
     if anywhere:  # only the founders that are on the site form the first quorum
         away = {notice.robot for notice in scenario.notices if notice.word == "away"}
@@ -238,7 +241,8 @@ def progress_warnings(scenario: Scenario, source: str, simulated: bool = False) 
     if simulated and not scenario.armed and not any(command.order == "arm" for command in scenario.commands):
         stopped.append(Standstill("armed is false and commands has no arm order: no robot moves until you arm it"))
     found = chain([each.sentence for each in stopped], link_warnings(scenario), target_warnings(scenario))
-    warnings = [*islice(chain(found, speed_warnings(scenario), open_space_warnings(scenario)), PROBLEMS + 1)]
+    found = chain(found, speed_warnings(scenario), open_space_warnings(scenario), dead_spot_warnings(scenario))
+    warnings = [*islice(found, PROBLEMS + 1)]
     if len(warnings) > PROBLEMS:
         warnings[-1] = f"there are more warnings than the limit of {PROBLEMS} listed"
     return [f"{source}: {warning}" for warning in warnings]

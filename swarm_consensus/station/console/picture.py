@@ -37,6 +37,7 @@ class SwarmPicture:
         self.map: dict[str, Any] = {}
         self.frames: dict[int, Frame] = {}  # the latest of each robot
         self._rate, self.mission = scenario.control.rate_hz, scenario.mission
+        self.control = scenario.control
         self._tick, self._tick_at = 0, 0.0  # of the frame that arrived last, and its arrival, s
         self._territories: dict[int, Territory] = {}  # the newest of each robot; a report has only a few
         self._arrivals: list[deque[float]] = []  # s, of each robot's frames within `RECEPTION_S`
@@ -51,6 +52,12 @@ class SwarmPicture:
         self._status_at: dict[int, float] = {}  # s, arrival of each robot's last status
         self._stages: dict[str, str] = {}  # of the robots that are not members, from the latest status
         self.grow(scenario, robots)
+
+    def in_dead_spots(self, now: float) -> list[int]:
+        """Return the robots that are not heard, but may still be at work, because scanners keep them apart."""
+        robots = range(len(self.names)) if self.control.separation == "scanner" else ()
+        silent = [robot for robot in robots if not self.is_heard(robot, now) and self.names[robot] != self.mission.base]
+        return [robot for robot in silent if self.age(robot, now) < self.control.unheard_s]
 
     def grow(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         """Adopt a roster that extends the present one. `map` is updated in place."""

@@ -47,6 +47,7 @@ class RobotList:
         self._picture, self._refused, self._checks, self._now = picture, refused, checks, now
         self._gone, self._holders = picture.gone(now), picture.holders(now)
         self._apart = {robot: holder for robot, holder in self._holders.items() if holder.is_out_of_range}
+        self._in_dead_spots = picture.in_dead_spots(now)
 
     def rows(self) -> list[dict[str, Any]]:
         """Return the rows in roster order. A value that is not known is None."""
@@ -60,12 +61,13 @@ class RobotList:
         if len(silent) == len(expected) > 1:
             yield Concern("", "silent", "error", "no robot is heard")
         else:
-            yield from (Concern(picture.names[robot], "silent", "error", self._silence(robot)) for robot in silent)
+            missed = [robot for robot in silent if robot not in self._in_dead_spots]
+            yield from (Concern(picture.names[robot], "silent", "error", self._silence(robot)) for robot in missed)
         for robot in expected:
             if (status := picture.fresh_status(robot, now)) is not None:
                 yield from concerns(picture.names[robot], status)
         yield from self._late()
-        if (groups := self._groups()) > 1:
+        if picture.control.redundancy and (groups := self._groups()) > 1:
             yield Concern("", "partition", "warning", f"the maintained links form {groups} separate groups")
         if silent and all(self._silence(robot) == _NO_FRAMES for robot in expected):
             repair = "use --seal simulated with 'swarm run', and only there; else check that multicast passes"
@@ -115,7 +117,9 @@ class RobotList:
         elif (holder := self._apart.get(robot)) is not None:
             level, activity = "error" if holder.is_late else "idle", holder.text
         elif silence := self._silence(robot):
-            level, activity = "error", silence
+            level, activity = (
+                ("warning", f"{silence}; it may be moving") if robot in self._in_dead_spots else ("error", silence)
+            )
         elif status is None or picture.fresh_status(robot, now) is None:
             level, activity = "warning", "its status is not received"
         else:

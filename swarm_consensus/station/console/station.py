@@ -301,6 +301,7 @@ class ConsoleStation:
             gone = picture.gone(now)
             holders = picture.holders(now)
             apart = [robot for robot, holder in holders.items() if holder.is_out_of_range and not gone[robot]]
+            apart += [robot for robot in picture.in_dead_spots(now) if not gone[robot]]
             # a robot that has not reported counts too, so that no order is shown as obeyed by all
             reports = {robot: OrdersStatus("", (), 0) for robot, stage in enumerate(gone) if not stage}
             reports |= {i: each.orders for i, each in picture.status.items() if each.orders is not None and not gone[i]}

@@ -141,6 +141,8 @@ class ExternalControl(SystemComponent):
             self._end_trip(GoalState.ABORTED, order)
         if self._command is not None or self._trip is not None:
             self._used = context.tick
+        has_mission = self._robot.active_orders.task.behaviour != "external"
+        self._robot.progress.is_manual = has_mission and self._command is not None
 
     def _take(self, received: ExternalInput, context: TickContext) -> None:
         if received.path is not None:

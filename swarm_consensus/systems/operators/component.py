@@ -103,6 +103,13 @@ class OperatorsComponent(SystemComponent):
                 Priority.TURNS if halts.awaiting else Priority.OFFERED,
             )
 
+    def _mind_dead_spots(self, context: TickContext) -> None:
+        """Treat the robots that are out of contact like the holders of territories."""
+        halts = self.desk.halts
+        halts.holders = context.neighbours.census.lost_bits | context.is_unheard << self._robot.config.index
+        self.desk.is_apart = context.is_unheard
+        self.priority = Priority.TURNS if halts.awaiting else Priority.OFFERED
+
     def hear(self, sender: int, tick: int, message: Message) -> None:
         self._goal.hear(sender, message)
         self._turns.hear(message, self._tick)
@@ -157,6 +164,8 @@ class OperatorsComponent(SystemComponent):
     def observe(self, context: TickContext) -> None:
         self._present = context.neighbours.liveness.present
         self._goal.observe(context)
+        if self._robot.config.teammates is not None:
+            self._mind_dead_spots(context)
 
     def prefer(self, situation: Situation) -> Override | None:
         return self._goal.override(situation)

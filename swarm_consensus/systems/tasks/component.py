@@ -36,6 +36,8 @@ from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Find, Redirect
 from swarm_consensus.systems.tasks.deck import Deck
 from swarm_consensus.systems.tasks.execution import SurveyExecution
 from swarm_consensus.systems.tasks.history import TaskHistory
+from swarm_consensus.systems.tasks.milestones import HELD_S
+from swarm_consensus.systems.tasks.serving import StopsExecution
 from swarm_consensus.systems.tasks.shutter import Picture
 from swarm_consensus.systems.tasks.signed import SignedTasks, at
 from swarm_consensus.systems.tasks.status import TaskStatus
@@ -289,7 +291,16 @@ class TasksComponent(SystemComponent):
             return f"it has the load of {deck.load}; give it a task that unloads, or unload it and order empty"
         if self._backfill.forgot_at > self._robot.active_orders.service.reinstated.tick:
             return "it has lost the names of some ended tasks, which could run again; repeat none, and order reinstate"
+        if self._is_held_by_links:
+            return "its radio links hold its task back; set control.separation: scanner, or control.redundancy: 0"
         return ""
+
+    @property
+    def _is_held_by_links(self) -> bool:
+        execution, context = self._worker.steering, self._context
+        if context is None or not isinstance(execution, StopsExecution) or execution.trip.watch.idle <= HELD_S:
+            return False
+        return any(limit.kind in ("link", "sight") for limit in context.active)
 
     def leave(self) -> bool:
         """Hand the task back, so that another robot need not wait for the lease to end. A load stays on board."""

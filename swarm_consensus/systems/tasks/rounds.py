@@ -50,6 +50,10 @@ class Rounds:
         self._begun = (0, 0)  # token and progress at the start of the round
         self._planned, self._next = -math.inf, 0  # ticks: of the plan, and from which another may be made
 
+    def covers(self, part: Part) -> bool:
+        """Return whether the log keeps a part for this round."""
+        return 0 < self.due == part.due
+
     def end(self) -> None:
         """Return from this round."""
         if self._excursion.plan is self._plan:

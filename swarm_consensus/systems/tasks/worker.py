@@ -22,6 +22,7 @@ from swarm_consensus.systems.tasks.deck import Deck
 from swarm_consensus.systems.tasks.execution import Execution, SurveyExecution
 from swarm_consensus.systems.tasks.parking import Parking
 from swarm_consensus.systems.tasks.parts import OpenTask, Part
+from swarm_consensus.systems.tasks.reservation import Reservation
 from swarm_consensus.systems.tasks.rounds import Rounds
 from swarm_consensus.systems.tasks.serving import StopsExecution
 from swarm_consensus.systems.tasks.shutter import MISSES
@@ -51,7 +52,8 @@ class TaskWorker:
         self._name, self._rate = config.names[config.index], config.rate
         self.charging: ChargingComponent | None = None
         self.execution: Execution | None = None
-        self.rounds = Rounds(robot, board, bidder)
+        teammates = config.teammates
+        self.rounds = Rounds(robot, board, bidder) if teammates is None else Reservation(teammates.unheard, config.rate)
         self.activity: Activity = "idle"
         self.is_working = False  # in this tick, `execution` moves the robot
         self.asked_at = -math.inf  # last tick in which the robot was free to follow its mission
@@ -83,12 +85,17 @@ class TaskWorker:
         # the log may have given the part to another robot since
         has_given_up = execution is not None and execution.token == token and phase in _GIVING_UP
         self.is_working = is_available and execution is not None and not has_given_up
-        if self._robot.config.apart:
+        if isinstance(rounds, Reservation):
+            rounds.update(context.tick, execution if self.is_working else None, part)
+            is_over = execution is None or execution.is_done or execution.has_failed or execution.failure is not None
+            awaits_log = is_over or rounds.waits or not rounds.due
+            self._robot.progress.awaits_log = awaits_log and orders.task.behaviour == BEHAVIOUR
+        elif self._robot.config.apart:
             rounds.update(context, execution if self.is_working else None, part, self.parking.home)
         else:
             self._alone.update(execution if self.is_working else None, self._idle > IDLE_S * self._rate)
         if execution is not None and part is not None and self.is_working and not rounds.waits:
-            execution.is_reserved = 0 < rounds.due == part.due
+            execution.is_reserved = rounds.covers(part)
             has_lease = execution.is_reserved or self._client.has_lease(part) or self._alone.is_granted
             execution.update(context, part, has_lease, context.tick - self.asked_at <= 1)
         is_halted = orders.stop is not None and orders.descent is Descent.NONE

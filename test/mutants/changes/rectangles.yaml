@@ -13,8 +13,8 @@ the gate forgets its commands:
   guarantee: S16
 the shield's gate has no rectangle:
   file: safety/shield.py
-  old: 'CommandGate(config, self.filter.passage)'
-  new: 'CommandGate(config)'
+  old: 'CommandGate(config, self.filter.passage,'
+  new: 'CommandGate(config, None,'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a sweep ignores the command timeout:

@@ -6,6 +6,7 @@ import json
 from dataclasses import replace
 from typing import Any
 
+import msgspec
 import numpy as np
 import pytest
 from hypothesis import given, settings
@@ -327,6 +328,19 @@ def test_a_relayed_robot_is_shown_with_its_age_and_raises_an_alarm_once_its_repo
     lists = air.run(3.0)
     assert lists["robots"][2]["stale"]
     assert [alarm["text"] for alarm in lists["alarms"]] == ["not heard for 4 s"]
+
+
+def test_a_robot_in_a_dead_spot_is_listed_with_a_halt_and_raises_an_alarm_only_once_it_must_have_stopped() -> None:
+    control = msgspec.structs.replace(WORLD.control, separation="scanner", unheard_s=10.0)
+    air = Airwaves(world=msgspec.structs.replace(WORLD, control=control))
+    air.linked = set()
+    air.run(4.0)
+    del air.seals[2], air.status[2]
+    lists = air.run(6.0)
+    assert (lists["alarms"], lists["robots"][2]["activity"]) == ([], "not heard for 6 s; it may be moving")
+    assert air.station.give(["halt"], []) == ""
+    assert air.run(0.5)["orders"][0]["apart"] == [NAMES[2]]
+    assert [each["robot"] for each in air.run(6.0)["alarms"] if each["robot"]] == [NAMES[2]]
 
 
 def test_frames_take_precedence_over_reports() -> None:

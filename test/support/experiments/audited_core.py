@@ -44,6 +44,7 @@ BEYOND_S2 = (
     "ledger",
     "territor",
     "rectangle/",
+    "teammates/",
     "zones",
 )
 

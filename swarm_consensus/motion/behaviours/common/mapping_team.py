@@ -39,6 +39,7 @@ from swarm_consensus.motion.potential import attraction, saturate
 
 GAIN = 2.0  # 1/s
 NOTE_S, PLAN_S, KEPT_S = 0.2, 1.0, 2.0  # s between notes, between target selections, and for which a note is valid
+CLAIM_S = 30.0  # s for which a note is valid among robots that roam, and so do not follow each other
 LOCAL = 20.0  # m, first search radius; it doubles until there is a target
 BUDGET = 400_000  # cost of the search for targets in one tick; see `frontiers`
 SMALL, WORTH = 15.0, 2.5  # m, penalty for a tiny unknown region; it falls to 0 at this area, m^2
@@ -158,7 +159,8 @@ class SiteExplorer:
             self._teammates[sender] = Teammate(
                 situation.tick, 0.1 * note.rank, ahead, note.follows, note.rejoins, target, 0.1 * left
             )
-        oldest = math.inf if self._is_apart else situation.tick - KEPT_S / self._period
+        kept = CLAIM_S if self._briefing.roams else KEPT_S
+        oldest = math.inf if self._is_apart else situation.tick - kept / self._period
         self._teammates = {robot: each for robot, each in self._teammates.items() if each.tick >= oldest}
 
     def _leaders(self) -> dict[int, complex]:
@@ -173,7 +175,7 @@ class SiteExplorer:
         else:
             goal = np.array((self._target.real, self._target.imag))
             self._rank = self._cost + DEFERS * ((situation.tick - self._followed) * self._period < DEFERS_S)
-        followed = self._escort.update(situation, self._teammates, self._rank)
+        followed = None if self._briefing.roams else self._escort.update(situation, self._teammates, self._rank)
         if followed is None:
             return goal
         self._followed = situation.tick
@@ -235,7 +237,7 @@ class SiteExplorer:
             return
         claims = yield from self._claims(found)
         ranks = found.costs + FAILED * failures + claims + SMALL * np.maximum(1.0 - found.areas / WORTH, 0.0)
-        if not self._briefing.walls_block:  # else `Escort` keeps the team together
+        if not (self._briefing.walls_block or self._briefing.roams):  # behind walls, `Escort` keeps the team together
             ranks += SPLIT * self._excess(found)
         costs = ranks.copy()
         if self._target is not None:
@@ -269,7 +271,7 @@ class SiteExplorer:
         """Return which targets the last robot of a straight chain from the base could see."""
         _, others = _places(situation)
         base = others[~situation.moving]
-        chain = math.inf if self._is_apart else len(others) * self._briefing.link + self._sight
+        chain = math.inf if self._is_apart or self._briefing.roams else len(others) * self._briefing.link + self._sight
         return np.asarray((np.abs(targets[:, None] - base) < chain).all(axis=1))
 
     def _claims(self, found: Frontiers) -> Work[Array]:

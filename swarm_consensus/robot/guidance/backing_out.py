@@ -1,0 +1,64 @@
+"""Resolves a jam between rovers that cannot hear each other: the one that faces west backs out into a lay-by.
+
+The other robot does the same after a longer time, in case the first has no room. Points are complex numbers, m.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import deque
+from itertools import pairwise
+
+import numpy as np
+
+from swarm_consensus.motion.planning.guidance import PathGuide
+from swarm_consensus.safety.teammates.hiding_places import HidingPlace
+
+FOLLOWING = 1.2  # m of gap, that the robot lets open before it follows one that backs out at full pace
+_WEST = math.pi + 0.4  # rad; turned, so that aisles along neither axis give a tie
+_JAMMED = 0.6  # m of gap, within which what blocks the robot may be a teammate
+_SECOND_S = 20.0  # after which the other robot backs out
+_WAIT_S = 12.0  # in the lay-by
+_LONGEST_S = 90.0  # of the whole manoeuvre
+_SPACING, _KEPT = 0.5, 60  # m between the points of the robot's track, and their number
+
+
+class BackingOut:
+    """Call `update` in each tick. A lay-by is `aside`, m, from the robot's track; `goal` is that in use, or None."""
+
+    def __init__(self, aside: float, period: float) -> None:
+        self._aside = aside
+        self._period = period
+        self._track: deque[complex] = deque(maxlen=_KEPT)
+        self._jammed = 0.0  # s
+        self._left = 0.0  # s until it goes on
+        self.goal: complex | None = None
+        self.follows = False  # it has been in a jam, and the other robot is still close
+
+    def update(self, here: complex, is_blocked: bool, nearest: HidingPlace | None, paths: PathGuide) -> None:
+        if not self._track or abs(here - self._track[-1]) > _SPACING:
+            self._track.append(here)
+        if self.goal is not None:
+            is_there = abs(here - self.goal) < _SPACING
+            self._left = (min(self._left, _WAIT_S) if is_there else self._left) - self._period
+            self.goal = self.goal if self._left > 0.0 else None
+            return
+        self._jammed = self._jammed + self._period if is_blocked else 0.0
+        gap = math.inf if nearest is None else nearest.gap
+        self.follows = gap < FOLLOWING and (self.follows or is_blocked)
+        if nearest is None or gap > _JAMMED:
+            return
+        if self._jammed > (1.0 if math.cos(nearest.direction - _WEST) > 0.0 else _SECOND_S):
+            self.goal = self._lay_by(paths)
+            self._left = _LONGEST_S
+            self._jammed = 0.0
+
+    def _lay_by(self, paths: PathGuide) -> complex | None:
+        """Return the last free place beside the track, on the right if there is a choice."""
+        for later, point in pairwise(reversed(self._track)):
+            right = -1j * self._aside * (later - point) / abs(later - point)
+            for place in (point + right, point - right):
+                ends = np.array([(point.real, point.imag), (place.real, place.imag)])
+                if math.dist(paths.nearest_free_point(ends[1]), ends[1]) < 0.1 and paths.sees(*ends):
+                    return place
+        return None

@@ -1,0 +1,84 @@
+"""Steers a rover whose scanners keep it apart: back into radio contact, and out of a jam that no radio can resolve."""
+
+from __future__ import annotations
+
+import cmath
+import math
+
+import numpy as np
+
+from swarm_consensus.arrays import Array, Vector
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.guidance.backing_out import FOLLOWING, BackingOut
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.teammates.rule import TeammateRule
+
+_SEEKING = Hold(Reason.OUT_OF_CONTACT, "returning into radio contact")
+_BACKING = Hold(Reason.GIVING_WAY, "making way for a robot that it cannot hear")
+_BERTH = 0.9  # m between two bodies, at which the robot likes to pass
+_NOTICED = 3.0  # m of gap, from which it turns aside
+_MOST = 0.7  # rad by which it does
+_SWING, _BEHIND = 0.4, 2.0  # rad by which it turns away from a blind corner, until that is at this bearing
+_HEAD_ON = 0.2  # m off its course, within which it passes on the right
+
+
+class DeadSpotPilot:
+    """Call `observe` in each tick. While `goal`, (3,) m, is set, it replaces that of the mission for a `cause`."""
+
+    def __init__(
+        self, config: AgentConfig, rule: TeammateRule, progress: ProgressMonitor, planner: PathPlanner
+    ) -> None:
+        self._config = config
+        self._rule = rule
+        self._progress = progress
+        self._planner = planner
+        home = config.roster[config.index].home
+        self._home = None if home is None else np.array(home)  # m; without a start, where it first was in contact
+        self._passing = 2.0 * config.vehicle.radius + _BERTH  # m between the centres
+        self._backing = BackingOut(self._passing, config.period)
+        self._sought: Array | None = None  # m, where it expects contact
+        self.goal: Array | None = None
+        self.cause = _SEEKING
+
+    def observe(self, context: TickContext) -> None:
+        contact = self._rule.contact
+        self._rule.is_manual = self._progress.is_manual
+        if contact.is_in_contact and self._home is None:
+            self._home = context.reference
+        if contact.is_in_contact or not (contact.must_return or self._progress.awaits_log):
+            self._sought = None
+        elif self._sought is None:
+            self._sought = self._place_of_contact(context.reference)
+        (x, y, z), is_blocked = context.here.numbers, self._progress.report()[0] is Reason.BLOCKED
+        self._backing.update(complex(x, y), is_blocked, self._rule.nearest, self._planner.guidance)
+        lay_by = self._backing.goal
+        self.goal = self._sought if lay_by is None else np.array((lay_by.real, lay_by.imag, z))
+        self.cause = _SEEKING if lay_by is None else _BACKING
+
+    def steered(self, velocity: Vector) -> Vector:
+        """Turn a preferred velocity, m/s, to give a possible teammate a wide berth, since the gap sets the speed."""
+        nearest, wanted = self._rule.nearest, complex(velocity[0], velocity[1])
+        if nearest is None or nearest.gap > _NOTICED:
+            return velocity
+        distance = max(nearest.gap, 0.0) + 2.0 * self._config.vehicle.radius
+        bearing = math.remainder(nearest.direction - cmath.phase(wanted), math.tau)
+        if not nearest.is_in_sight:
+            turned = wanted * cmath.rect(1.0, -math.copysign(_SWING, bearing) * (abs(bearing) < _BEHIND))
+            return turned.real, turned.imag, velocity[2]
+        side = 1.0 if distance * bearing > -_HEAD_ON else -1.0  # 1: it passes with the teammate on its left
+        lack = math.asin(min(self._passing / distance, 1.0)) - side * bearing
+        turned = wanted * cmath.rect(1.0, -side * min(max(lack, 0.0), _MOST))
+        if self._backing.follows and abs(bearing) < _MOST and abs(turned) > self._rule.pace:
+            turned *= self._rule.pace / abs(turned) * max(nearest.gap, 0.0) / FOLLOWING
+        return turned.real, turned.imag, velocity[2]
+
+    def _place_of_contact(self, here: Array) -> Array | None:
+        """Return the nearest access point, or else the robot's start, where the others return to as well."""
+        model = self._config.teammates
+        if model is None or not model.access_points:
+            return self._home
+        nearest = min(model.access_points, key=lambda point: math.dist(point, here[:2]))
+        return np.array((*self._planner.guidance.nearest_free_point(np.array((*nearest, here[2]))), here[2]))

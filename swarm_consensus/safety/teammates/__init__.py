@@ -1,0 +1,1 @@
+"""Keeps rovers apart by their scanners. See docs/specification/dead-spots.md."""

@@ -1,0 +1,55 @@
+"""An upper bound on the length of a rover's path, from its commands and its measured speed (A20)."""
+
+from __future__ import annotations
+
+import math
+from collections import deque
+
+from swarm_consensus.safety.teammates.model import with_inertia
+from swarm_consensus.safety.vehicle import VehicleModel
+
+
+class PathLength:
+    """In each tick, call `observe`, and `note` with the command. It remembers `memory` seconds."""
+
+    def __init__(self, vehicle: VehicleModel, period: float, memory: float) -> None:
+        self._vehicle = with_inertia(vehicle)
+        self._period = period
+        self._hold = period + vehicle.silence  # s, for which a command lasts if the node fails
+        self._steps: deque[tuple[float, float, float]] = deque(maxlen=math.ceil(memory / period) + 1)  # s, s, m/s
+        self._now: float | None = None  # s
+        self._speed = 0.0  # m/s, that the vehicle does not exceed now
+        # m/s, the commands that may still be taking effect; the last is this tick's
+        self._commands = deque([0.0], maxlen=math.ceil(0.5 * self._vehicle.lag / period) + 1)
+
+    def observe(self, now: float, measured: float) -> None:
+        """Begin a tick at a time, s, with the measured speed, m/s; 0 if there is none."""
+        vehicle, command = self._vehicle, max(self._commands)
+        if self._now is not None:
+            self._steps.append((self._now, now, max(self._speed, command, measured)))
+        excess = max(self._speed - command, 0.0)
+        slowed = self._period * excess / (self._period + vehicle.lag + excess / vehicle.braking)
+        self._speed = max(command + excess - slowed, measured)
+        self._now = now
+        self._commands.append(0.0)
+
+    def note(self, speed: float) -> None:
+        self._commands[-1] = max(self._commands[-1], abs(speed))
+
+    def since(self, time: float) -> float:
+        """Return the length from a time, s, until now, m."""
+        return sum(speed * (end - max(start, time)) for start, end, speed in self._steps if end > time)
+
+    def fastest_command(self, length: float) -> float:
+        """Return the greatest command, m/s, after which the vehicle comes to rest within a length, m."""
+        braking = self._vehicle.stopping(self._speed)
+        return max(min(self.steady_speed(length, 0.0), (length - braking) / self._hold), 0.0)
+
+    def steady_speed(self, length: float, driven: float) -> float:
+        """Return the speed, m/s, at which `driven` seconds and then the way to rest add up to a length, m."""
+        length, time = max(length, 0.0), driven + self._hold + self._vehicle.lag
+        return 2.0 * length / (time + math.sqrt(time * time + 2.0 * length / self._vehicle.braking))
+
+    def steady_length(self, speed: float, driven: float) -> float:
+        """Return the inverse of `steady_speed`, m."""
+        return speed * (driven + self._hold) + self._vehicle.stopping(speed)

@@ -1,0 +1,61 @@
+"""A world's access points, and the model by which its rovers keep apart without a radio."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import numpy as np
+from numpy.typing import NDArray
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.network.access_points import AccessPoints
+from swarm_consensus.safety.teammates.model import TeammateModel, shape_of, window_of
+from swarm_consensus.scenario import Robot, Scenario
+from swarm_consensus.scenario.models import model_of, pace_of
+from swarm_consensus.scenario.placement import blocking
+from swarm_consensus.scenario.roster import base_of, names_of
+
+HEIGHT = 0.3  # m, of an access point or a place without one; no wall is overlooked from there
+
+
+def access_points_of(scenario: Scenario) -> AccessPoints | None:
+    return radios_at(scenario, scenario.radio.access_points_m) if scenario.radio.access_points_m else None
+
+
+def radios_at(scenario: Scenario, points: Sequence[Sequence[float]]) -> AccessPoints:
+    """Return the world's radio at some points, m."""
+    radio = scenario.radio
+    walls = tuple((wall.polygon, wall.height) for wall in blocking(scenario))
+    return AccessPoints(_spatial(points), radio.range_m, walls, radio.attenuation)
+
+
+def are_covered(access_points: AccessPoints, places: Sequence[Sequence[float]]) -> NDArray[np.bool_]:
+    """Return which points of a world file, m, reach an access point."""
+    return access_points.cover(_spatial(places))
+
+
+def _spatial(points: Sequence[Sequence[float]]) -> Array:
+    return np.array([[*point, HEIGHT][:3] for point in points], dtype=float).reshape(-1, 3)
+
+
+def movers(scenario: Scenario) -> list[Robot]:
+    """Return the entries of all robots but the base."""
+    return [entry for entry in scenario.robots if list(names_of(entry)) != [scenario.mission.base]]
+
+
+def teammates_of(scenario: Scenario, *, with_added: bool = False) -> TeammateModel | None:
+    """Return the model of the founders, or None unless ``control.separation`` is ``scanner``."""
+    control = scenario.control
+    if control.separation != "scanner":
+        return None
+    entries = [entry for entry in movers(scenario) if with_added or not entry.added] or scenario.robots
+    models = [model_of(scenario, entry.vehicle) for entry in entries]
+    speeds = [pace_of(scenario, entry) for entry in entries]
+    return TeammateModel(
+        shapes=tuple(sorted({shape_of(model, models) for model in models})),
+        speed=max(speeds),
+        window=max(window_of(*each, 1.0 / control.rate_hz) for each in zip(models, speeds, strict=True)),
+        unheard=control.unheard_s,
+        base=base_of(scenario),
+        access_points=tuple((point[0], point[1]) for point in scenario.radio.access_points_m),
+    )

@@ -1,0 +1,103 @@
+# Faults that each remove one rule on which the separation by scanners rests.
+teammates count as stationary obstacles:
+  file: safety/gate.py
+  old: 'share = self._teammates.limit / speed'
+  new: 'pass'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a robot takes the whole gap:
+  file: safety/teammates/rule.py
+  old: 'path.fastest_command(ahead)'
+  new: 'path.fastest_command(gap - recent)'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+no teammate hides in a shadow:
+  file: safety/teammates/hiding_places.py
+  old: 'max(distance, behind_edge)'
+  new: '(max(distance, behind_edge) if is_in_sight else math.inf)'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+the path before a scan does not count:
+  file: safety/teammates/rule.py
+  old: 'path.since(time - window)'
+  new: '0.0'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+the path ignores the command timeout:
+  file: safety/teammates/path_length.py
+  old: 'period + vehicle.silence'
+  new: 'period'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+the path ignores commands:
+  file: safety/gate.py
+  old: 'self._teammates.path.note(share * linear[0])'
+  new: 'pass'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a scan of any age allows a command:
+  file: safety/teammates/rule.py
+  old: '<= oldest_sweep(vehicle)'
+  new: '<= math.inf'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a robot off the floor moves:
+  file: safety/teammates/rule.py
+  old: 'elif is_on_floor:'
+  new: 'else:'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a run of returns spans any gap:
+  file: safety/teammates/floor.py
+  old: '>= GAP - 2.0 * NOISE'
+  new: '>= math.inf'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a robot without its gap keeps its speed:
+  file: safety/teammates/floor.py
+  old: '< vehicle.radius + GAP'
+  new: '< 0.0'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a robot pairs without a promise:
+  file: safety/teammates/pairing.py
+  old: 'self._promised.get(robot, -math.inf)'
+  new: 'tick'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a robot pairs inside the separation:
+  file: safety/teammates/pairing.py
+  old: '(is_apart or robot in self.paired)'
+  new: 'True'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a promise ends before the window:
+  file: safety/teammates/pairing.py
+  old: 'math.ceil(model.window * config.rate)'
+  new: '0'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a placed robot moves at once:
+  file: safety/teammates/rule.py
+  old: 'self._placed_at > 0 and'
+  new: 'False and'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+an invisible teammate goes unnoticed:
+  file: safety/teammates/visibility.py
+  old: '>= _MISSES'
+  new: '< 0'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a robot moves unheard for ever:
+  file: safety/teammates/contact.py
+  old: 'self._overdue if unheard >= model.unheard else None'
+  new: 'None'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+the shield's gate has no teammates:
+  file: safety/shield.py
+  old: 'self.filter.passage, self.filter.teammates)'
+  new: 'self.filter.passage)'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19

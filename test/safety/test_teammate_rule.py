@@ -1,0 +1,204 @@
+"""S19 by itself: only the gate stands between hostile commands and true vehicles, so no other margin hides a fault."""
+
+import cmath
+import json
+import math
+from random import Random
+
+import numpy as np
+import pytest
+import shapely
+from scanning_fleet import JACKAL, scanning
+from two_halls import box
+
+from swarm_consensus.safety.filter import SafetyFilter
+from swarm_consensus.safety.gate import CommandGate
+from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.teammates.floor import GAP
+from swarm_consensus.safety.teammates.path_length import PathLength
+from swarm_consensus.safety.teammates.rule import RATIO
+from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.simulation.physics.inertia import RoverResponse
+from swarm_consensus.simulation.rays import Fan, Outlines
+
+PERIOD, STEP, RADIUS = 0.1, 0.005, 0.333  # s, s, m
+HEAVY = JACKAL | {"speed_m_s": 2.0, "braking_m_s2": 1.0, "tracking_m": 0.35, "creep_tracking_m": 0.05, "silence_s": 1.0}
+HEAVY |= {"scanner": {"range_m": 20, "thinnest_m": 0.4, "error_m": 0.05}}
+NIMBLE = HEAVY | {"braking_m_s2": 20.0, "lag_s": 0.03, "silence_s": 0.0}
+
+
+class GatedRover:
+    """A vehicle without a radio that is told to drive through the origin at full speed."""
+
+    def __init__(self, config, walls):
+        self.config, self.walls = config, walls
+        self.peers, self.filter = PeerTable(config, 0), SafetyFilter(config)
+        self.rule = self.filter.teammates
+        self.gate = CommandGate(config, None, self.rule)
+        self.response = RoverResponse(config.vehicle, STEP)
+        self.position = complex(*config.start[:2])
+        self.heading = cmath.phase(-self.position)
+        self.command = self.expires = 0.0
+        self.error = 0j  # m, of its odometry
+
+    def tick(self, tick, other, scans=True):
+        seen = self.position + self.error
+        fan, here = Fan(self.position, -math.pi, math.tau / 360, 360), (seen.real, seen.imag, 0.125)
+        if self.walls:
+            Outlines(self.walls).add_to(fan, 20.0, np.ones(len(self.walls), dtype=bool))
+        fan.add_discs(np.array([other]), np.array([RADIUS]))
+        self.peers.view_from(here, tick, here)
+        scan = Scan(0, PERIOD * tick, fan.ranges, here, 0.0, -math.pi, math.tau / 360)
+        self.filter.see(tick, [scan] * scans, self.peers.here, None, False)
+        self.filter.follow_teammates(self.peers, abs(self.response.velocity[0]), True)
+        self.gate.open(tick)
+        self.command = 5.0 * self.gate.let_through((5.0, 0.0, 0.0), 0.0, tick)
+        self.expires = PERIOD * (tick + 1) + self.config.vehicle.silence
+
+    def advance(self, time):
+        way, _ = self.response.advance(self.command * (time < self.expires - 1e-9), 0.0)
+        self.position += cmath.rect(way, self.heading)
+
+
+def rovers(starts, vehicles=(HEAVY, HEAVY), walls=(), known=True, **keys):
+    robots = [{"name": f"r{i}", "vehicle": f"v{i}", "position_m": start} for i, start in enumerate(starts)]
+    world = scanning(starts, robots=robots, vehicles={f"v{i}": each for i, each in enumerate(vehicles)})
+    world |= {"bounds_m": [[-30, -30], [30, 30]], "obstacles": [{"polygon_m": each, "known": known} for each in walls]}
+    scenario = parse(json.dumps(world | keys), "encounter")
+    return [
+        GatedRover(each, list(walls)) for each in agent_configs(scenario, place(scenario, np.random.default_rng(0)))
+    ]
+
+
+def least_gap(pair, ticks, fails=(math.inf, math.inf), blind=math.inf):
+    """Return the least distance between the bodies, m. Nodes fail, and scans end, at these ticks."""
+    least = math.inf
+    for tick in range(ticks):
+        for rover, other, end in zip(pair, pair[::-1], fails, strict=True):
+            if tick < end:
+                rover.tick(tick, other.position, tick < blind)
+        for step in range(round(PERIOD / STEP)):
+            for rover in pair:
+                rover.advance(PERIOD * tick + STEP * step)
+            least = min(least, abs(pair[0].position - pair[1].position) - 2.0 * RADIUS)
+    return least
+
+
+def test_robots_that_drive_at_each_other_come_close_without_touching():
+    assert 0.0 < least_gap(rovers([[-2, 0], [2, 0]], (JACKAL, JACKAL)), 70) < 0.3
+
+
+def test_both_nodes_may_fail_at_full_speed():
+    assert least_gap(rovers([[-7, 0], [7, 0]]), 80, fails=(28, 28)) > 0.0
+
+
+def test_a_nimble_robot_leaves_room_for_a_heavy_one_that_coasts_on_an_old_scan():
+    assert least_gap(rovers([[-2, 0], [2, 0]], (HEAVY, NIMBLE)), 40, fails=(5, math.inf)) > 0.0
+
+
+def test_robots_meet_at_a_blind_corner_without_touching():
+    assert 0.0 < least_gap(rovers([[-4, 0], [0, -4]], walls=[box(-30, -30, -0.55, -0.55)]), 150) < 1.0
+
+
+def test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_an_older_scan():
+    rover, _ = rovers([[-9, 0], [9, 0]], (NIMBLE, HEAVY))
+    for tick in range(10):  # its odometry measures no speed
+        rover.tick(tick, 20 + 0j)
+    assert rover.command > NIMBLE["speed_m_s"]
+    for tick in range(10, 15):
+        rover.tick(tick, rover.position + 2.0 * RADIUS + 1.0)  # over 2 m in the window, and 2 / RATIO > 1
+    assert rover.command == 0.0
+
+
+def test_an_old_scan_allows_no_command():
+    pair = rovers([[-9, 0], [9, 0]])
+    least_gap(pair, 7, blind=2)
+    assert [rover.command for rover in pair] == [0.0, 0.0]
+
+
+def test_a_robot_that_stands_takes_its_share_of_the_gap():
+    rover, other = rovers([[-1, 0], [1, 0]], (JACKAL, JACKAL))
+    rover.tick(0, other.position)
+    share = (2.0 - 2.0 * RADIUS) / (1.0 + RATIO)
+    assert 0.85 * share < rover.rule.path.steady_length(rover.command, 0.0) < share
+
+
+@pytest.mark.parametrize(
+    ("known", "people", "beside", "pace"),
+    [
+        (True, {}, 0.0, (0.85, 1.2)),  # the speed limit
+        (False, {}, 0.0, (0.05, 0.1)),  # a third of the gap to the wall, per second
+        (False, None, 0.0, (0.4, 0.6)),  # the same for 1.7 m, up to which the beams resolve the wall
+        (True, None, 0.17, (0.0, 0.03)),  # teammates could take it for a part of the wall
+    ],
+)
+def test_a_wall_hides_no_teammate_if_it_is_mapped_or_has_no_gap(known, people, beside, pace):
+    walls = [box(-30, side * 0.6, 30, side * 0.75) for side in (-1, 1)]
+    rover, other = rovers([[-9, 0], [9, 0]], (JACKAL, JACKAL), walls, known, people=people)
+    rover.error = -1j * beside
+    rover.position -= rover.error
+    rover.tick(0, other.position)
+    assert pace[0] < rover.rule.pace < pace[1]
+
+
+def test_a_teammate_beside_an_unmapped_wall_is_no_part_of_it():
+    rover, _ = rovers([[0, 1], [9, 1]], (JACKAL, JACKAL), [box(-30, -1, 30, 0)], known=False)
+    for tick, x in enumerate(np.linspace(0.7, 2.0, 14)):
+        other = complex(x, RADIUS + GAP)
+        rover.tick(tick, other)
+        assert rover.rule.nearest.gap <= abs(other - rover.position) - 2.0 * RADIUS
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("seed", range(100))
+def test_no_failure_of_nodes_or_scans_leads_to_a_contact(seed):
+    rng = Random(seed)
+    first, second = rng.uniform(1.0, 5.0), rng.uniform(1.0, 5.0)
+    start, walls = rng.choice([([second, 0], []), ([0, -second], []), ([0, -second], [box(-30, -30, -0.55, -0.55)])])
+    pair = rovers([[-first, 0], start], rng.choices([JACKAL, HEAVY, NIMBLE, NIMBLE], k=2), walls, rng.random() < 0.5)
+    assert least_gap(pair, 70, (rng.randrange(5, 40), rng.randrange(5, 90)), rng.randrange(10, 150)) > 0.0
+
+
+def test_the_gap_never_exceeds_the_way_to_a_teammate_behind_a_corner():
+    rng, wall = np.random.default_rng(0), box(-30, -30, 0, 0)
+    rover, _ = rovers([[-4, 1], [1, -4]], (JACKAL, JACKAL), [wall])
+    ratios = []
+    for tick in range(60):
+        rover.position = complex(-rng.uniform(0.0, 1.2), rng.uniform(0.46, 0.7))
+        other = complex(rng.uniform(RADIUS, 0.45), -rng.uniform(0.4, 1.3))
+        rover.tick(tick, other)
+        line = shapely.LineString([(rover.position.real, rover.position.imag), (other.real, other.imag)])
+        way = abs(rover.position) + abs(other) if line.intersects(shapely.Polygon(wall)) else line.length
+        ratios.append(rover.rule.nearest.gap / (way - 2.0 * RADIUS))
+    assert 0.7 < max(ratios) <= 1.0
+
+
+def test_a_robot_outside_the_fence_does_not_move_where_teammates_expect_none():
+    rover, other = rovers([[-9, 0], [9, 0]])
+    rover.position = -31 + 0j
+    rover.tick(0, other.position)
+    assert rover.command == 0.0
+
+
+@pytest.mark.parametrize("vehicle", [JACKAL, HEAVY, NIMBLE])
+def test_commands_alone_bound_the_path_and_the_time_to_rest(vehicle):
+    rng, config = np.random.default_rng(0), rovers([[-9, 0], [9, 0]], (vehicle, vehicle))[0].config
+    model, steps = config.vehicle, round(PERIOD / STEP)
+    for _ in range(30):
+        path, response, driven = PathLength(model, PERIOD, 9.0), RoverResponse(model, STEP), []
+        commands = (model.speed * rng.choice([-1.3, 0.0, 0.2, 1.3], 4)).repeat(rng.integers(1, 20, 4))
+        for tick, command in enumerate(commands):
+            path.observe(PERIOD * tick, 0.0)
+            path.note(command)
+            driven.append(sum(abs(response.advance(command, 0.0)[0]) for _ in range(steps)))
+        path.observe(PERIOD * len(commands), 0.0)
+        assert all(sum(driven[tick:]) <= path.since(PERIOD * tick) + 1e-6 for tick in range(len(commands)))
+        length = rng.uniform(0.0, 5.0)
+        last, held = min(path.fastest_command(length), 1.3 * model.speed), round((PERIOD + model.silence) / STEP)
+        rest = [abs(response.advance(last * (step < held), 0.0)[0]) for step in range(1600)]
+        assert not last or sum(rest) <= length + 1e-6
+        assert sum(rest[round((config.teammates.window - 0.4) / STEP) :]) <= 0.005  # a sweep may be 0.4 s old

@@ -1,0 +1,1 @@
+"""Searches in fleets whose scanners keep them apart."""

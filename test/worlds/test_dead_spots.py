@@ -1,0 +1,188 @@
+"""Rovers whose scanners keep them apart work without a radio, use it where they have one, and still obey a stop."""
+
+import math
+
+import numpy as np
+import pytest
+from scanning_fleet import JACKAL, SILENT, scanning
+from two_halls import OPERATED, arrive, box, until
+
+from swarm_consensus import Simulation
+from swarm_consensus.robot.messages import VelocityCommand
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.simulation import scanners
+from swarm_consensus.systems.tasks.status import TaskStatus
+
+pytestmark = pytest.mark.slow
+WEST = {"range_m": 3, "access_points_m": [[-9, 0]]}
+DOOR = [{"polygon_m": box(-0.1, side * 0.6, 0.1, side * 6)} for side in (-1, 1)]
+
+
+def time_to_arrive(world):
+    sim = Simulation(world)
+    arrive(sim)
+    assert not sim.verdict().has_failure
+    return sim.state.time
+
+
+def paired(sim, robot):
+    return sim._loop.agents[robot].neighbours.pairing.paired
+
+
+def with_base(goal, **keys):
+    """One rover, and a stationary computer without a scanner beside the only access point."""
+    world = scanning([[-7.5, 0]], [goal], radio=WEST, agreement={"voters": ["mast"]}, **keys)
+    world["robots"].append({"name": "mast", "vehicle": "rover", "position_m": [-9.2, 1.5]})
+    world["mission"]["base"] = "mast"
+    return world
+
+
+def test_a_robot_passes_one_without_power_in_an_aisle_and_needs_no_quorum():
+    faults = [{"robot": name, "crash_s": 0.5} for name in ("r1", "r2")]
+    world = scanning([[1, 2.2], [5, 0.6], [19, 1]], [[9, 2.2]], bounds_m=[[0, 0], [20, 3.5]], faults=faults)
+    assert time_to_arrive(world) < 25.0  # 8 m at half speed, and the wait for the last states to expire
+
+
+@pytest.mark.release
+def test_a_robot_in_contact_passes_a_door_as_fast_as_with_the_radio_alone():
+    route = [[-2, 0], [2.5, 3]], [[2, 0]]
+    by_radio = time_to_arrive(scanning(*route, {"separation": "radio"}, obstacles=DOOR))
+    assert time_to_arrive(scanning(*route, obstacles=DOOR)) <= by_radio + 0.2
+    assert time_to_arrive(scanning(*route, obstacles=DOOR, radio=SILENT)) > by_radio + 1.0
+
+
+@pytest.mark.parametrize("fault", ["mute_s", "deaf_s"])
+def test_both_robots_keep_the_separation_constraint_for_a_window_after_either_was_paired(fault):
+    sim = Simulation(scanning([[0, 0], [2, 0]], faults=[{"robot": "r0", fault: 1, "until_s": 5}]))
+    last_paired, first_dropped = -math.inf, math.inf
+    while sim.step().time < 5.0:
+        if paired(sim, 0) or paired(sim, 1):
+            last_paired = sim.state.time
+        if last_paired > 0.0 and not all(agent.neighbours.placed for agent in sim._loop.agents):
+            first_dropped = min(first_dropped, sim.state.time)
+    assert 1.0 < last_paired <= first_dropped - sim._loop.agents[0].config.teammates.window < 5.0
+    until(sim, 5.5)
+    assert (paired(sim, 0), paired(sim, 1)) == ({1}, {0})
+
+
+def test_robots_that_are_closer_than_the_separation_when_the_radio_returns_do_not_pair():
+    radio = {"range_m": 40, "partitions": [{"from_s": 0, "until_s": 6, "groups": [["r0"]]}]}
+    sim = Simulation(scanning([[0, 0], [1.3, 0]], radio=radio, mission={"behaviour": "external"}))
+    while sim.state.time < 6.0:
+        sim.step(commands={"r0": (1, 0, 0, 0)})
+    assert np.ptp(sim.state.positions[:, 0]) < sim._loop.agents[0].neighbours.separation[1]
+    until(sim, 6.5)
+    assert sim._loop.agents[0].neighbours.placed
+    assert not paired(sim, 0) | paired(sim, 1)
+
+
+def test_a_robot_that_looks_through_a_teammate_says_so_and_stands_without_the_radio(monkeypatch):
+    monkeypatch.setattr(scanners.Scene, "add_to", lambda *_: None)
+    radio = {"range_m": 40, "partitions": [{"from_s": 4, "until_s": 90, "groups": [["r0"]]}]}
+    sim = Simulation(scanning([[0, 0], [2, 0]], radio=radio, mission={"behaviour": "external"}))
+    until(sim, 4.0)
+    assert "its scanner does not show r1" in sim.state.status[0].errand
+    while sim.state.time < 10.0:
+        sim.step(commands={"r0": (1, 0, 0, 0)})
+    assert not sim.verdict().has_failure
+    assert sim.state.status[0].reason is Reason.NO_SCAN
+
+
+def test_a_robot_returns_into_contact_after_a_third_of_its_time_and_then_obeys_a_halt():
+    halt = {"at_s": 7, "operator": "ada", "order": "halt", "heard_by": ["mast"]}
+    sim = Simulation(with_base([9, 0], control={"unheard_s": 20}, commands=[halt], **OPERATED))
+    until(sim, lambda state: state.time > 1 and state.status[0].reason is Reason.OUT_OF_CONTACT)
+    assert sim.state.positions[0, 0] > -2.0
+    until(sim, lambda state: state.status[0].reason is Reason.HALTED)
+    assert math.dist(sim.state.positions[0, :2], (-9, 0)) > WEST["range_m"] - 0.5
+
+
+def test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly():
+    world = with_base([9, 0], control={"unheard_s": 10}, external={"takeover": ["r0"]})
+    sim = Simulation(world | {"radio": SILENT})
+    until(sim, 11.5)
+    assert "fetch it with a joystick" in sim.state.status[0].text
+    assert np.linalg.norm(sim.state.velocities[0]) < 0.05
+    speeds = [np.linalg.norm(sim.step(commands={"r0": (-1, 0, 0, 0)}).velocities[0]) for _ in range(20)]
+    agent = sim._loop.agents[0]
+    assert agent.gated(VelocityCommand(np.array((1.0, 0, 0)), 0.0), agent._given.tick).linear[0] == pytest.approx(0.3)
+    assert 0.25 < max(speeds) <= 0.3 + 1e-6
+
+
+def test_a_robot_that_restarts_in_a_dead_spot_stands_until_its_states_have_expired_and_then_returns():
+    sim = Simulation(with_base([-4, 0], faults=[{"robot": "r0", "crash_s": 8, "restart_s": 8.5}], **OPERATED))
+    until(sim, 18.4)
+    assert sim.state.positions[0, 0] == pytest.approx(-4.0, abs=0.3)
+    until(sim, lambda state: state.positions[0, 0] < -6.0)
+
+
+@pytest.mark.release
+@pytest.mark.parametrize(("fault", "counts"), [("shutdown_s", False), ("crash_s", True)])
+def test_a_robot_that_is_declared_away_may_still_hide_but_one_that_has_shut_down_does_not(fault, counts):
+    notices = [{"at_s": 6, "robot": "r2", "word": "away"}] * counts
+    world = scanning([[0, 0], [-4, 0], [2, 0]], control={"starts": "anywhere"}, notices=notices)
+    sim = Simulation(world | {"faults": [{"robot": "r2", fault: 2}]})
+    until(sim, 12.0)
+    robot = sim._loop.agents[0].parts
+    assert robot.admission.fleet.is_gone(2)
+    assert (robot.shield.filter.teammates.nearest is not None) == counts
+
+
+def test_a_delivery_in_a_dead_spot_outlasts_its_lease_and_is_reported_on_the_next_contact():
+    stops = [{"at_m": [-5, 0], "action": "load", "stay_s": 12}, {"at_m": [-4, 0], "action": "unload"}]
+    requests, states = set(), []
+    world = with_base([0, 0], mission={"behaviour": "tasks"}, tasks=[{"name": "order", "stops": stops}])
+    sim = Simulation(world, executor=lambda request: requests.add((request.key, request.token)) or True)
+    while "done" not in states:
+        sim.step()
+        states += [row.state for row in sim.tasks() if [row.state] != states[-1:]]
+    assert states[-2:] == ["active", "done"]
+    assert states.count("active") == 1
+    assert requests == {("order/1/0", 1), ("order/1/1", 1)}
+
+
+def test_the_status_names_the_key_if_a_link_holds_a_delivery_back():
+    world = with_base([0, 0], mission={"behaviour": "tasks"}, tasks=[{"name": "order", "stops": [{"at_m": [-5, 0]}]}])
+    world["robots"].append({"name": "spare", "vehicle": "rover", "position_m": [-9.2, -0.5]})
+    world["faults"] = [{"robot": "spare", "crash_s": 0.5}]
+    sim = Simulation(world | {"radio": {"range_m": 4}, "control": {"rate_hz": 10}, "duration_s": 25})
+    until(sim, lambda state: state.time > 1 and "control.redundancy" in state.status[0].report_of(TaskStatus).alarm)
+
+
+@pytest.mark.release
+def test_racks_that_attenuate_the_radio_do_not_hold_deliveries_back():
+    ways = [([1.5, 13], [3, 2]), ([9.5, 6], [9.5, 2]), ([17.5, 13], [16, 2])]
+    tasks = [
+        {
+            "name": f"order_{i}",
+            "robots": [f"r{i}"],
+            "stops": [{"at_m": a, "action": "load"}, {"at_m": b, "action": "unload"}],
+        }
+        for i, (a, b) in enumerate(ways)
+    ]
+    world = scanning([[7, 1.5], [9.5, 1.5], [12, 1.5]], control={"rate_hz": 20}, tasks=tasks, agreement={})
+    world |= {
+        "bounds_m": [[0, 0], [19, 15]],
+        "obstacles": [{"polygon_m": box(x, 4, x + 2, 15)} for x in (5, 12)],
+        "vehicles": {"cart": JACKAL | {"speed_m_s": 1.0}},
+        "radio": {"range_m": 20, "wall_loss_db": 7},
+        "mission": {"behaviour": "tasks"},
+        "duration_s": 45,
+    }
+    sim = Simulation(world)
+    until(sim, lambda _: [row.state for row in sim.tasks()] == ["done"] * 3)
+
+
+SWAPS = {
+    "open space": [],
+    "a wide aisle": [{"polygon_m": box(-6, side * 1.2, 6, side * 6)} for side in (-1, 1)],
+    "a door": DOOR,
+    "a single lane": [{"polygon_m": box(-2.5, side * 0.7, 2.5, side * 6)} for side in (-1, 1)],
+}
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("site", SWAPS)
+def test_robots_swap_places_without_a_radio(site):
+    ends = [[-4, 0], [4, 0]]
+    assert time_to_arrive(scanning(ends, ends[::-1], obstacles=SWAPS[site], radio=SILENT)) < 90.0
