@@ -164,19 +164,20 @@ def site(public: Path, name: str) -> shapely.Polygon:
     return max(polygons_of(near.simplify(0.02)), key=lambda part: part.area)
 
 
-def world_apart(free: shapely.Polygon, count: int, seed: int) -> dict[str, Any]:
+def world_apart(free: shapely.Polygon, count: int, seed: int, by_scanner: bool = False) -> dict[str, Any]:
     """Return a world whose robots start on a square or, where that does not fit, in a row."""
     rng, inner = np.random.default_rng(seed), free.buffer(-0.6)
     square, row = 0.7 * np.array([1, 1j, -1, -1j]), np.array([0.0, 1.0, -1.0, 2.0])
     places = rng.uniform(inner.bounds[:2], inner.bounds[2:], (1000, 2)).round(2) @ (1.0, 1.0j)
     teams = [np.c_[team.real, team.imag] for place in places for team in place + np.array([square, row, 1j * row])]
     starts = next(team for team in teams if inner.covers(shapely.MultiPoint(team).convex_hull))
+    apart = {"separation": "scanner", "unheard_s": 3.0 * APART_S} if by_scanner else {"apart_s": APART_S}
     return world(free, starts[:count], "block") | {
         "vehicles": {"scout": SCOUT | {"tracking_m": 0.17}},  # as 1 m/s needs at 10 Hz
         "radio": {"range_m": 8.0, "loss": 0.1, "walls": "block"},
-        "control": {"rate_hz": 10} | ({"apart_s": APART_S} if count > 1 else {}),
+        "control": {"rate_hz": 10} | (apart if count > 1 else {}),
         **({"agreement": {}} if count > 1 else {}),
-        "expect": {"connected": True, "contacts": 0},
+        "expect": {"connected": None if by_scanner else True, "contacts": 0},
         "duration_s": LONGEST_APART_S,
     }
 
@@ -198,12 +199,13 @@ def seen_apart(content: dict[str, Any], seed: int) -> tuple[float, str]:
     return area.metrics()["explored_95_s"] or math.inf, columns
 
 
-def compare_apart(public: Path, names: list[str], seeds: range) -> None:
+def compare_apart(public: Path, names: list[str], seeds: range, by_scanner: bool) -> None:
     print("map | seed | one robot, s | four, s | speed-up | longest out of contact, s | share seen | failed")
     gains, sites = [], {name: site(public, name) for name in names}
     runs: dict[str, list[tuple[float, float, str]]] = {name: [] for name in names}
     for seed, name in product(seeds, names):
-        (one, _), (four, rest) = [seen_apart(world_apart(sites[name], count, seed), seed) for count in (1, 4)]
+        worlds = [world_apart(sites[name], count, seed, by_scanner) for count in (1, 4)]
+        (one, _), (four, rest) = [seen_apart(each, seed) for each in worlds]
         gains.append(one / four)
         runs[name].append((one, four, rest))
         print(f"{name} | {seed} | {one:.0f} | {four:.0f} | {gains[-1]:.2f} | {rest}", flush=True)
@@ -233,9 +235,11 @@ def main() -> None:
     parser.add_argument("--apart", type=Path, metavar="PUBLIC", help="let the robots part, on the maps in this folder")
     parser.add_argument("--maps", nargs="+", choices=SITES, default=list(SITES), help="with --apart (all)")
     parser.add_argument("--first-seed", type=int, default=0, help="with --apart (0)")
+    parser.add_argument("--by-scanner", action="store_true", help="with --apart: separation: scanner, not territories")
     options = parser.parse_args()
     if options.apart:
-        compare_apart(options.apart, options.maps, range(options.first_seed, options.first_seed + options.seeds))
+        seeds = range(options.first_seed, options.first_seed + options.seeds)
+        compare_apart(options.apart, options.maps, seeds, options.by_scanner)
         return
     print(HEADING)
     ratios: dict[str, list[float]] = {walls: [] for walls in options.walls}
