@@ -27,6 +27,7 @@ STEADY = {
         "timeout_s",
         "release_s",
         "blocked_s",
+        "unheard_s",
         "jitter_s",
         "interval_s",  # of a camera
         "max_age_s",
