@@ -18,7 +18,7 @@ from joblib import Parallel, delayed
 
 def main() -> int:
     """Run the seeds, and return 1 if there is a contact."""
-    seeds, total = chosen_seeds(__doc__, 100), 0
+    seeds, rows = chosen_seeds(__doc__, 100), []
     variants = {
         "Kinematic": (seeds, {}),
         "PyBullet": (seeds[::25], {"physics": "pybullet"}),
@@ -40,9 +40,9 @@ def main() -> int:
             "Median": f"{statistics.median(gaps):.2f} m",
         }
         print(row, flush=True)
-        store(row)
-        total += failed
-    return int(total > 0)
+        rows.append(row)
+    store(*rows)
+    return int(any(row["Contacts"] for row in rows))
 
 
 if __name__ == "__main__":

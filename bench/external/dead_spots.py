@@ -70,15 +70,18 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("site", type=Path, help="warehouse.yaml of nav2_bringup")
     parser.add_argument("--seeds", type=int, default=2)
-    parser.add_argument("--duration", type=float, default=240.0)
+    parser.add_argument("--duration", type=float, default=150.0)
     chosen = parser.parse_args()
-    runs = [delayed(served)(chosen.site, case, seed, chosen.duration) for case in CASES for seed in range(chosen.seeds)]
+    seeds = range(1, 1 + chosen.seeds)  # the seed 0 was used for tuning
+    runs = [delayed(served)(chosen.site, case, seed, chosen.duration) for case in CASES for seed in seeds]
     stops, held, covered = np.reshape(Parallel(-1)(runs), (len(CASES), chosen.seeds, 3)).mean(axis=1).T
+    rows = []
     for case, count, share in zip(CASES, stops, covered, strict=True):
         name = case + f", {share:.0%} of the floor" * bool(share < 1.0)
         row = {"Radio": name, "Stops": f"{count:.1f}", "Share": f"{count / stops[0]:.0%}"}
         print(row)
-        store(row)
+        rows.append(row)
+    store(*rows)
     return int(held.min() < 1.0)
 
 
