@@ -113,6 +113,14 @@ def test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_a
     assert rover.command == 0.0
 
 
+def test_a_sweep_that_is_too_slow_to_clear_any_place_does_not_lift_the_limit():
+    slow = HEAVY | {"scanner": HEAVY["scanner"] | {"rate_hz": 1, "timeout_s": 2}}
+    rover, _ = rovers([[-2, 0], [2, 0]], (slow, slow), [box(-30, side * 0.6, 30, side * 0.9) for side in (-1, 1)])
+    rover.tick(0, rover.position + 2.0 * RADIUS + 0.2)
+    rover.rule.update(rover.peers, 0.0, is_admitted=True, is_located=False, is_on_floor=True)
+    assert rover.rule.path.steady_length(rover.rule.limit, 0.0) < 0.2 / (1.0 + RATIO)
+
+
 def test_an_old_scan_allows_no_command():
     pair = rovers([[-9, 0], [9, 0]])
     least_gap(pair, 7, blind=2)

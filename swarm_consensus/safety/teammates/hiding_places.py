@@ -64,6 +64,9 @@ class HidingPlaces:
         count as teammates.
         """
         cleared, centre = self.cleared(shape), self._centre
+        behind_edge = centre.distance(self._free.boundary) - TOLERANCE + shape.solid
+        if not cleared.contains(centre):  # a teammate can cross its own width during a sweep
+            return HidingPlace(behind_edge - self._radius - shape.radius)
         entries = [cleared.boundary]
         if floor is not None:
             touching = outline.buffer(_CHORDS * shape.radius + TOLERANCE, quad_segs=4).difference(cleared)
@@ -75,7 +78,6 @@ class HidingPlaces:
         distance, direction = cmath.polar(end - start)
         front = start + cmath.rect(max(distance - shape.radius, 0.0), direction)
         is_in_sight = bool(shapely.contains_xy(self._free, front.real, front.imag))
-        behind_edge = centre.distance(self._free.boundary) - TOLERANCE + shape.solid
         return HidingPlace(max(distance, behind_edge) - self._radius - shape.radius, direction, is_in_sight)
 
 
