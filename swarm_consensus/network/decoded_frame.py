@@ -35,7 +35,6 @@ RESERVED: Final = frozenset(
         "echo",
         "here",
         "members",
-        "pairing",
         "replies",
         "sight",
         "territories",
@@ -43,6 +42,7 @@ RESERVED: Final = frozenset(
         "view",
         "wants",
         "world",
+        "~pairing",
     }
 )
 WANTS: Final = "wants"

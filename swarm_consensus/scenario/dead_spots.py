@@ -9,7 +9,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.access_points import AccessPoints
-from swarm_consensus.safety.teammates.model import TeammateModel, shape_of, window_of
+from swarm_consensus.safety.teammates.model import TeammateModel, ratio_of, shape_of, window_of
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.models import model_of, pace_of
 from swarm_consensus.scenario.placement import blocking
@@ -51,10 +51,13 @@ def teammates_of(scenario: Scenario, *, with_added: bool = False) -> TeammateMod
     entries = [entry for entry in movers(scenario) if with_added or not entry.added] or scenario.robots
     models = [model_of(scenario, entry.vehicle) for entry in entries]
     speeds = [pace_of(scenario, entry) for entry in entries]
+    period = 1.0 / control.rate_hz
+    window = max(window_of(*each, period) for each in zip(models, speeds, strict=True))
     return TeammateModel(
         shapes=tuple(sorted({shape_of(model, models) for model in models})),
         speed=max(speeds),
-        window=max(window_of(*each, 1.0 / control.rate_hz) for each in zip(models, speeds, strict=True)),
+        window=window,
+        ratio=min(ratio_of(model, window, period) for model in models),
         unheard=control.unheard_s,
         base=base_of(scenario),
         access_points=tuple((point[0], point[1]) for point in scenario.radio.access_points_m),

@@ -124,6 +124,7 @@ a robot that keeps failing stays in service: test/systems/tasks/test_loads.py::t
 a robot turns in a shut door: test/systems/zones/test_door_requests.py::test_a_robot_that_is_put_down_against_a_shut_door_does_not_even_turn
 a robot with holes vouches for names: test/systems/tasks/test_history.py::test_a_robot_that_lacks_endings_vouches_for_no_name
 a robot without a link stays where it is: test/worlds/test_known_contacts.py::test_link_that_was_taut_before_an_outage_forms_again[0]
+a robot without a quorum ignores one that had shut down: test/worlds/test_dead_spots.py::test_a_robot_in_a_dead_spot_allows_for_one_that_had_shut_down_and_is_admitted_again
 a robot without its gap keeps its speed: test/safety/test_teammate_rule.py::test_a_wall_hides_no_teammate_if_it_is_mapped_or_has_no_gap[True-None-0.17-pace3]
 a rover may land blind: test/safety/test_columns.py::test_rover_never_moves_without_its_lease
 a rover that starts alone reverses: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
@@ -137,6 +138,7 @@ a speed limit allows for no braking: test/systems/zones/test_speed_limits.py::te
 a speed limit applies to the centre: test/systems/zones/test_speed_limits.py::test_no_source_of_motion_exceeds_a_limit[kinematic-joystick-ideal]
 a speed limit forgets the command timeout: test/systems/zones/test_speed_limits.py::test_a_vehicle_that_always_takes_the_fastest_command_has_slowed_down
 a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
+a sweep has no seam: test/safety/test_teammate_rule.py::test_a_thin_post_can_be_a_teammate_only_at_the_seam_of_the_sweep[-9.9-True]
 a sweep ignores braking: test/safety/test_rectangle.py::test_a_vehicle_whose_node_dies_stays_within_the_travel_of_its_last_command[True]
 a sweep ignores reversing: test/safety/test_rectangle.py::test_the_sweep_contains_the_body_for_any_order_of_driving_and_turning
 a sweep ignores the age of the odometry: test/safety/test_rectangle.py::test_old_odometry_adds_the_way_since_it_was_measured

@@ -17,7 +17,6 @@ from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.teammates.floor import GAP
 from swarm_consensus.safety.teammates.path_length import PathLength
-from swarm_consensus.safety.teammates.rule import RATIO
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
@@ -28,6 +27,8 @@ PERIOD, STEP, RADIUS = 0.1, 0.005, 0.333  # s, s, m
 HEAVY = JACKAL | {"speed_m_s": 2.0, "braking_m_s2": 1.0, "tracking_m": 0.35, "creep_tracking_m": 0.05, "silence_s": 1.0}
 HEAVY |= {"scanner": {"range_m": 20, "thinnest_m": 0.4, "error_m": 0.05}}
 NIMBLE = HEAVY | {"braking_m_s2": 20.0, "lag_s": 0.03, "silence_s": 0.0}
+SMALL = JACKAL | {"speed_m_s": 1.0, "tracking_m": 0.2, "radius_m": 0.2}
+SMALL |= {"scanner": {"range_m": 6, "rate_hz": 5, "error_m": 0.01, "noise_std_m": 0}}
 
 
 class GatedRover:
@@ -109,7 +110,7 @@ def test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_a
         rover.tick(tick, 20 + 0j)
     assert rover.command > NIMBLE["speed_m_s"]
     for tick in range(10, 15):
-        rover.tick(tick, rover.position + 2.0 * RADIUS + 1.0)  # over 2 m in the window, and 2 / RATIO > 1
+        rover.tick(tick, rover.position + 2.0 * RADIUS + 1.0)  # over 2 m in the window, and 2 / k > 1
     assert rover.command == 0.0
 
 
@@ -118,7 +119,7 @@ def test_a_sweep_that_is_too_slow_to_clear_any_place_does_not_lift_the_limit():
     rover, _ = rovers([[-2, 0], [2, 0]], (slow, slow), [box(-30, side * 0.6, 30, side * 0.9) for side in (-1, 1)])
     rover.tick(0, rover.position + 2.0 * RADIUS + 0.2)
     rover.rule.update(rover.peers, 0.0, is_admitted=True, is_located=False, is_on_floor=True)
-    assert rover.rule.path.steady_length(rover.rule.limit, 0.0) < 0.2 / (1.0 + RATIO)
+    assert rover.rule.path.steady_length(rover.rule.limit, 0.0) < 0.2 / (1.0 + rover.config.teammates.ratio)
 
 
 def test_an_old_scan_allows_no_command():
@@ -130,7 +131,7 @@ def test_an_old_scan_allows_no_command():
 def test_a_robot_that_stands_takes_its_share_of_the_gap():
     rover, other = rovers([[-1, 0], [1, 0]], (JACKAL, JACKAL))
     rover.tick(0, other.position)
-    share = (2.0 - 2.0 * RADIUS) / (1.0 + RATIO)
+    share = (2.0 - 2.0 * RADIUS) / (1.0 + rover.config.teammates.ratio)
     assert 0.85 * share < rover.rule.path.steady_length(rover.command, 0.0) < share
 
 
@@ -183,6 +184,38 @@ def test_the_gap_never_exceeds_the_way_to_a_teammate_behind_a_corner():
         way = abs(rover.position) + abs(other) if line.intersects(shapely.Polygon(wall)) else line.length
         ratios.append(rover.rule.nearest.gap / (way - 2.0 * RADIUS))
     assert 0.7 < max(ratios) <= 1.0
+
+
+def sweep_past(rover, tick, start, velocity, is_timed, order):
+    """Scan a teammate that moves during the sweep. Return its greatest distance, m; all are relative to the rover."""
+    angles, times = np.linspace(-math.pi, math.pi, 360, endpoint=False), np.linspace(0.0, 0.2, 360)[::order]
+    centres = (start + velocity * times) * np.exp(-1j * angles)  # along and across each beam
+    is_hit = (centres.real > 0.0) & (abs(centres.imag) < SMALL["radius_m"])
+    ranges = np.where(is_hit, centres.real - np.sqrt(abs(SMALL["radius_m"] ** 2 - centres.imag**2)), math.inf)
+    stamp, step = (times[0], times[1] - times[0]) if is_timed else (0.1, 0.0)
+    here = (rover.position.real, rover.position.imag, 0.125)
+    scan = Scan(0, PERIOD * tick - 0.2 + stamp, ranges, here, 0.0, -math.pi, math.tau / 360, time_increment=step)
+    rover.peers.view_from(here, tick, here)
+    rover.filter.see(tick, [scan], rover.peers.here, None, False)
+    rover.filter.follow_teammates(rover.peers, 0.0, True)
+    return abs(centres).max()
+
+
+@pytest.mark.parametrize("is_timed", [True, False])
+def test_the_gap_allows_for_a_teammate_that_moves_during_the_sweep_and_crosses_its_seam(is_timed):
+    rng, (rover, _) = Random(0), rovers([[-9, 0], [9, 0]], (SMALL, SMALL))
+    for tick in range(4, 240, 4):
+        middle = cmath.rect(rng.uniform(0.75, 1.2), rng.gauss(math.pi, rng.choice([0.1, 2.0])))
+        velocity = cmath.rect(1.3, cmath.phase(middle) + rng.gauss(0.5 * math.pi, 0.5))
+        farthest = sweep_past(rover, tick, middle - 0.1 * velocity, velocity, is_timed, rng.choice([1, -1]))
+        assert rover.rule.nearest.gap <= farthest - 2.0 * SMALL["radius_m"]
+
+
+@pytest.mark.parametrize(("x", "hides"), [(-8.2, False), (-9.9, True)])
+def test_a_thin_post_can_be_a_teammate_only_at_the_seam_of_the_sweep(x, hides):
+    rover, other = rovers([[-9, 0], [9, 9]], (SMALL, SMALL), [box(x, -0.05, x + 0.1, 0.05)], known=False)
+    rover.tick(0, other.position)
+    assert (rover.rule.nearest.gap < 0.8 - SMALL["radius_m"]) == hides
 
 
 def test_a_robot_outside_the_fence_does_not_move_where_teammates_expect_none():

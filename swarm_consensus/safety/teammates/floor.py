@@ -17,8 +17,8 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.corridor import MOUTH
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.teammates.hiding_places import TOLERANCE, centre_of
-from swarm_consensus.safety.teammates.model import TeammateModel, TeammateShape, scan_period
-from swarm_consensus.safety.vehicle import RESERVE
+from swarm_consensus.safety.teammates.model import TeammateModel, TeammateShape
+from swarm_consensus.safety.teammates.sweep import passing_smear
 
 GAP = 0.12  # m
 NOISE = 0.02  # m, bound on the error of a range relative to its neighbours
@@ -27,8 +27,6 @@ _AXES = np.array([(math.cos(angle), math.sin(angle)) for angle in np.arange(4) *
 
 
 class TeammateFloor:
-    """Call `add` with all scans. This robot's odometry places all."""
-
     def __init__(self, config: SafetyConfig, model: TeammateModel) -> None:
         vehicle, largest = config.vehicle, max(shape.radius for shape in model.shapes)
         beside = MOUTH + vehicle.uncertainty + max(peer.reach + 2.0 * peer.localisation[0] for peer in config.roster)
@@ -45,26 +43,24 @@ class TeammateFloor:
         shapely.prepare([self._stations, self._unmapped])
         self._vehicle = vehicle
         self._uses_scans = config.people is None
-        self._longest = 2.0 * (largest + NOISE) + RESERVE * model.speed * scan_period(vehicle)  # m, of a robot's run
-        self._scans: dict[int, Scan] = {}
+        self._largest = largest
+        self._speed = model.speed
 
-    def add(self, scans: Iterable[Scan]) -> None:
-        self._scans.update({scan.scanner: scan for scan in scans})
-
-    def by_shape(self, reach: float) -> dict[TeammateShape, shapely.Geometry]:
+    def by_shape(self, scans: Iterable[Scan], reach: float) -> dict[TeammateShape, shapely.Geometry]:
         """Return the floor for views of a `reach`, m; none if this robot lacks its own gap, and must creep."""
         if not self._uses_scans:
             return self._mapped
         vehicle, walls = self._vehicle, []
-        for scan in self._scans.values():
-            is_near, centre = scan.ranges < reach + self._longest, centre_of(scan, vehicle)
+        for scan in scans:
+            longest = 2.0 * (self._largest + NOISE + passing_smear(scan, vehicle, self._largest, self._speed))
+            is_near, centre = scan.ranges < reach + longest, centre_of(scan, vehicle)
             points = scan.points()[is_near]
             moved = np.outer(np.flatnonzero(is_near) * scan.time_increment, scan.velocity)
             counts = ~shapely.contains_xy(self._stations, *points.T)
             if (counts & (length(points - moved - (centre.x, centre.y)) < vehicle.radius + GAP)).any():
                 return {}
             counts &= shapely.contains_xy(self._unmapped, *points.T)
-            walls += self._walls(points[counts])
+            walls += self._walls(points[counts], longest)
         lines = shapely.simplify(shapely.MultiLineString(walls), TOLERANCE, preserve_topology=False)
         spare = GAP - TOLERANCE - max(each.error for each in vehicle.scanners)
         if lines.is_empty:
@@ -74,12 +70,12 @@ class TeammateFloor:
             for shape, floor in self._mapped.items()
         }
 
-    def _walls(self, points: Array) -> list[shapely.LineString]:
-        """Return the runs of returns, (k, 2) m, that contain no moving robot."""
+    def _walls(self, points: Array, longest: float) -> list[shapely.LineString]:
+        """Return the runs of returns, (k, 2) m, that exceed the `longest` of a moving robot, m."""
         if len(points) < 2:
             return []
         first = np.flatnonzero(np.append(True, length(np.diff(points, axis=0)) >= GAP - 2.0 * NOISE))
         along, last = points @ _AXES, np.append(first[1:], len(points))
         extent = (np.maximum.reduceat(along, first) - np.minimum.reduceat(along, first)).max(axis=1)
-        runs = [run for run in np.argsort(-extent, kind="stable")[:_MOST_WALLS] if extent[run] > self._longest]
+        runs = [run for run in np.argsort(-extent, kind="stable")[:_MOST_WALLS] if extent[run] > longest]
         return [shapely.linestrings(points[first[run] : last[run]]) for run in runs]

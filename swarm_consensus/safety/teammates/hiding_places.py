@@ -13,11 +13,13 @@ import shapely
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.sensing.view import ScanView
 from swarm_consensus.safety.teammates.model import TeammateShape
+from swarm_consensus.safety.teammates.sweep import passing_smear, seam_of, sweep_times
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 
 TOLERANCE = 0.02  # m, by which polygons are simplified
 _MOST_CORNERS = 200  # of one view
 _CUTS = 8
+_WORTHWHILE = 0.2  # share of the solid radius that the order of the beams must gain to be worth a second pass
 _CHORDS = 1.03  # shapely's buffer replaces arcs by chords, and simplifies its input
 
 
@@ -27,22 +29,20 @@ class HidingPlace(NamedTuple):
     is_in_sight: bool = False  # the scans end there, as opposed to a place around a corner
 
 
-def sweep_times(views: Sequence[ScanView], vehicle: VehicleModel) -> tuple[float, float]:
-    """Return when the first and the last of all beams were measured, s."""
-    times: list[float] = []
-    for view in views:
-        half = 0.0 if view.duration else 0.5 / vehicle.scanners[view.scanner].rate  # its beams have no times
-        times += [view.time - half, view.time + view.duration + half]
-    return min(times), max(times)
-
-
 class HidingPlaces:
     """The space outside the newest view of each scanner. Teammates have a speed limit of at most `speed`, m/s.
 
-    All space beyond `reach`, m, counts as unseen. That distance shrinks if the views have too many corners.
+    All space beyond `reach`, m, counts as unseen. That distance shrinks if the views have too many corners. `scan` is
+    the source of the view, if there is only one.
     """
 
-    def __init__(self, views: Sequence[ScanView], vehicle: VehicleModel, speed: float, reach: float) -> None:
+    def __init__(
+        self, views: Sequence[ScanView], vehicle: VehicleModel, speed: float, reach: float, scan: Scan | None = None
+    ) -> None:
+        self._vehicle = vehicle
+        self._speed = speed
+        self._reach = reach
+        self._scan = scan
         self._radius = vehicle.radius
         start, end = sweep_times(views, vehicle)
         self._smear = 0.5 * RESERVE * speed * (end - start)  # m, of a teammate about the middle of that time
@@ -50,12 +50,31 @@ class HidingPlaces:
         self._centre = centres[0]
         bodies = [each.buffer(vehicle.radius, quad_segs=4) for each in centres]
         seen = [_within(simplified(list(view.xs), list(view.ys)), self._centre, reach) for view in views]
-        self._free = seen[0] if len(seen) == 1 and seen[0].covers(bodies[0]) else shapely.union_all(seen + bodies)
+        if len(seen) == 1 and seen[0].covers(bodies[0]):
+            self._free = seen[0]
+            self._edge = self._centre.distance(shapely.linearrings(list(views[0].xs), list(views[0].ys)))  # m
+        else:
+            self._free = shapely.union_all(seen + bodies)
+            self._edge = self._centre.distance(self._free.boundary) - TOLERANCE
 
     def cleared(self, shape: TeammateShape) -> shapely.Geometry:
         """Return where no centre was in the middle of the sweeps, because a beam would have met that teammate."""
         core = shape.solid - self._smear - TOLERANCE
         return self._free.buffer(core, quad_segs=3)
+
+    def _swept(self, shape: TeammateShape) -> shapely.Geometry:
+        """Return a region that each centre was outside of at some time during the sweeps.
+
+        Away from the seam, the beams that could meet a teammate follow each other so closely that it hardly moves.
+        """
+        cleared, scan = self.cleared(shape), self._scan
+        if scan is None:
+            return cleared
+        smear = passing_smear(scan, self._vehicle, shape.radius, self._speed)
+        if not smear + _WORTHWHILE * shape.solid < self._smear < shape.solid:
+            return cleared
+        seam = seam_of(scan, self._reach + self._radius).buffer(shape.solid + 2.0 * self._smear, quad_segs=2)
+        return cleared.union(self._free.buffer(shape.solid - smear - TOLERANCE, quad_segs=3).difference(seam))
 
     def nearest(self, shape: TeammateShape, floor: shapely.Geometry | None, outline: shapely.Geometry) -> HidingPlace:
         """Return the nearest place from which a teammate can come.
@@ -63,8 +82,10 @@ class HidingPlaces:
         The teammate's centre stays on the `floor`, and this robot's body within the `outline`. Without a floor, walls
         count as teammates.
         """
-        cleared, centre = self.cleared(shape), self._centre
-        behind_edge = centre.distance(self._free.boundary) - TOLERANCE + shape.solid
+        cleared, centre = self._swept(shape), self._centre
+        core = shape.solid - self._smear
+        depth = math.sqrt(shape.solid**2 - self._smear**2) if core > 0.0 else core  # m, of a centre behind a return
+        behind_edge = self._edge + depth
         if not cleared.contains(centre):  # a teammate can cross its own width during a sweep
             return HidingPlace(behind_edge - self._radius - shape.radius)
         entries = [cleared.boundary]

@@ -25,6 +25,7 @@ class TeammateModel:
     shapes: tuple[TeammateShape, ...]
     speed: float  # m/s, the highest speed limit
     window: float  # s, H: the longest time from the start of a sweep to the end of the motion that it has allowed
+    ratio: float  # k of S19
     unheard: float  # s for which a robot may move out of contact
     base: int | None = None  # the robot that never moves
     access_points: tuple[tuple[float, float], ...] = ()  # m
@@ -57,3 +58,9 @@ def window_of(vehicle: VehicleModel, speed: float, period: float) -> float:
     lag, braking, fastest = with_inertia(vehicle).lag, vehicle.braking, RESERVE * speed
     settling = lag * (1.0 + math.log(max(lag * fastest / _RESIDUE, 1.0)))
     return oldest_sweep(vehicle) + period + vehicle.silence + fastest / braking + settling
+
+
+def ratio_of(vehicle: VehicleModel, window: float, period: float) -> float:
+    """Return the k that gives a vehicle the highest steady speed. Any value is safe if the whole fleet uses it."""
+    response = scan_period(vehicle) + period + vehicle.silence + with_inertia(vehicle).lag
+    return math.sqrt(1.0 + window / response)

@@ -22,7 +22,7 @@ from swarm_consensus.safety.known_places import KnownPlaces
 from swarm_consensus.safety.margins import Margins
 from swarm_consensus.safety.teammates.model import TeammateModel
 
-TOPIC = "pairing"
+TOPIC = "~pairing"  # users' notes may already have any plain word as their topic
 _TRUSTED_S = 10.0  # for which a state bounds where a robot can be; one that is put elsewhere stands for as long
 _CLOCKS = 2  # ticks that allow for the offset of two clocks
 _decoder = msgspec.msgpack.Decoder(bytes)

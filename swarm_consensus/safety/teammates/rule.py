@@ -19,21 +19,23 @@ import shapely
 
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.lease import bits_from
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.perception import Perception
+from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.sensing.view import ScanView
 from swarm_consensus.safety.teammates.contact import ContactWatch
 from swarm_consensus.safety.teammates.floor import TeammateFloor
-from swarm_consensus.safety.teammates.hiding_places import HidingPlace, HidingPlaces, simplified, sweep_times
+from swarm_consensus.safety.teammates.hiding_places import HidingPlace, HidingPlaces, simplified
 from swarm_consensus.safety.teammates.model import TeammateModel, oldest_sweep, scan_period
 from swarm_consensus.safety.teammates.pairing import Pairing
 from swarm_consensus.safety.teammates.path_length import PathLength
+from swarm_consensus.safety.teammates.sweep import sweep_times
 from swarm_consensus.safety.teammates.visibility import VisibilityMonitor
 from swarm_consensus.safety.vehicle import RESERVE
 
-RATIO = 1.7  # k. Any common value is safe; with this one, both terms are about equal at a steady speed.
 SPARE = 0.02  # m, that stay between two bodies
 MANUAL_SPEED = 0.3  # m/s, under a joystick out of contact
 TEAMMATES = Limit("teammates")
@@ -61,7 +63,8 @@ class TeammateRule:
         self._config = config
         self._model = model
         self._perception = perception
-        self._age = 1.5 * scan_period(vehicle)  # s, usual age of a sweep
+        self._age = 1.5 * scan_period(vehicle)  # s, of a sweep when it is last used, unless the next one is lost
+        self._scans: dict[int, Scan] = {}  # the newest of each scanner
         self._scanned: tuple[list[ScanView], bool, HidingPlace] = [], False, HidingPlace(math.inf)  # a cache
         self._limit = 0.0
         self._pace = 0.0
@@ -74,7 +77,7 @@ class TeammateRule:
         self.nearest: HidingPlace | None = None
         fastest = RESERVE * config.roster[config.index].speed
         own, earlier = [self.path.steady_length(fastest, self._age + time) for time in (0.0, model.window)]
-        self.horizon = own + max(RATIO * own, earlier / RATIO, RESERVE * model.speed * model.window) + SPARE
+        self.horizon = own + max(model.ratio * own, earlier / model.ratio, RESERVE * model.speed * model.window) + SPARE
         perception.least_range = self.horizon + vehicle.radius
         self._floor = TeammateFloor(config, model)
 
@@ -103,7 +106,7 @@ class TeammateRule:
         assert pairing is not None
         now = tick * config.period
         self.path.observe(now, speed)
-        self._floor.add(self._perception.newest)
+        self._note_scans(now)
         self.contact.update(peers.liveness)
         self._placed_at = max(self._placed_at, peers.placed_at, tick if config.anywhere and not is_admitted else 0)
         self._is_waiting = self._placed_at > 0 and tick <= self._placed_at + pairing.trusted + 1
@@ -115,12 +118,7 @@ class TeammateRule:
         self.nearest = None
         if self._is_waiting or config.index == self._model.base:
             return
-        exempt = {
-            config.index,
-            self._model.base,
-            *pairing.paired,
-            *filter(peers.liveness.needs_admission, peers.silent.departed),
-        }
+        exempt = {config.index, self._model.base, *pairing.paired, *self._gone(peers, pairing)}
         others = [robot for robot in range(len(config.roster)) if robot not in exempt]
         gaps = {robot: self._gap_by_radio(peers, pairing, robot) if is_located else 0.0 for robot in others}
         gap, views = min(gaps.values(), default=math.inf), self._fresh_views(now)
@@ -142,15 +140,34 @@ class TeammateRule:
             gap, direction, _ = self.nearest
             into.add(math.cos(direction), math.sin(direction), 0.0, 0.0, gain * max(gap - _STANDOFF, 0.0), TEAMMATES)
 
+    def _gone(self, peers: PeerTable, pairing: Pairing) -> list[int]:
+        """Return the robots that have shut down, and cannot move again before this tick's command has ended.
+
+        Every quorum knows of an admission, and the admitted robot first stands for `Pairing.trusted` ticks.
+        """
+        liveness = peers.liveness
+        oldest = liveness.tick - pairing.trusted + math.ceil(self._model.window * self._config.rate) + 1
+        is_informed = liveness.is_quorum(bits_from(liveness.lease.last, max(oldest, liveness.boot + 1)))
+        return [robot for robot in peers.silent.departed if is_informed and liveness.needs_admission(robot)]
+
+    def _note_scans(self, now: float) -> None:
+        newest, config = self._perception.newest, self._config
+        self._scans.update({scan.scanner: scan for scan in newest})
+        if newest and len(views := self._fresh_views(now)) == 1:
+            self._age = (
+                now - sweep_times(views, config.vehicle)[0] + max(scan_period(config.vehicle) - config.period, 0.0)
+            )
+
     def _allow(self, gap: float, time: float) -> None:
         """Raise the limits to what the gap G, m, at the time s allows."""
         path, window, gap = self.path, self._model.window, min(gap, self.horizon) - SPARE
-        share = gap / (1.0 + RATIO)
+        ratio = self._model.ratio
+        share = gap / (1.0 + ratio)
         recent, earlier = path.since(time), path.since(time - window)
-        ahead = min(share - recent, (RATIO * (gap - recent) - earlier) / (1.0 + RATIO))
+        ahead = min(share - recent, (ratio * (gap - recent) - earlier) / (1.0 + ratio))
         self._limit = max(self._limit, path.fastest_command(ahead))
         steady = min(
-            path.steady_speed(share, self._age), path.steady_speed(RATIO * share, self._age + window / (1.0 + RATIO))
+            path.steady_speed(share, self._age), path.steady_speed(ratio * share, self._age + window / (1.0 + ratio))
         )
         self._pace = max(self._pace, _PACE * steady)
 
@@ -170,9 +187,10 @@ class TeammateRule:
         if (views, is_located) != self._scanned[:2]:
             vehicle = self._config.vehicle
             reach = min(max(self._scanned[2].gap, 0.0) + _FURTHER, self.horizon) + vehicle.radius
-            places = HidingPlaces(views, vehicle, self._model.speed, reach)
+            scan = self._scans[0] if [view.time for view in views] == [self._scans[0].time] else None
+            places = HidingPlaces(views, vehicle, self._model.speed, reach, scan)
             outline = simplified(*self._perception.outline.corners())
-            floors = self._floor.by_shape(reach) if is_located else {}
+            floors = self._floor.by_shape(self._scans.values(), reach) if is_located else {}
             nearest = min(places.nearest(shape, floors.get(shape), outline) for shape in self._model.shapes)
             self._scanned = views, is_located, nearest
         return self._scanned[2]

@@ -101,3 +101,15 @@ the shield's gate has no teammates:
   new: 'self.filter.passage)'
   origin: docs/specification/dead-spots.md
   guarantee: S19
+a robot without a quorum ignores one that had shut down:
+  file: safety/teammates/rule.py
+  old: 'is_informed and liveness'
+  new: 'liveness'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a sweep has no seam:
+  file: safety/teammates/hiding_places.py
+  old: '.difference(seam))'
+  new: ')'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
