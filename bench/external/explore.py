@@ -4,7 +4,8 @@ The robots move at 1 m/s and scan 7 m all round. The radio reaches 8 m and loses
 
 With ``--apart PUBLIC`` the four may part for 120 s, on five public maps whose walls block the radio, with 10 % loss, at
 10 Hz. PUBLIC holds, at any depth, room_with_corner.pgm of Explore-Bench, and the Nav2 maps depot, warehouse, willow*
-and levine. A run ends once 95 % is seen and each robot has been back with the team.
+and levine. A run ends once 95 % is seen and each robot has been back from its territory. With ``--by-scanner``
+the robots have no territories, and turn back after 120 s without contact. Seeds from 100 were used to tune that.
 
 Connected robots explore floors of 20 m by 20 m, of which the first two are from Explore-Bench (Xu et al., 2022). Two of
 the first three seeds were used for tuning. Where walls block the radio, four robots travel as a convoy.
@@ -189,13 +190,17 @@ def seen_apart(content: dict[str, Any], seed: int) -> tuple[float, str]:
     loop, record = TickLoop(engine, disks=disks), RunRecord(options, engine, disks)
     area, awaited = ScannedArea(engine.scenario, engine.robots), set(range(len(engine.robots)))
     engine.observers.append(SimpleNamespace(observe=lambda path: None, record=area.look))
+    rules = [rule for agent in loop.agents if (rule := agent.parts.shield.filter.teammates) is not None]
+    heard, unheard = np.zeros(len(rules)), 0.0  # s: when each was last in contact, and the longest time without
     while awaited and not engine.done:
         states = [each.status for each in loop.step()]
+        heard = np.where([rule.contact.is_in_contact for rule in rules], engine.time, heard)
+        unheard = (engine.time - heard).max(initial=unheard)
         if area.share >= MOST or all(each and each.reason in (Reason.ARRIVED, Reason.UNREACHABLE) for each in states):
             awaited = {robot for robot in awaited if states[robot].excursion is not ExcursionPhase.TOGETHER}
     verdict = record.verdict(0.0, [], complete=True)
     metrics, failed = verdict.metrics, ", ".join([each.name for each in verdict.expectations if not each.held])
-    columns = f"{metrics.get('out_of_contact_max_s', 0.0):.0f} | {area.share:.3f} | {failed or 'none'}"
+    columns = f"{metrics.get('out_of_contact_max_s', unheard):.0f} | {area.share:.3f} | {failed or 'none'}"
     return area.metrics()["explored_95_s"] or math.inf, columns
 
 

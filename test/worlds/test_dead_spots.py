@@ -4,12 +4,14 @@ import math
 
 import numpy as np
 import pytest
+import yaml
 from scanning_fleet import JACKAL, SILENT, scanning
 from two_halls import OPERATED, arrive, box, until
 
 from swarm_consensus import Simulation
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.scenario.reading.find import find_world
 from swarm_consensus.simulation import scanners
 from swarm_consensus.systems.tasks.status import TaskStatus
 
@@ -128,6 +130,20 @@ def test_a_robot_that_is_declared_away_may_still_hide_but_one_that_has_shut_down
     assert (robot.shield.filter.teammates.nearest is not None) == counts
 
 
+def test_a_robot_in_a_dead_spot_allows_for_one_that_had_shut_down_and_is_admitted_again():
+    world = with_base(
+        [-1, 0], control={"starts": "anywhere"}, faults=[{"robot": "r1", "shutdown_s": 3, "restart_s": 20}]
+    )
+    world["robots"].insert(0, world["robots"].pop())  # the base breaks a tie
+    world["robots"].append({"name": "r1", "vehicle": "cart", "position_m": [-9, -2]})
+    world["mission"]["goals_m"]["r1"] = [-3, 0]
+    sim = Simulation(world)
+    until(sim, lambda state: state.positions[2, 0] > -3.5)
+    robot = sim._loop.agents[1].parts
+    assert robot.admission.fleet.is_gone(2)
+    assert robot.shield.filter.teammates.pace < JACKAL["speed_m_s"]
+
+
 def test_a_delivery_in_a_dead_spot_outlasts_its_lease_and_is_reported_on_the_next_contact():
     stops = [{"at_m": [-5, 0], "action": "load", "stay_s": 12}, {"at_m": [-4, 0], "action": "unload"}]
     requests, states = set(), []
@@ -171,6 +187,20 @@ def test_racks_that_attenuate_the_radio_do_not_hold_deliveries_back():
     }
     sim = Simulation(world)
     until(sim, lambda _: [row.state for row in sim.tasks()] == ["done"] * 3)
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("failed", [(), ("west", "east")])
+def test_explorers_part_and_bring_the_whole_map_back_even_if_only_one_works(failed):
+    world = yaml.safe_load(find_world("three_wings").read_text(encoding="utf-8"))
+    world["faults"] = [{"robot": name, "crash_s": 0.5} for name in failed]
+    world["expect"]["connected"] = None
+    sim = Simulation(world | {"control": {"rate_hz": 10, "separation": "scanner"}, "duration_s": 150 if failed else 60})
+    starts = sim.state.positions.copy()
+    until(sim, lambda state: state.time > 5 and {each.reason for each in state.status if each} == {Reason.ARRIVED})
+    until(sim, sim.state.time + 3.0)
+    assert np.linalg.norm(sim.state.positions - starts, axis=1).max() < 1.5
+    assert all(each.held for each in sim.verdict().expectations)
 
 
 SWAPS = {

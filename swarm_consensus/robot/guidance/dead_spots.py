@@ -14,6 +14,7 @@ from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.teammates.hiding_places import HidingPlace
 from swarm_consensus.safety.teammates.rule import TeammateRule
 
 _SEEKING = Hold(Reason.OUT_OF_CONTACT, "returning into radio contact")
@@ -22,6 +23,8 @@ _BERTH = 0.9  # m between two bodies, at which the robot likes to pass
 _NOTICED = 3.0  # m of gap, from which it turns aside
 _MOST = 0.7  # rad by which it does
 _SWING, _BEHIND = 0.4, 2.0  # rad by which it turns away from a blind corner, until that is at this bearing
+_COMPARED = 4  # access points, of which it takes the one with the shortest path
+_SMOOTHING_S = 0.7  # of that turn, so that it does not zigzag between hiding places on both sides
 _HEAD_ON = 0.2  # m off its course, within which it passes on the right
 
 
@@ -40,6 +43,7 @@ class DeadSpotPilot:
         self._passing = 2.0 * config.vehicle.radius + _BERTH  # m between the centres
         self._backing = BackingOut(self._passing, config.period)
         self._sought: Array | None = None  # m, where it expects contact
+        self._turn = 0.0  # rad
         self.goal: Array | None = None
         self.cause = _SEEKING
 
@@ -60,25 +64,30 @@ class DeadSpotPilot:
 
     def steered(self, velocity: Vector) -> Vector:
         """Turn a preferred velocity, m/s, to give a possible teammate a wide berth, since the gap sets the speed."""
-        nearest, wanted = self._rule.nearest, complex(velocity[0], velocity[1])
-        if nearest is None or nearest.gap > _NOTICED:
-            return velocity
-        distance = max(nearest.gap, 0.0) + 2.0 * self._config.vehicle.radius
-        bearing = math.remainder(nearest.direction - cmath.phase(wanted), math.tau)
+        nearest, wanted, turn = self._rule.nearest, complex(velocity[0], velocity[1]), 0.0
+        if nearest is not None and nearest.gap <= _NOTICED:
+            bearing = math.remainder(nearest.direction - cmath.phase(wanted), math.tau)
+            turn = self._turn_from(nearest, bearing)
+            if nearest.is_in_sight and self._backing.follows and abs(bearing) < _MOST and abs(wanted) > self._rule.pace:
+                wanted *= self._rule.pace / abs(wanted) * max(nearest.gap, 0.0) / FOLLOWING
+        self._turn += min(self._config.period / _SMOOTHING_S, 1.0) * (turn - self._turn)
+        turned = wanted * cmath.rect(1.0, self._turn)
+        return turned.real, turned.imag, velocity[2]
+
+    def _turn_from(self, nearest: HidingPlace, bearing: float) -> float:
+        """Return the angle by which to avoid a hiding place at a bearing from the wanted course; rad."""
         if not nearest.is_in_sight:
-            turned = wanted * cmath.rect(1.0, -math.copysign(_SWING, bearing) * (abs(bearing) < _BEHIND))
-            return turned.real, turned.imag, velocity[2]
+            return -math.copysign(_SWING, bearing) * (abs(bearing) < _BEHIND)
+        distance = max(nearest.gap, 0.0) + 2.0 * self._config.vehicle.radius
         side = 1.0 if distance * bearing > -_HEAD_ON else -1.0  # 1: it passes with the teammate on its left
         lack = math.asin(min(self._passing / distance, 1.0)) - side * bearing
-        turned = wanted * cmath.rect(1.0, -side * min(max(lack, 0.0), _MOST))
-        if self._backing.follows and abs(bearing) < _MOST and abs(turned) > self._rule.pace:
-            turned *= self._rule.pace / abs(turned) * max(nearest.gap, 0.0) / FOLLOWING
-        return turned.real, turned.imag, velocity[2]
+        return -side * min(max(lack, 0.0), _MOST)
 
     def _place_of_contact(self, here: Array) -> Array | None:
         """Return the nearest access point, or else the robot's start, where the others return to as well."""
         model = self._config.teammates
         if model is None or not model.access_points:
             return self._home
-        nearest = min(model.access_points, key=lambda point: math.dist(point, here[:2]))
-        return np.array((*self._planner.guidance.nearest_free_point(np.array((*nearest, here[2]))), here[2]))
+        paths, near = self._planner.guidance, sorted(model.access_points, key=lambda point: math.dist(point, here[:2]))
+        places = [np.array((*paths.nearest_free_point(np.array(each)), here[2])) for each in near[:_COMPARED]]
+        return min(places, key=lambda place: paths.distance(place, here))  # backwards, so that one search serves all

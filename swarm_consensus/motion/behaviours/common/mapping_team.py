@@ -1,4 +1,4 @@
-"""Exploration of an unknown site by connected robots, which may part (`parting`): `explore` with a scanner.
+"""Exploration of an unknown site by robots that stay connected, part or roam: `explore` with a scanner.
 
 Each robot picks the target on the frontier with the lowest cost, and announces it in a note. The cost is the path
 length plus penalties for a target that reveals little, that a teammate reaches sooner, that would split the team, or
@@ -28,6 +28,7 @@ from swarm_consensus.motion.behaviours.common.escort import Escort, Teammate
 from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.behaviours.common.parting import Parting
+from swarm_consensus.motion.behaviours.common.roaming import Roaming
 from swarm_consensus.motion.behaviours.common.survey import unexplored_at
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.motion.mapping.frontiers import Frontiers, Work, advance
@@ -98,6 +99,7 @@ class SiteExplorer:
         self._goal: Array | None = None  # (2,) m
         self._unreachable = ""
         self._parting = Parting(briefing, site, 2 * BUDGET) if briefing.excursion.longest else None
+        self._roaming: Roaming | None = None
         self._borders: StaticLayer | None = None  # of the territories, within which it has selected its target
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
@@ -105,6 +107,8 @@ class SiteExplorer:
         if briefing.index == briefing.task.base:
             return PreferredVelocity(np.zeros(len(position)), arrived=True)
         self._watch.elapse(self._period)
+        if briefing.roams and self._roaming is None:
+            self._roaming = Roaming(briefing, situation)
         if self._parting is not None:
             is_held = len(self._failures) >= TRIES or (self._target is None and not self._is_searching)
             waiting = self._parting.update(situation, is_held)
@@ -123,7 +127,7 @@ class SiteExplorer:
             briefing.excursion.finish()
         if self._goal is None:
             aside = saturate(making_way(situation), situation.speed)
-            is_done = not (self._is_searching or self._leaders() or self._is_apart)
+            is_done = not (self._is_searching or self._is_apart or (self._leaders() and not briefing.roams))
             return PreferredVelocity(aside, arrived=is_done, unreachable=self._unreachable)
         escort, goal = self._escort, briefing.task.above(self._goal, position)
         rank = self._rank if escort.followed is None else escort.rank
@@ -185,6 +189,8 @@ class SiteExplorer:
 
     def _without_target(self, situation: Situation) -> Array | None:
         """Return the position of the nearest teammate with a target, or else of the base; None once it is there."""
+        if self._roaming is not None:
+            return None if self._is_searching else self._roaming.way_back(situation)
         rows = np.flatnonzero(np.isin(situation.others, list(self._leaders())))
         if not len(rows):
             return home(situation, self._briefing.task.base)
@@ -237,7 +243,9 @@ class SiteExplorer:
             return
         claims = yield from self._claims(found)
         ranks = found.costs + FAILED * failures + claims + SMALL * np.maximum(1.0 - found.areas / WORTH, 0.0)
-        if not (self._briefing.walls_block or self._briefing.roams):  # behind walls, `Escort` keeps the team together
+        if self._roaming is not None:
+            ranks += self._roaming.penalties(found.places)
+        elif not self._briefing.walls_block:  # else `Escort` keeps the team together
             ranks += SPLIT * self._excess(found)
         costs = ranks.copy()
         if self._target is not None:
