@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
 from random import Random
@@ -56,10 +57,14 @@ def drawn(seed: int, attempt: int, features: frozenset[str], robots: int = 0) ->
 
 
 def case_of(seed: int) -> Case:
-    features, refusal = features_of_seed(seed), "none"
+    return first_valid(seed, features_of_seed(seed), drawn)
+
+
+def first_valid(seed: int, features: frozenset[str], draw: Callable[[int, int, frozenset[str]], Case]) -> Case:
+    refusal = "none"
     for attempt in range(_ATTEMPTS):
         try:
-            case = drawn(seed, attempt, features)
+            case = draw(seed, attempt, features)
             if features <= case.features:
                 return case
         except UnsuitableDrawError:
