@@ -18,4 +18,4 @@ tasks:
   - {name: bolts, stops: [{at_m: [8, 1.5], action: load}, {at_m: [3, -2.5], action: unload}]}
   - {name: nuts, stops: [{at_m: [10, -1.5], action: load}, {at_m: [3, 2.5], action: unload}]}
 expect: {contacts: 0, inside_fence: true, tasks_done: 2}
-duration_s: 60
+duration_s: 80

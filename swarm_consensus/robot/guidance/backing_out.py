@@ -18,6 +18,7 @@ FOLLOWING = 1.2  # m of gap, that the robot lets open before it follows one that
 _WEST = math.pi + 0.4  # rad; turned, so that aisles along neither axis give a tie
 _JAMMED = 0.6  # m of gap, within which what blocks the robot may be a teammate
 _SECOND_S = 20.0  # after which the other robot backs out
+_AHEAD, _BESIDE_S = 0.9, 8.0  # rad off its course, beyond which a robot waits this much longer: it may be a door post
 _WAIT_S = 12.0  # in the lay-by
 _LONGEST_S = 90.0  # of the whole manoeuvre
 _SPACING, _KEPT = 0.5, 60  # m between the points of the robot's track, and their number
@@ -33,6 +34,7 @@ class BackingOut:
         self._jammed = 0.0  # s
         self._left = 0.0  # s until it goes on
         self.goal: complex | None = None
+        self.course = 0.0  # rad, in which the robot wants to go; its owner sets it
         self.follows = False  # it has been in a jam, and the other robot is still close
 
     def update(self, here: complex, is_blocked: bool, nearest: HidingPlace | None, paths: PathGuide) -> None:
@@ -48,7 +50,8 @@ class BackingOut:
         self.follows = gap < FOLLOWING and (self.follows or is_blocked)
         if nearest is None or gap > _JAMMED:
             return
-        if self._jammed > (1.0 if math.cos(nearest.direction - _WEST) > 0.0 else _SECOND_S):
+        patience = 1.0 if math.cos(nearest.direction - _WEST) > 0.0 else _SECOND_S
+        if self._jammed > patience + _BESIDE_S * (math.cos(nearest.direction - self.course) < math.cos(_AHEAD)):
             self.goal = self._lay_by(paths)
             self._left = _LONGEST_S
             self._jammed = 0.0

@@ -65,8 +65,9 @@ class DeadSpotPilot:
     def steered(self, velocity: Vector) -> Vector:
         """Turn a preferred velocity, m/s, to give a possible teammate a wide berth, since the gap sets the speed."""
         nearest, wanted, turn = self._rule.nearest, complex(velocity[0], velocity[1]), 0.0
+        self._backing.course = cmath.phase(wanted)
         if nearest is not None and nearest.gap <= _NOTICED:
-            bearing = math.remainder(nearest.direction - cmath.phase(wanted), math.tau)
+            bearing = math.remainder(nearest.direction - self._backing.course, math.tau)
             turn = self._turn_from(nearest, bearing)
             if nearest.is_in_sight and self._backing.follows and abs(bearing) < _MOST and abs(wanted) > self._rule.pace:
                 wanted *= self._rule.pace / abs(wanted) * max(nearest.gap, 0.0) / FOLLOWING
