@@ -144,6 +144,19 @@ def test_a_robot_in_a_dead_spot_allows_for_one_that_had_shut_down_and_is_admitte
     assert robot.shield.filter.teammates.pace < JACKAL["speed_m_s"]
 
 
+@pytest.mark.release
+def test_a_robot_in_a_dead_spot_allows_for_one_that_was_added_meanwhile():
+    world = with_base([-1, 0], control={"starts": "anywhere"})
+    world["robots"].reverse()  # the base breaks a tie
+    world["robots"].append({"name": "r1", "vehicle": "cart", "position_m": [-9, -2], "added": True, "joins_s": 20})
+    world["mission"]["goals_m"]["r1"] = [-3, 0]
+    sim = Simulation(world)
+    until(sim, lambda state: state.positions[2, 0] > -3.5)
+    robot = sim._loop.agents[1]
+    assert len(robot.config.roster) == 2
+    assert robot.parts.shield.filter.teammates.pace < JACKAL["speed_m_s"]
+
+
 def test_a_delivery_in_a_dead_spot_outlasts_its_lease_and_is_reported_on_the_next_contact():
     stops = [{"at_m": [-5, 0], "action": "load", "stay_s": 12}, {"at_m": [-4, 0], "action": "unload"}]
     requests, states = set(), []

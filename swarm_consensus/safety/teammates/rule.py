@@ -21,6 +21,7 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.lease import bits_from
 from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.perception import Perception
@@ -118,10 +119,13 @@ class TeammateRule:
         self.nearest = None
         if self._is_waiting or config.index == self._model.base:
             return
-        exempt = {config.index, self._model.base, *pairing.paired, *self._gone(peers, pairing)}
+        knows_fleet = self._knows_fleet(peers.liveness, pairing)
+        gone = [robot for robot in peers.silent.departed if knows_fleet and peers.liveness.needs_admission(robot)]
+        exempt = {config.index, self._model.base, *pairing.paired, *gone}
         others = [robot for robot in range(len(config.roster)) if robot not in exempt]
         gaps = {robot: self._gap_by_radio(peers, pairing, robot) if is_located else 0.0 for robot in others}
-        gap, views = min(gaps.values(), default=math.inf), self._fresh_views(now)
+        gap = min(gaps.values(), default=math.inf) if knows_fleet else 0.0
+        views = self._fresh_views(now)
         if views and is_located and (tick + config.index) % config.rate == 0:
             self._monitor(peers, pairing, views)
         if gap >= self.horizon:
@@ -140,15 +144,14 @@ class TeammateRule:
             gap, direction, _ = self.nearest
             into.add(math.cos(direction), math.sin(direction), 0.0, 0.0, gain * max(gap - _STANDOFF, 0.0), TEAMMATES)
 
-    def _gone(self, peers: PeerTable, pairing: Pairing) -> list[int]:
-        """Return the robots that have shut down, and cannot move again before this tick's command has ended.
+    def _knows_fleet(self, liveness: Liveness, pairing: Pairing) -> bool:
+        """Return whether no robot that has joined unnoticed can move before this tick's command has ended.
 
         Every quorum knows of an admission, and the admitted robot first stands for `Pairing.trusted` ticks.
         """
-        liveness = peers.liveness
         oldest = liveness.tick - pairing.trusted + math.ceil(self._model.window * self._config.rate) + 1
-        is_informed = liveness.is_quorum(bits_from(liveness.lease.last, max(oldest, liveness.boot + 1)))
-        return [robot for robot in peers.silent.departed if is_informed and liveness.needs_admission(robot)]
+        heard = bits_from(liveness.lease.last, max(oldest, liveness.boot + 1))
+        return not self._config.anywhere or liveness.is_quorum(heard)
 
     def _note_scans(self, now: float) -> None:
         newest, config = self._perception.newest, self._config

@@ -103,8 +103,8 @@ the shield's gate has no teammates:
   guarantee: S19
 a robot without a quorum ignores one that had shut down:
   file: safety/teammates/rule.py
-  old: 'is_informed and liveness'
-  new: 'liveness'
+  old: 'liveness.is_quorum(heard)'
+  new: 'True'
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a sweep has no seam:
