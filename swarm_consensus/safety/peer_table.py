@@ -29,7 +29,7 @@ from swarm_consensus.safety.link_maintenance import LinkMaintenance
 from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.lost_robots import LostRobots
 from swarm_consensus.safety.margins import Margins
-from swarm_consensus.safety.teammates.pairing import Pairing
+from swarm_consensus.safety.pairing import Pairing
 from swarm_consensus.safety.tracking_monitor import max_extra_error
 from swarm_consensus.safety.travel import farthest_travel
 

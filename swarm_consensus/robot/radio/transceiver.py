@@ -26,11 +26,11 @@ from swarm_consensus.robot.radio.world_check import WorldCheck
 from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.robot.tracking.body import Body
 from swarm_consensus.safety.error_bounds import TOPIC as BOUNDS
+from swarm_consensus.safety.pairing import TOPIC as PAIRING
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.people import PeopleLimit
 from swarm_consensus.safety.sensing.shared_views import TOPIC as VIEW
 from swarm_consensus.safety.shield import Shield
-from swarm_consensus.safety.teammates.pairing import TOPIC as PAIRING
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory_table import DIGEST, ENTRIES
 

@@ -16,8 +16,8 @@ from swarm_consensus.arrays import Array, length
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.corridor import MOUTH
 from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.teammate_model import TeammateModel, TeammateShape
 from swarm_consensus.safety.teammates.hiding_places import TOLERANCE, centre_of
-from swarm_consensus.safety.teammates.model import TeammateModel, TeammateShape
 from swarm_consensus.safety.teammates.sweep import passing_smear
 
 GAP = 0.12  # m

@@ -12,7 +12,7 @@ import shapely
 
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.sensing.view import ScanView
-from swarm_consensus.safety.teammates.model import TeammateShape
+from swarm_consensus.safety.teammate_model import TeammateShape
 from swarm_consensus.safety.teammates.sweep import passing_smear, seam_of, sweep_times
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections import deque
 
-from swarm_consensus.safety.teammates.model import with_inertia
+from swarm_consensus.safety.teammate_model import with_inertia
 from swarm_consensus.safety.vehicle import VehicleModel
 
 

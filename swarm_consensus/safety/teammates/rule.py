@@ -22,16 +22,16 @@ from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.lease import bits_from
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.liveness import Liveness
+from swarm_consensus.safety.pairing import Pairing
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.perception import Perception
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.sensing.view import ScanView
+from swarm_consensus.safety.teammate_model import TeammateModel, oldest_sweep, scan_period
 from swarm_consensus.safety.teammates.contact import ContactWatch
 from swarm_consensus.safety.teammates.floor import TeammateFloor
 from swarm_consensus.safety.teammates.hiding_places import HidingPlace, HidingPlaces, simplified
-from swarm_consensus.safety.teammates.model import TeammateModel, oldest_sweep, scan_period
-from swarm_consensus.safety.teammates.pairing import Pairing
 from swarm_consensus.safety.teammates.path_length import PathLength
 from swarm_consensus.safety.teammates.sweep import sweep_times
 from swarm_consensus.safety.teammates.visibility import VisibilityMonitor

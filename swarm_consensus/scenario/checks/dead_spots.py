@@ -12,9 +12,9 @@ import shapely
 
 from swarm_consensus.safety.sensing.scan import ScanError, cleaned
 from swarm_consensus.safety.sensing.view import ScanView
+from swarm_consensus.safety.teammate_model import TeammateModel, shape_of
 from swarm_consensus.safety.teammates.floor import NOISE
 from swarm_consensus.safety.teammates.hiding_places import HidingPlaces
-from swarm_consensus.safety.teammates.model import TeammateModel, shape_of
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.fields import point_problems

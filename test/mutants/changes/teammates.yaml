@@ -60,19 +60,19 @@ a robot without its gap keeps its speed:
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a robot pairs without a promise:
-  file: safety/teammates/pairing.py
+  file: safety/pairing.py
   old: 'self._promised.get(robot, -math.inf)'
   new: 'tick'
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a robot pairs inside the separation:
-  file: safety/teammates/pairing.py
+  file: safety/pairing.py
   old: '(is_apart or robot in self.paired)'
   new: 'True'
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a promise ends before the window:
-  file: safety/teammates/pairing.py
+  file: safety/pairing.py
   old: 'math.ceil(model.window * config.rate)'
   new: '0'
   origin: docs/specification/dead-spots.md

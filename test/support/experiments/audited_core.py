@@ -44,7 +44,8 @@ BEYOND_S2 = (
     "ledger",
     "territor",
     "rectangle/",
-    "teammates/",
+    "teammate",
+    "pairing",
     "zones",
 )
 

@@ -20,7 +20,7 @@ from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.known_places import KnownPlaces
 from swarm_consensus.safety.margins import Margins
-from swarm_consensus.safety.teammates.model import TeammateModel
+from swarm_consensus.safety.teammate_model import TeammateModel
 
 TOPIC = "~pairing"  # users' notes may already have any plain word as their topic
 _TRUSTED_S = 10.0  # for which a state bounds where a robot can be; one that is put elsewhere stands for as long
