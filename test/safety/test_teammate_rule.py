@@ -44,6 +44,7 @@ class GatedRover:
         self.heading = cmath.phase(-self.position)
         self.command = self.expires = 0.0
         self.error = 0j  # m, of its odometry
+        self.ahead = 0.0  # s, of its scanner's clock
 
     def tick(self, tick, other, scans=True):
         seen = self.position + self.error
@@ -52,7 +53,7 @@ class GatedRover:
             Outlines(self.walls).add_to(fan, 20.0, np.ones(len(self.walls), dtype=bool))
         fan.add_discs(np.array([other]), np.array([RADIUS]))
         self.peers.view_from(here, tick, here)
-        scan = Scan(0, PERIOD * tick, fan.ranges, here, 0.0, -math.pi, math.tau / 360)
+        scan = Scan(0, PERIOD * tick + self.ahead, fan.ranges, here, 0.0, -math.pi, math.tau / 360)
         self.filter.see(tick, [scan] * scans, self.peers.here, None, False)
         self.filter.follow_teammates(self.peers, abs(self.response.velocity[0]), True)
         self.gate.open(tick)
@@ -126,6 +127,16 @@ def test_an_old_scan_allows_no_command():
     pair = rovers([[-9, 0], [9, 0]])
     least_gap(pair, 7, blind=2)
     assert [rover.command for rover in pair] == [0.0, 0.0]
+
+
+def test_a_scan_from_a_clock_that_is_ahead_counts_as_new_and_no_newer():
+    def age(ahead):
+        rover, _ = rovers([[-1, 0], [1, 0]], (NIMBLE, NIMBLE))
+        rover.ahead = ahead
+        rover.tick(0, rover.position + 2.0 * RADIUS + 0.5)
+        return rover.rule._age
+
+    assert age(0.0) > age(1.9 * PERIOD) >= 0.0
 
 
 def test_a_robot_that_stands_takes_its_share_of_the_gap():

@@ -157,9 +157,8 @@ class TeammateRule:
         newest, config = self._perception.newest, self._config
         self._scans.update({scan.scanner: scan for scan in newest})
         if newest and len(views := self._fresh_views(now)) == 1:
-            self._age = (
-                now - sweep_times(views, config.vehicle)[0] + max(scan_period(config.vehicle) - config.period, 0.0)
-            )
+            age = max(now - sweep_times(views, config.vehicle)[0], 0.0)  # the scanner's clock may be ahead
+            self._age = age + max(scan_period(config.vehicle) - config.period, 0.0)
 
     def _allow(self, gap: float, time: float) -> None:
         """Raise the limits to what the gap G, m, at the time s allows."""
