@@ -1,18 +1,25 @@
 """Links that walls obstruct.
 
-The obstruction test uses integer arithmetic, so that all robots get the same result.
+The obstruction test uses integer arithmetic, so that all robots get the same result. A spatial index in floating
+point only selects the edges to test.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import NamedTuple, TypeVar
+from typing import TypeVar
+
+import numpy as np
+import shapely
+from numpy.typing import NDArray
 
 from swarm_consensus.safety.obstacles import Prism
 
 Anchor = tuple[int, int, int]  # mm; integers, so that all robots compare identical lengths
 _Point = tuple[int, int]  # mm
 STRAY = 0.02  # m, added to the tracking error bound to give the margin c
+_NUDGE = ((0.0, 0.0), (0.25, 0.0))  # mm
+_SLACK = 2.0  # mm, more than the index can be wrong by
 Number = TypeVar("Number", int, float)
 
 
@@ -34,43 +41,33 @@ def sight_margin(reach: float, other_reach: float) -> float:
     return max(reach, other_reach) + STRAY
 
 
-class _Wall(NamedTuple):
-    edges: tuple[tuple[_Point, _Point], ...]
-    low: _Point  # lower left corner of the bounding box, widened by the margin
-    high: _Point
-    top: int  # mm, altitude from which the wall obstructs nothing
-
-
 class LinkObstruction:
     """Radio-blocking walls. One obstructs a link within `margin`, m, unless both ends are that far above it."""
 
     def __init__(self, walls: Iterable[Prism], margin: float) -> None:
-        wide = round(1000.0 * margin)
-        self._margin2 = wide * wide
-        self._walls = [_wall(prism, wide) for prism in walls]
-        self.any = bool(self._walls)
+        self._margin = round(1000.0 * margin)  # mm
+        self._edges: list[tuple[_Point, _Point]] = []
+        self._tops: list[int] = []  # mm, altitude from which each obstructs nothing
+        for prism in walls:
+            corners = [(round(1000.0 * x), round(1000.0 * y)) for x, y in prism.polygon.tolist()]
+            self._edges += zip(corners, [*corners[1:], corners[0]], strict=True)
+            self._tops += [round(1000.0 * prism.height) + self._margin] * len(corners)
+        self._index = shapely.STRtree(_lines(self._edges))
+        self.any = bool(self._edges)
 
     def near(self, one: Anchor, other: Anchor) -> bool:
         """Return whether a wall obstructs the link between two anchors. The test is symmetric."""
-        (x, y, z), (u, v, w) = one, other
-        for wall in self._walls:
-            (west, south), (east, north) = wall.low, wall.high
-            if min(z, w) >= wall.top or max(x, u) < west or min(x, u) > east or max(y, v) < south or min(y, v) > north:
-                continue
-            if any(_is_close((x, y), (u, v), *edge, self._margin2) for edge in wall.edges):
-                return True
-        return False
+        ends, lowest = (one[:2], other[:2]), min(one[2], other[2])
+        candidates = self._index.query(_lines([ends])[0], "dwithin", self._margin + _SLACK)
+        return any(
+            lowest < self._tops[edge] and _is_close(*ends, *self._edges[edge], self._margin**2)
+            for edge in candidates.tolist()
+        )
 
 
-def _wall(prism: Prism, wide: int) -> _Wall:
-    corners: Sequence[_Point] = [(round(1000.0 * x), round(1000.0 * y)) for x, y in prism.polygon.tolist()]
-    xs, ys = zip(*corners, strict=True)
-    return _Wall(
-        tuple(zip(corners, [*corners[1:], corners[0]], strict=True)),
-        (min(xs) - wide, min(ys) - wide),
-        (max(xs) + wide, max(ys) + wide),
-        round(1000.0 * prism.height) + wide,
-    )
+def _lines(segments: Sequence[tuple[_Point, _Point]]) -> NDArray[np.object_]:
+    """Return segments for the index. GEOS finds no distance to one without length, so one end is moved a little."""
+    return np.asarray(shapely.linestrings(np.array(segments, dtype=float).reshape(-1, 2, 2) + _NUDGE))
 
 
 def _is_close(p: _Point, q: _Point, a: _Point, b: _Point, margin2: int) -> bool:

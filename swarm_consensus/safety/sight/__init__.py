@@ -36,6 +36,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 import numpy as np
+import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
@@ -45,12 +46,15 @@ from swarm_consensus.safety.sight.pairs import Pairs
 from swarm_consensus.safety.sight.trails import TrailPairs
 from swarm_consensus.safety.tangents import nearest, pieces_of
 
+_NUDGE = 1e-6  # m, by which one end of a link is moved, since GEOS finds no distance to a line without length
+
 
 class Sight:
     """The line-of-sight constraints of one robot, for the given radio-blocking walls."""
 
     def __init__(self, walls: Sequence[Prism]) -> None:
         self._pieces = pieces_of(walls)
+        self._index = shapely.STRtree(shapely.box(*self._pieces.low.T, *self._pieces.high.T))
 
     def limits(
         self,
@@ -131,12 +135,13 @@ class Sight:
         return nearest(np.broadcast_to(own[:2], (len(corners), 2)), corners)
 
     def _near(self, own: Array, others: Array, radius: Array) -> tuple[NDArray[np.intp], NDArray[np.intp]]:
-        """Return the pairs of a link and a piece whose horizontal bounding boxes are within `radius`."""
-        low = np.minimum(own[:, :2], others[:, :2]) - radius[:, None]
-        high = np.maximum(own[:, :2], others[:, :2]) + radius[:, None]
-        overlap = (low[:, None] <= self._pieces.high) & (high[:, None] >= self._pieces.low)
-        link, piece = np.nonzero(overlap.all(axis=-1))
-        return link, piece
+        """Return the pairs of a link and a piece whose bounding box is within `radius` of it in the plane."""
+        ends = np.empty((len(others), 2, 2))
+        ends[:, 0], ends[:, 1] = own[:, :2], others[:, :2]
+        ends[(ends[:, 0] == ends[:, 1]).all(axis=1), 1, 0] += _NUDGE
+        link, piece = self._index.query(shapely.linestrings(ends), "dwithin", radius + 2.0 * _NUDGE)
+        order = np.lexsort((piece, link))
+        return link[order], piece[order]
 
 
 def _of(tails: tuple[Array, Array] | None, link: NDArray[np.intp]) -> tuple[Array, Array] | None:
