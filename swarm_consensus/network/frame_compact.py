@@ -82,7 +82,7 @@ class CompactWriter:
 
     def string(self, data: bytes) -> None:
         """Write bytes, with the runs of empty and full bytes in their bitmaps shortened if that saves space."""
-        short = _RUN.sub(_shorten, data) if len(data) > 2 else data
+        short = _RUN.sub(_shorten, data) if _has_run(data) else data
         saves = len(short) < len(data)
         self.count(2 * len(short) + 1 if saves else 2 * len(data))
         self.data += short if saves else data
@@ -240,6 +240,11 @@ def _code_of(message: bytes) -> int:
 def _one_value(data: bytes) -> Raw:
     """Check that a message is one MessagePack value, so that it cannot shift the fields behind it."""
     return _raw_decoder.decode(data)
+
+
+def _has_run(data: bytes) -> bool:
+    """Return whether `_RUN` can save space, which this finds out much faster."""
+    return any(data[at] in (0, 255) and data[at] == data[at - 1] == data[at - 2] for at in range(2, len(data)))
 
 
 def _shorten(run: re.Match[bytes]) -> bytes:

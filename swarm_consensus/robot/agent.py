@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, TypeVar
 
+from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import spatial
@@ -55,6 +56,7 @@ class Agent:
         self.config = self.parts.config
         self.neighbours = self.parts.neighbours
         self._given = TickInput(-1, None, ())  # of the last tick
+        self._notes: tuple[tuple[int, Raw], ...] = ()  # for the behaviour, among its frames
         self._now: TickContext | None = None  # None until the robot has had a position
         self.decision = TickDecision()  # of the last tick
         self.unready = ""  # why preflight checks keep it from moving; '' if they do not
@@ -70,15 +72,18 @@ class Agent:
 
     def perceive(self, tick_input: TickInput) -> None:
         """Run the first half of `tick`: sense, and advance the state machines."""
-        robot, given, tick = self.parts, tick_input, tick_input.tick
+        self._sense(tick_input)
+        self._agree()
+        self._advance()
+
+    def _sense(self, given: TickInput) -> None:
+        robot, tick = self.parts, given.tick
         shield, tracking, admission, sortie = robot.shield, robot.tracking, robot.admission, robot.sortie
         if self._given.tick < 0:
             robot.switch_on(tick)
         self._given, admission.unready = given, self.unready
-
-        # Sense.
         pose = tracking.observe(given, admission.started)
-        notes = robot.radio.receive(given.frames, tick, robot.guidance.arbiter.topic)
+        self._notes = robot.radio.receive(given.frames, tick, robot.guidance.arbiter.topic)
         sortie.vehicle.observe(given, pose)
         is_apart = robot.neighbours.is_apart and admission.started  # after a restart it goes on without admission
         if (
@@ -87,15 +92,22 @@ class Agent:
             and admission.place(pose, robot.neighbours, shield.filter.perception, sortie, tick)
         ):
             tracking.body.begin(pose)
-        robot.systems.act(shield.setpoint if admission.started else None)
-        robot.guidance.follow_orders(admission.fleet)
+
+    def _agree(self) -> None:
+        """Run the systems' protocols, and take over the orders that they have settled."""
+        robot = self.parts
+        robot.systems.act(robot.shield.setpoint if robot.admission.started else None)
+        robot.guidance.follow_orders(robot.admission.fleet)
+
+    def _advance(self) -> None:
+        """Check the vehicle, and advance the state machines."""
+        robot, given, tick, notes = self.parts, self._given, self._given.tick, self._notes
+        shield, tracking, admission, sortie = robot.shield, robot.tracking, robot.admission, robot.sortie
         if not shield.is_placed:
             sortie.boot(tick)
             return
         tracking.check(given, sortie.control(), admission.started, sortie.orders.resumed)
         now = self._now = TickContext(given, shield, robot.neighbours, self.sensed, notes, self.decision.active)
-
-        # Advance the state machines.
         if shield.filter.perception.has_scanners:
             robot.near_zone_store.update(tick, self.decision.cause is None, robot.orders.resume_at)
         if robot.neighbours.lost or robot.neighbours.lease.withheld:
@@ -109,23 +121,35 @@ class Agent:
 
     def act(self, *, report: bool = True) -> TickOutput:
         """Run the second half of `tick`: propose, enforce and act."""
-        robot, now, command, frame = self.parts, self._now, STOP, b""
+        return self._output(self._move(), self._send(), report)
+
+    def _move(self) -> VelocityCommand:
+        robot, now = self.parts, self._now
         guidance, shield, tracking = robot.guidance, robot.shield, robot.tracking
         if now is None:
             self.decision = TickDecision(no_odometry(robot) or robot.admission.leaves)
-        else:
-            # Propose. Nothing here can break a guarantee.
-            stop = first_stop(robot)
-            request = guidance.request(now, stop)
+            return STOP
 
-            # Enforce. Only this call moves the setpoint.
-            step = shield.step(request, stop, tracking)
+        # Propose. Nothing here can break a guarantee.
+        stop = first_stop(robot)
+        request = guidance.request(now, stop)
 
-            # Act.
-            decision = self.decision = guidance.learn(now, request, step)
-            command = self.gated(tracking.command(step, stop, decision), now.tick)
-            frame = robot.radio.send(shield, tracking.body, decision, guidance.arbiter.topic, now.tick)
-        return TickOutput(command, frame, status_of(robot, self._given, self.decision) if report else None)
+        # Enforce. Only this call moves the setpoint.
+        step = shield.step(request, stop, tracking)
+
+        # Act.
+        self.decision = guidance.learn(now, request, step)
+        return self.gated(tracking.command(step, stop, self.decision), now.tick)
+
+    def _send(self) -> bytes:
+        robot, now = self.parts, self._now
+        if now is None:
+            return b""
+        topic = robot.guidance.arbiter.topic
+        return robot.radio.send(robot.shield, robot.tracking.body, self.decision, topic, now.tick)
+
+    def _output(self, command: VelocityCommand, frame: bytes, report: bool) -> TickOutput:
+        return TickOutput(command, frame, status_of(self.parts, self._given, self.decision) if report else None)
 
     def gated(self, command: VelocityCommand, now: int) -> VelocityCommand:
         """Return what the shield lets through of the last tick's command. Call it again before sending that.
@@ -231,3 +255,19 @@ class Agent:
             self.parts.systems.close()
         finally:
             self.parts.disk.close()
+
+
+def tick_together(agents: list[Agent], inputs: list[TickInput]) -> list[TickOutput]:
+    """Return the result of each agent's `tick`, faster.
+
+    All run one stage before any runs the next, because the code of a whole tick does not fit the processor's caches.
+    """
+    for agent, given in zip(agents, inputs, strict=True):
+        agent._sense(given)
+    for agent in agents:
+        agent._agree()
+    for agent in agents:
+        agent._advance()
+    commands = [agent._move() for agent in agents]
+    frames = [agent._send() for agent in agents]
+    return [agent._output(commands[row], frames[row], True) for row, agent in enumerate(agents)]

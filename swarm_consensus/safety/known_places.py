@@ -54,7 +54,7 @@ class KnownPlaces:
         # upper bound on the ticks for which each moved after its state; finite if it is known to have stopped
         self.travel_ticks: vec[i64] = vec[i64]([FOR_EVER] * ROWS)
         self.max_travel: vec[float] = vec[float]([math.inf] * ROWS)  # m, upper bound on that motion
-        self._steps: vec[float] = vec[float]([0.0] * ROWS)  # m, longest step per tick
+        self.steps: vec[float] = vec[float]([0.0] * ROWS)  # m, longest step per tick
         self.x: vec[float] = vec[float]([_FAR] * ROWS)  # m, setpoints
         self.y: vec[float] = vec[float]([_FAR] * ROWS)
         self.z: vec[float] = vec[float]([_FAR] * ROWS)
@@ -70,11 +70,11 @@ class KnownPlaces:
         self._span = Span(self.here, RobotPlace(_FAR, _FAR, _FAR))
         for peer in peers:
             self.add(peer, config.period)
-        self._steps[own] = 0.0
+        self.steps[own] = 0.0
 
     def add(self, peer: Peer, period: float) -> None:
         """Use the next row for a robot, which has no state yet."""
-        self.trails[self.count], self._steps[self.count] = peer.trails, peer.speed * period
+        self.trails[self.count], self.steps[self.count] = peer.trails, peer.speed * period
         self.lands[self.count] = peer.lands or self._is_lander
         self.count += 1
         if peer.trails and not self.trailing:  # tails and gaps have been the columns of setpoints and distances so far
@@ -108,7 +108,7 @@ class KnownPlaces:
     def measure(self, tick: i64) -> None:
         """Compute the distance to each robot, and its position uncertainty during this tick."""
         here, silent = self.here, self._silent
-        ticks, stays, travel_ticks, steps = self.ticks, self.stays, self.travel_ticks, self._steps
+        ticks, stays, travel_ticks, steps = self.ticks, self.stays, self.travel_ticks, self.steps
         x, y, z, rho, distance = self.x, self.y, self.z, self.rho, self.distance
         robot: i64 = 0
         while robot < self.count:

@@ -36,6 +36,7 @@ TOPIC: Final = "echo"
 # The authors of reports beyond these two limits count as unknown.
 _BUDGET: Final = 260  # bytes for the different reports in one echo
 _NAMED: Final = 50  # running robots that they name
+_WORD: Final = 60  # bits
 _UNKNOWN: Final = -1  # in place of a report; it has every bit set, so it grants nothing
 
 
@@ -49,7 +50,7 @@ class Echo:
     def __init__(self, payload: Raw | None) -> None:
         self.count: i64 = 0
         self.age: i64 = 0
-        self.heard = 0
+        self.heard = b""
         self.unknown = _UNKNOWN
         self.reports: list[tuple[int, int, int]] = []  # authors, their silent robots, and those that they doubt
         self.silent: tuple[tuple[int, int], ...] = ()
@@ -59,7 +60,7 @@ class Echo:
             return
         self.count = said.count
         self.age = said.age
-        self.heard = _bits(said.heard)
+        self.heard = said.heard
         self.unknown = _bits(said.unknown)
         self.silent = said.silent
         for number, (authors, silent) in enumerate(said.reports):
@@ -132,7 +133,7 @@ class Lease:
                 break
         self._echo, sender = echo if echo.count == len(self.last) else _NO_ECHO, frame.sender
         self._newest = max(self._newest, frame.tick)
-        if echo.heard >> self._own & 1:
+        if self._own >> 3 < len(echo.heard) and echo.heard[self._own >> 3] >> (self._own & 7) & 1:
             self.granted[sender] = max(self.granted[sender], frame.tick - echo.age)
         for robot, age in echo.silent:
             if robot < len(self.last):
@@ -231,9 +232,14 @@ class Lease:
 def bits_from(ticks: vec[i64], oldest: i64) -> int:
     """Return the bitmap of the robots whose tick is at least `oldest`."""
     bits = 0
-    for robot in range(len(ticks)):
-        if ticks[robot] >= oldest:
-            bits |= 1 << int(robot)
+    word: i64 = 0  # collects bits without allocating a long integer for each
+    robot: i64 = len(ticks)
+    while robot:
+        robot -= 1
+        word = 2 * word + (1 if ticks[robot] >= oldest else 0)
+        if robot % _WORD == 0:
+            bits = bits << _WORD | int(word)
+            word = 0
     return bits
 
 

@@ -80,10 +80,10 @@ def test_robot_that_returns_gets_no_grant_while_the_disk_may_say_that_it_is_sile
     witness = after_a_failure(disk)
     vars(disk).update(fault)
     said = witness.run(25, (1, 2))
-    assert (said.heard, said.report_of(0)) == (0b011, 0b100)
+    assert (said.heard[0], said.report_of(0)) == (0b011, 0b100)
     vars(disk).update(is_durable=True, fails=False)
     said = witness.run(witness.config.rate, (1, 2))
-    assert (said.heard, said.report_of(0)) == (0b111, 0)
+    assert (said.heard[0], said.report_of(0)) == (0b111, 0)
     assert b"r2" not in disk.files[FILE]
 
 

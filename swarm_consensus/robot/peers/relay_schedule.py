@@ -31,7 +31,9 @@ class RelaySchedule:
     def __init__(self, own: int) -> None:
         self._own: i64 = own
         self._now: i64 = 0
-        self._requests: dict[int, int] = {}  # bitmaps by neighbour
+        self._neighbours: list[int] = []
+        self._is_listed: vec[bool] = vec[bool]([False] * ROWS)  # among them
+        self._requests = [0] * ROWS  # bitmaps by neighbour
         self._heard: vec[i64] = vec[i64]([_LONG_AGO] * ROWS)  # when each neighbour's last frame came
         self._asked: vec[i64] = vec[i64]([_LONG_AGO] * ROWS)  # and its last request
         self._learnt: vec[i64] = vec[i64]([_LONG_AGO] * ROWS)  # when each item came
@@ -40,18 +42,21 @@ class RelaySchedule:
         self._due: vec[i64] = vec[i64]([0] * ROWS)  # when it may be sent again
         self.wanted = 0  # bitmap of the items that a neighbour wanted at the last `choose`
 
-    def hear(self, neighbour: int, request: int) -> None:
+    def hear(self, neighbour: i64, request: int) -> None:
         """Note a neighbour's frame, with the bitmap of the items that it wants, or -1 if it does not say."""
         self._heard[neighbour] = self._now
+        if not self._is_listed[neighbour]:
+            self._is_listed[neighbour] = True
+            self._neighbours.append(neighbour)
         if request >= 0:
             self._requests[neighbour], self._asked[neighbour] = request, self._now
-        elif self._now - self._asked[neighbour] >= _KEPT or neighbour not in self._requests:
+        elif self._now - self._asked[neighbour] >= _KEPT:
             self._requests[neighbour] = 0
 
     @property
     def is_sparse(self) -> bool:
         """Whether the neighbours are so few that taking turns would only cost time."""
-        return len(self._requests) <= _FEW
+        return len(self._neighbours) <= _FEW
 
     def learn(self, robot: i64, source: i64) -> None:
         """Note a newer item."""
@@ -73,18 +78,20 @@ class RelaySchedule:
     def choose(self, most: int, is_news: Callable[[int], bool]) -> list[int]:
         """Return at most `most` items for this frame, among those for which `is_news`. Call it once per frame."""
         once = twice = 0
-        for neighbour, request in list(self._requests.items()):
+        for neighbour in self._neighbours.copy():
+            request = self._requests[neighbour]
             if not self.is_neighbour(neighbour):
-                del self._requests[neighbour]
+                self._neighbours.remove(neighbour)
+                self._is_listed[neighbour], self._requests[neighbour] = False, 0
             elif request:
                 once, twice = once | request, twice | once & request
         is_sparse, self.wanted = self.is_sparse, once
-        turns: i64 = 1 if is_sparse else min(len(self._requests) - 1, _TURNS)
+        turns: i64 = 1 if is_sparse else min(len(self._neighbours) - 1, _TURNS)
         due: list[tuple[int, int, int]] = []
         for robot in range(min(once.bit_length(), ROWS)):
             if self._due[robot] > self._now or not self._has_turn(robot, turns) or not once >> robot & 1:
                 continue
-            is_for_source = not twice >> robot & 1 and self._requests.get(self._source[robot], 0) >> robot & 1
+            is_for_source = not twice >> robot & 1 and self._requests[self._source[robot]] >> robot & 1
             if robot != self._own and not (is_for_source and self.age(robot) < _AGAIN) and is_news(robot):
                 due.append((self._told[robot], self._learnt[robot], robot))
         chosen = [item[2] for item in sorted(due)[:most]]

@@ -31,7 +31,7 @@ class StateRelay:
 
     def __init__(self, peers: PeerTable, config: SafetyConfig) -> None:
         self._peers = peers
-        self._config = config
+        self._own: int = config.index
         self.schedule = RelaySchedule(config.index)
         self._frames = 0
 
@@ -51,7 +51,7 @@ class StateRelay:
         peers, wanted = self._peers, []
         for robot in range(peers.places.count):
             state, age = peers.places.ticks[robot], self.schedule.age(robot)
-            if age < _SOONEST or robot == self._config.index:
+            if age < _SOONEST or robot == self._own:
                 continue
             if state < 0 or (state < peers.lease.last[robot] if robot in peers.lost else age >= self._patience(robot)):
                 wanted.append(int(robot))
@@ -59,11 +59,11 @@ class StateRelay:
 
     def _patience(self, robot: i64) -> i64:
         """Return after how many frames without a robot's state this robot asks for one."""
-        peers, config = self._peers, self._config
+        peers = self._peers
         if peers.links.holds[robot]:
             return 0
         free: float = peers.places.gap[robot] - peers.margins.apart[robot]
-        return min(int(_SHARE * free * config.rate / config.roster[robot].speed), peers.places.count // 2)
+        return min(int(_SHARE * free / peers.places.steps[robot]), peers.places.count // 2)
 
     def _is_news(self, robot: int) -> bool:
         """Return whether a neighbour that asks for a state is likely to have an older one."""
@@ -78,9 +78,9 @@ class StateRelay:
         peers, places, placed = self._peers, self._peers.places, self._peers.heard
         chosen = self.schedule.choose(RELAYED, self._is_news)
         self._frames += 1
-        turn, phase = divmod(self._frames + self._config.index, UNASKED)
+        turn, phase = divmod(self._frames + self._own, UNASKED)
         if placed and not chosen and not phase:
-            chosen = [placed[(turn + self._config.index) % len(placed)]]
+            chosen = [placed[(turn + self._own) % len(placed)]]
         sightings, trails = [], []
         for robot in chosen:
             x, y, z = in_mm((places.x[robot], places.y[robot], places.z[robot]))

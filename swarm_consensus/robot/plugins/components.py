@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, TypeVar
 
 import numpy as np
@@ -30,6 +30,8 @@ class Components:
     def __init__(self) -> None:
         self._all: list[SystemComponent] = []
         self._travellers: list[SystemComponent] = []  # those that have trips
+        self._greeters: list[Callable[[int], None]] = []  # the hooks that run for each frame, without the empty ones
+        self._listeners: list[Callable[[int, int, Message], None]] = []
         self.take_commands = False
         self._kinds: Demultiplexer | None = None  # None: no component handles packets other than frames
 
@@ -42,9 +44,15 @@ class Components:
         for part in self._all:
             part.complete()
         self._travellers = [part for part in self._all if type(part).trip_goal is not SystemComponent.trip_goal]
+        self._greeters = self._overridden("meet")
+        self._listeners = self._overridden("hear")
         self.take_commands = any(part.takes_commands for part in self._all)
         packet_handlers = {kind: taker for part in self._all for kind, taker in part.packet_handlers().items()}
         self._kinds = Demultiplexer(packet_handlers) if packet_handlers else None
+
+    def _overridden(self, name: str) -> list[Any]:
+        hooks = [getattr(part, name) for part in self._all]
+        return [hook for hook in hooks if getattr(hook, "__func__", None) is not getattr(SystemComponent, name)]
 
     def add(self, part: SystemComponent) -> None:
         """Add a shared component, ahead of the one that is being created."""
@@ -64,12 +72,12 @@ class Components:
         return packets if self._kinds is None else self._kinds.hand_over(packets)
 
     def meet(self, sender: int) -> None:
-        for part in self._all:
-            part.meet(sender)
+        for meet in self._greeters:
+            meet(sender)
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
-        for part in self._all:
-            part.hear(sender, tick, message)
+        for hear in self._listeners:
+            hear(sender, tick, message)
 
     def act(self, position: Vector | None) -> None:
         for part in self._all:
@@ -144,7 +152,7 @@ class Components:
     @property
     def answers(self) -> bool:
         """Whether any component answers queries."""
-        return any(getattr(part.answer, "__func__", None) is not SystemComponent.answer for part in self._all)
+        return bool(self._overridden("answer"))
 
     def answer(self, question: bytes, now: float) -> bytes | None:
         return _first([part.answer(question, now) for part in self._all])

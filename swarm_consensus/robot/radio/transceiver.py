@@ -34,7 +34,13 @@ from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory_table import DIGEST, ENTRIES
 
-_FORMAT: Final = bytes([COMPACT])
+_FORMAT: Final[bytes] = FRAME + bytes([COMPACT])
+# Compiled code would look these up in every frame.
+_BOUNDS: Final[str] = BOUNDS
+_DIGEST: Final[str] = DIGEST
+_ENTRIES: Final[str] = ENTRIES
+_PAIRING: Final[str] = PAIRING
+_VIEW: Final[str] = VIEW
 _UNHEARD: Final = (Reason.WAITING_FOR_ROBOT, Reason.NOT_ACKNOWLEDGED, Reason.STALE_NEIGHBOUR, Reason.NO_QUORUM)
 
 
@@ -94,7 +100,7 @@ class Transceiver:
         for number, data in enumerate(opened):
             sender = None if senders is None else senders[number]
             decoded = self.inbox.take(data, tick, sender)
-            if data[:2] == FRAME and data[2:3] != _FORMAT:
+            if not data.startswith(_FORMAT) and data.startswith(FRAME):
                 self._note_format(data, decoded, tick)
             if decoded is None:
                 self.world.refused(data, sender, tick)
@@ -116,9 +122,9 @@ class Transceiver:
         digest = b""
         entries: Raw | None = None
         for remark in frame.remarks:
-            if remark.topic == DIGEST and remark.words is not None:
+            if remark.topic == _DIGEST and remark.words is not None:
                 digest = bytes(remark.words)
-            elif remark.topic == ENTRIES:
+            elif remark.topic == _ENTRIES:
                 entries = remark.words
         if (not digest and not self._territories.is_used) or self._admission.fleet.is_revoked(frame.sender):
             return True
@@ -158,11 +164,11 @@ class Transceiver:
                 notes.append((sender, payload))
             elif received.topic == COME:
                 self._requests.note_request(sender, payload, tick)
-            elif received.topic == BOUNDS:
+            elif received.topic == _BOUNDS:
                 bounds = (*bounds, payload)
-            elif received.topic == PAIRING and neighbours.pairing is not None:
+            elif received.topic == _PAIRING and neighbours.pairing is not None:
                 neighbours.pairing.hear(sender, frame.tick, payload)
-            elif received.topic == VIEW and self._views is not None:
+            elif received.topic == _VIEW and self._views is not None:
                 self._views.hear(sender, payload)
             elif received.topic not in RESERVED:
                 parts.hear(sender, frame.tick, received.message)

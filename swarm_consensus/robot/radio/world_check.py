@@ -155,7 +155,7 @@ def _report_in(frame: DecodedFrame, own: bytes) -> FingerprintNote | None:
     for remark in frame.remarks:
         if remark.topic == TOPIC and remark.words is not None and own:
             try:
-                found = _decoder.decode(remark.words)
+                found = remark.meaning = remark.meaning or _decoder.decode(remark.words)
             except UNREADABLE:
                 continue
     return found

@@ -65,7 +65,7 @@ _SPEC = msgspec.inspect.type_info(TaskSpec)
 
 @dataclass(frozen=True, slots=True, eq=False)
 class _Mobility:
-    """Where the robots of one entry of ``robots`` can go."""
+    """Where the robots of one kind can go."""
 
     model: VehicleModel
     altitude: float  # m, unless a task names one; 0 for a rover
@@ -91,9 +91,11 @@ class TaskValidator:
     def workers(self) -> dict[str, _Mobility]:
         """The robots that take tasks, by name."""
         scenario, found = self._scenario, dict[str, _Mobility]()
+        kinds: dict[object, _Mobility] = {}  # so that a task is checked once for all robots that are alike
         for entry, (_, regions) in zip(scenario.robots, start_regions(scenario), strict=True):
             model = model_of(scenario, entry.vehicle)
-            mobility = _Mobility(model, cruise_altitude(scenario, entry) if model.dims == 3 else 0.0, tuple(regions))
+            key = model, cruise_altitude(scenario, entry) if model.dims == 3 else 0.0, tuple(regions)
+            mobility = kinds.setdefault(key, _Mobility(*key))
             names = [name for name in names_of(entry) if is_worker(scenario.mission, name)]
             found |= {name: mobility for name in names if not is_external(scenario, name)}
         return found
