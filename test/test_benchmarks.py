@@ -30,7 +30,7 @@ SHARED = {
     "gazebo_server",
     "stopwatch",
 }
-SHARED |= {"compare_builds", "compare_worker"}
+SHARED |= {"compare_builds", "compare_worker", "grid_sites"}
 PAGE = (ROOT / "docs" / "benchmarks.md").read_text(encoding="utf-8")
 TOOLS = {"measure", "stored", "tables"}  # the files in bench/ itself, which store results and show them
 RESULTS = sorted((ROOT / "bench" / "results").glob("*.json"))

@@ -1,14 +1,12 @@
 """Pickup and delivery of 500 tasks in the warehouse of Okumura et al., beside Token Passing and PIBT.
 
 ``python bench/external/mapd.py FOLDER`` needs ``warehouse.map``, ``baseline.csv``, ``starts_N_robots.csv`` and
-``tasks_N_robots_10_per_step_TP.csv``. A cell is 1.5 m wide, so a passage of one cell fits one `CART` and not two. A
-step is one cell at its speed limit, 1.5 s. The baselines are central and lossless, move in four directions, and
-need no time to turn or load. The rovers move in any direction, lose 10 % of their packets, and wait for the log and the
-executor at each stop. Exit status 1 after a contact, a duplicate or an unfinished task.
+``tasks_N_robots_10_per_step_TP.csv``. `grid_sites` has the scale and the vehicle. The baselines are central and
+lossless, move in four directions, and need no time to turn or load. The rovers move in any direction, and wait for
+the log and the executor at each stop. Exit status 1 after a contact, a duplicate or an unfinished task.
 
 FOLDER holds the warehouse of 35 by 21 cells that comes with pibt2 (https://github.com/Kei18/pibt2); 10 tasks are
-released per step. The rovers are kinematic, have a radius of 0.25 m and a tracking error bound of 0.2 m, tick at 10 Hz
-and are all in radio range. Their mean loaded path is 16.3 cells, against at least 17.8 on the grid. They get the task
+released per step. The rovers' mean loaded path is 16.3 cells, against at least 17.8 on the grid. They get the task
 stream of Token Passing; PIBT had another.
 """
 
@@ -17,19 +15,15 @@ from __future__ import annotations
 import argparse
 import csv
 import sys
-from itertools import groupby
 from pathlib import Path
 from typing import Any
 
 from _support import store
+from experiments.task_runs import unrecorded
+from grid_sites import STEP, GridSite
 from rich.console import Console
 
-from swarm_consensus import Simulation
 from swarm_consensus.systems.tasks.status import TaskStatus
-
-CELL = 1.5  # m
-CART = {"kind": "rover", "like": "rover", "radius_m": 0.25, "speed_m_s": 1.0, "tracking_m": 0.2}
-STEP = CELL / CART["speed_m_s"]  # s
 
 
 def rows(path: Path) -> list[list[int]]:
@@ -37,42 +31,19 @@ def rows(path: Path) -> list[list[int]]:
 
 
 def world_of(folder: Path, robots: int, count: int, steps: float) -> dict[str, Any]:
-    lines, shelves = (folder / "warehouse.map").read_text().splitlines()[3:], []
-
-    def place(x: float, y: float) -> list[float]:
-        return [round(CELL * (x + 0.5), 2), round(CELL * (len(lines) - y - 0.5), 2)]
-
-    for y, line in enumerate(lines):
-        for is_shelf, run in groupby(range(len(line)), key=lambda x, line=line: line[x] == "T"):
-            west, east = (cells := list(run))[0] - 0.5, cells[-1] + 0.5
-            corners = [place(west, y - 0.5), place(east, y - 0.5), place(east, y + 0.5), place(west, y + 0.5)]
-            shelves += [{"polygon_m": corners}] if is_shelf else []
+    site = GridSite((folder / "warehouse.map").read_text().splitlines()[3:], "T")
     tasks = [
         {
             "name": str(number),
             "at_s": STEP * release,
-            "stops": [{"at_m": place(x, y), "action": "load"}, {"at_m": place(u, v), "action": "unload"}],
+            "stops": [{"at_m": site.place(x, y), "action": "load"}, {"at_m": site.place(u, v), "action": "unload"}],
         }
         for number, (release, x, y, u, v) in enumerate(
             rows(folder / f"tasks_{robots}_robots_10_per_step_TP.csv")[:count]
         )
     ]
-    starts = rows(folder / f"starts_{robots}_robots.csv")
-    return {
-        "file_version": 1,
-        "name": "mapd",
-        "bounds_m": [[0, 0], [CELL * len(lines[0]), CELL * len(lines)]],
-        "obstacles": shelves,
-        "radio": {"range_m": 60.0, "loss": 0.1},
-        "robots": [{"name": f"bot_{i}", "vehicle": "cart", "position_m": place(*at)} for i, at in enumerate(starts)],
-        "mission": {"behaviour": "tasks"},
-        "agreement": {},
-        "vehicles": {"cart": CART},
-        "tasks": tasks,
-        "control": {"rate_hz": 10},
-        "expect": {"contacts": 0, "tasks_done": len(tasks)},
-        "duration_s": STEP * steps,
-    }
+    starts = [site.place(*cell) for cell in rows(folder / f"starts_{robots}_robots.csv")]
+    return site.world(starts, tasks, steps, 60.0) | {"expect": {"contacts": 0, "tasks_done": len(tasks)}}
 
 
 def main() -> None:
@@ -93,7 +64,7 @@ def main() -> None:
             for row in baselines
             if (row["robots"], row["tasks_per_step"]) == (str(robots), "10")
         }
-        sim, ended = Simulation(world_of(chosen.folder, robots, chosen.tasks, 3 * rival["TP"])), 0
+        sim, ended = unrecorded(world_of(chosen.folder, robots, chosen.tasks, 3 * rival["TP"])), 0
         while not sim.done and ended < chosen.tasks:
             report = sim.step().status[0].report_of(TaskStatus)
             ended = report.done + report.failed

@@ -1,6 +1,6 @@
 """Multi-hop messaging by controlled flooding over single-hop frames.
 
-Five mechanisms limit the flood:
+Six mechanisms limit the flood:
 
 - *Duplicate suppression.* Each fragment (parcel) is accepted once. A message number contains its creation tick and
   messages older than `lifetime` are rejected, so duplicates need not be tracked for longer.
@@ -9,6 +9,7 @@ Five mechanisms limit the flood:
   all shortest paths and no other (F. Ye et al., "GRAdient Broadcast", Wireless Networks 11, 2005).
 - *Implicit acknowledgement.* A parcel is sent up to `tells` times, until every neighbour, or one closer to the
   destination, is overheard forwarding it. The destination acknowledges with an empty parcel.
+- *Thinning.* Among many neighbours, only a few robots forward each flooded parcel (`mesh_density`).
 - *Group scope.* On request, only robots in the origin's group forward a message. Groups that are connected by their
   own links then do not use each other's bandwidth.
 - *Byte budget.* Origins share the bytes per second round-robin, so a busy origin cannot starve the others.
@@ -28,6 +29,7 @@ from msgspec import Raw
 from swarm_consensus.errors import InputError
 from swarm_consensus.network.frame import MTU, Parcels, pack_ids, packed, unpack_ids
 from swarm_consensus.network.keys import SIGNATURE, PrivateKey, PublicKey
+from swarm_consensus.network.mesh_density import CONFIRMED, Neighbourhood
 from swarm_consensus.network.mesh_parts import (
     AROUND,
     LARGEST,
@@ -37,7 +39,7 @@ from swarm_consensus.network.mesh_parts import (
     Reassembly,
     head_of,
     is_group_scoped,
-    read,
+    read_entry,
     split,
     unicast_destination,
     write,
@@ -118,6 +120,7 @@ class ParcelTrack:
     due: int = 0  # earliest tick of the next transmission
     heard_from: set[int] = field(default_factory=set)  # neighbours that have sent it
     nearer: bool = False  # a robot closer to the destination has it, so this one is done
+    source: int = 0  # the neighbour whose copy came first, or this robot if it is the origin
 
 
 class Mesh:
@@ -155,7 +158,7 @@ class Mesh:
         self._tracks: dict[int, dict[tuple[int, int], ParcelTrack]] = {}  # by origin, then number and part
         self._waiting: dict[tuple[int, int, int], ParcelTrack] = {}  # parcels waiting to be sent
         self._distance: dict[int, tuple[int, int]] = {}  # by robot: hops, and tick of the last update
-        self._near: dict[int, int] = {}  # by neighbour: tick of its last frame
+        self._near = Neighbourhood(own, settings.fresh)
         self._parts = Reassembly()
         self._checks = CHECKS  # signature checks that are left in this tick
         self._unchecked: deque[tuple[int, bytes, bytes]] = deque(maxlen=_UNCHECKED)  # origin, head and payload
@@ -175,16 +178,21 @@ class Mesh:
         if tick // _SWEEP != self._tick // _SWEEP:
             self._sweep(tick)
         self._tick, self._written, self._checks = tick, 0, CHECKS
+        self._near.begin(tick)
 
     def meet(self, sender: int) -> None:
         """Record that a frame arrived from a neighbour."""
-        self._near[sender] = self._tick
-        self._distance[sender] = (1, self._tick)
+        self._near.heard_at[sender] = self._tick
 
     def unpack(self, sender: int, message: Parcels) -> Iterator[tuple[int, bytes]]:
         """Process a neighbour's parcels; yield (origin, payload) for each complete message addressed to this robot."""
         for raw in message.entries:
-            parcel = read(raw)
+            parcel = read_entry(bytes(raw))
+            if isinstance(parcel, bytes):
+                self._near.note_announcement(sender, parcel)
+                continue
+            if parcel is not None and self._is_for_others(parcel):
+                continue
             cause = "garbage" if parcel is None else self._rejection_cause(parcel)
             if cause or parcel is None:
                 self.counts[cause or "garbage"] += 1
@@ -219,13 +227,16 @@ class Mesh:
         if self._authors is not None:
             payload = self._authors.sign(head_of(self._own, number, goals), payload)
         for parcel in split(self._own, number, goals, payload, UNKNOWN):
-            self._say(self._own, parcel, ParcelTrack(due=self._tick))
+            self._say(self._own, parcel, ParcelTrack(due=self._tick, source=self._own))
         return number
 
     def take(self, room: int) -> tuple[Raw, ...]:
         """Return the messages for the outgoing frame, within `room` bytes and the byte budget."""
         room = min(room, self._credit // self._rate) - AROUND
         chosen: list[Raw] = []
+        if (neighbours := self._near.announcement()) and len(raw := write((neighbours,))) <= room:
+            room -= len(raw)
+            chosen.append(raw)
         for track in self._schedule():
             parcel = track.parcel
             if parcel is None:
@@ -267,8 +278,11 @@ class Mesh:
 
     def distance(self, robot: int) -> int:
         """Return the hop distance to a robot, or `UNKNOWN`."""
+        oldest = self._tick - self.settings.fresh
+        if self._near.heard_at.get(robot, oldest - 1) >= oldest:
+            return 1
         hops, at = self._distance.get(robot, (UNKNOWN, 0))
-        return hops if at >= self._tick - self.settings.fresh else UNKNOWN
+        return hops if at >= oldest else UNKNOWN
 
     def dropped(self) -> dict[str, int]:
         """Return the number of dropped parcels and messages by cause."""
@@ -281,6 +295,12 @@ class Mesh:
         return self._parts.held + sum(len(track.parcel.data) for track in self._waiting.values() if track.parcel)
 
     # Receiving
+
+    def _is_for_others(self, parcel: Parcel) -> bool:
+        """Return whether a parcel or its acknowledgement passes between two other robots that need no relay."""
+        if parcel.hops or parcel.nearness > 1 or self._tracks.get(parcel.origin):
+            return False
+        return unicast_destination(parcel.to) not in (None, self._own)
 
     def _rejection_cause(self, parcel: Parcel) -> str | None:
         """Return the reason for rejecting a parcel, or None."""
@@ -315,7 +335,7 @@ class Mesh:
             return None
         payload = None
         if track is None:
-            track = tracks[key] = ParcelTrack()
+            track = tracks[key] = ParcelTrack(source=sender)
             payload = self._parts.add(parcel) if self._own in unpack_ids(parcel.to) else None
         self._note_heard(sender, parcel, track, destination)
         if destination == self._own or not (track.parcel or track.told or track.nearer):
@@ -340,15 +360,17 @@ class Mesh:
                 return
             track.told = 0
             self._say(parcel.origin, msgspec.structs.replace(parcel, data=b""), track)
-        elif self._should_forward(parcel, destination):
+        elif self._should_forward(track.source, parcel, destination):
             track.due = self._tick
             self._say(parcel.origin, msgspec.structs.replace(parcel, hops=parcel.hops + 1), track)
 
-    def _should_forward(self, parcel: Parcel, destination: int | None) -> bool:
-        """Return whether to forward: this robot is closer to the destination than the sender, or that is unknown."""
+    def _should_forward(self, sender: int, parcel: Parcel, destination: int | None) -> bool:
+        """Return whether this robot has its turn in a flood, or may be closer to the destination than the sender."""
         if parcel.hops >= self.settings.hops or self._own not in self._relays(parcel):
             return False
-        return destination is None or parcel.nearness == UNKNOWN or self.distance(destination) < parcel.nearness
+        if destination is None:
+            return is_group_scoped(parcel) or self._near.has_turn(sender, parcel.number + 7 * parcel.part)
+        return parcel.nearness == UNKNOWN or self.distance(destination) < parcel.nearness
 
     # Sending
 
@@ -414,9 +436,14 @@ class Mesh:
         del self._waiting[parcel.origin, parcel.number, parcel.part]
 
     def _all_have(self, track: ParcelTrack, parcel: Parcel) -> bool:
-        """Return whether every eligible neighbour has been overheard sending the parcel."""
-        oldest, relays = self._tick - self.settings.fresh, self._relays(parcel)
-        return all(robot in track.heard_from for robot, at in self._near.items() if at >= oldest and robot in relays)
+        """Return whether every eligible neighbour has been overheard sending the parcel, or gets it from others."""
+        is_flood = unicast_destination(parcel.to) is None and not is_group_scoped(parcel)
+        if is_flood and self._near.share(track.source) < 1.0:
+            return len(track.heard_from) >= CONFIRMED
+        if is_flood:
+            return not self._near.unserved(track.heard_from)
+        relays = self._relays(parcel)
+        return all(robot in track.heard_from for robot in self._near.neighbours() if robot in relays)
 
     def _relays(self, parcel: Parcel) -> Collection[int]:
         """Return the robots that may forward a parcel."""

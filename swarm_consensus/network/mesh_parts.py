@@ -43,6 +43,8 @@ class Parcel(msgspec.Struct, array_like=True, frozen=True, gc=False):
 
 _encoder = msgspec.msgpack.Encoder()
 _decoder = msgspec.msgpack.Decoder(Parcel)
+_neighbours_decoder = msgspec.msgpack.Decoder(tuple[Bitmap])
+_ONE_FIELD = b"\x91"
 
 
 def read(raw: Raw | bytes) -> Parcel | None:
@@ -51,8 +53,17 @@ def read(raw: Raw | bytes) -> Parcel | None:
     return parcel if parcel is not None and parcel.part < parcel.parts else None
 
 
-def write(parcel: Parcel) -> Raw:
-    return Raw(_encoder.encode(parcel))
+@lru_cache(maxsize=1024)  # the robots of one process receive the same entries
+def read_entry(data: bytes) -> Parcel | bytes | None:
+    """Decode an entry of a frame: a parcel, or the bitmap of the sender's neighbours. None if it is invalid."""
+    if not data.startswith(_ONE_FIELD):
+        return read(data)
+    announced = try_decode(_neighbours_decoder, data)
+    return None if announced is None else announced[0]
+
+
+def write(entry: Parcel | tuple[bytes]) -> Raw:
+    return Raw(_encoder.encode(entry))
 
 
 @lru_cache(maxsize=1024)

@@ -10,7 +10,7 @@ from swarm_consensus.agreement.raft.replication import Incoming
 from swarm_consensus.agreement.raft.state import State
 
 REPLIES = 16  # learners that acknowledge each round, at most; a hundred would saturate the leader's radio
-IDLE_REPLIES = 2  # the same while they have nothing new to acknowledge; the leader needs a candidate for a voter
+IDLE_REPLIES = 2  # the same while no window waits for them; the leader needs a candidate for a voter
 
 
 class Follower:
@@ -73,14 +73,17 @@ class Follower:
     def _has_turn(self, message: Append, agreed: int) -> bool:
         """Return whether a learner acknowledges this round. To the leader, a skipped reply is a lost message.
 
-        Many learners take turns, unless the leader is waiting: it probes, or has used half of its window.
+        Many learners take turns, unless the leader is waiting: it probes, polls, or has used half of its window.
         """
         state = self._state
-        replies = REPLIES if agreed != self._index_answered else IDLE_REPLIES
+        replies = REPLIES if agreed != self._index_answered and not state.settings.broadcasts else IDLE_REPLIES
         turns = math.ceil(len(state.members.current.learners) / replies) or 1
         is_probe = self._round_answered == 0 or bool(message.entries and agreed <= self._index_answered)
-        is_filling = 2 * (agreed - self._index_answered) >= state.settings.window
-        return (message.round + state.own) % turns == 0 or is_probe or is_filling
+        if state.settings.broadcasts:
+            is_needed = message.previous_index == 0
+        else:
+            is_needed = 2 * (agreed - self._index_answered) >= state.settings.window
+        return (message.round + state.own) % turns == 0 or is_probe or is_needed
 
     def _reject(self, message: Append) -> None:
         """Reject a message that fails the consistency check, with a hint at where the logs may match."""

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 
 import msgspec
 
+from swarm_consensus.agreement.raft.broadcast_feed import BroadcastFeed
 from swarm_consensus.agreement.raft.errors import AgreementError
 from swarm_consensus.agreement.raft.membership import check_step, entry_of
 from swarm_consensus.agreement.raft.messages import (
@@ -98,6 +99,7 @@ class Leader:
         self._dirty = True  # there may be something new to send
         self._first = state.log.last + 1  # first index of this term
         self.followers: dict[int, Progress] = {}
+        self.feed = BroadcastFeed(state)
         self._disks: dict[int, int] = {}  # registered disk ID of each member
         self._meet_followers()
         if any(state.founders.values()) and state.log.last == 0:
@@ -292,15 +294,18 @@ class Leader:
         due = state.now >= self._heartbeat_due
         if not (due or self._dirty):
             return
-        self._dirty = state.crowded  # retry when the congestion clears
         if due:
             self._rounds.begin(state.now)
             self._heartbeat_due = state.now + state.settings.heartbeat_ticks
             self._count_rounds()
-        for progress in self.followers.values():
-            if due:
-                progress.beat(state, self._rounds.current)
-            progress.send(state, self._rounds.current)
+        if state.settings.broadcasts:
+            self.feed.send(list(self.followers.values()), self._rounds.current, due)
+        else:
+            for progress in self.followers.values():
+                if due:
+                    progress.beat(state, self._rounds.current)
+                progress.send(state, self._rounds.current)
+        self._dirty = state.crowded or self.feed.is_repairing
         self._hand_over()
 
     def _append(self, kind: int, data: bytes) -> None:

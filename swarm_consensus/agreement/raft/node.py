@@ -273,9 +273,10 @@ class Node:
         This also applies in the current term. Otherwise a member that learned the term from another message would
         violate the leader lease.
         """
-        return not request.forced and self._trusts_leader()
+        return not request.forced and self.trusts_leader()
 
-    def _trusts_leader(self) -> bool:
+    def trusts_leader(self) -> bool:
+        """Return whether this member leads, or has heard a leader within an election timeout."""
         return self.lead is not None or self._patience.trusts_leader(self.state.now)
 
     def _stand(self, pre: bool, forced: bool) -> None:

@@ -83,7 +83,7 @@ class Progress:
         self.sent_commit = 0  # commit index in the last message
         self.round = 0  # latest round acknowledged
         self.probing = True
-        self._in_flight = False  # a probe or chunk awaits its reply
+        self.awaits_reply = False  # to a probe or a chunk
         self._sending: Outgoing | None = None
         self._catches_up = False  # catching up after a snapshot
 
@@ -93,6 +93,15 @@ class Progress:
         if self._sending:
             return self._sending.index
         return self.match if self._catches_up else None
+
+    @property
+    def position(self) -> tuple[int, int]:
+        """The next entry, and the offset in the snapshot before it. Followers at one position get the same message."""
+        return self.next, self._sending.offset if self._sending else LARGEST
+
+    def is_streaming(self, state: State) -> bool:
+        """Return whether entries can be pipelined to the follower."""
+        return not (self.probing or self._sending or self.next <= state.log.base)
 
     def accept(self, reply: AppendReply, state: State) -> bool:
         """Handle a reply of this term, and return whether `match` advanced.
@@ -104,7 +113,7 @@ class Progress:
         if not reply.success:
             self._step_back(reply, state)
             return False
-        self._in_flight = False
+        self.awaits_reply = False
         self.probing = False
         if self._sending and reply.index >= self._sending.index:
             self._sending = None
@@ -122,7 +131,7 @@ class Progress:
         sending = self._sending
         if sending and (reply.index, reply.digest) == (sending.index, sending.digest):
             sending.offset = min(reply.offset, len(sending.data))
-            self._in_flight = False
+            self.awaits_reply = False
 
     def _step_back(self, reply: AppendReply, state: State) -> None:
         if 0 < reply.index <= self._known_match and reply.round >= self._since:
@@ -134,16 +143,16 @@ class Progress:
         index, _ = state.log.agreeing(reply.hint_index, reply.hint_term)
         self.next = max(min(index, reply.index - 1), self.match) + 1
         self.probing = True
-        self._in_flight = False
+        self.awaits_reply = False
 
     def send(self, state: State, round_: int) -> None:
         """Send the entries that the follower lacks, as far as flow control allows."""
         if state.crowded:
             return
         log = state.log
-        if self.probing or self._sending or self.next <= log.base:
+        if not self.is_streaming(state):
             if (self._sending or self.next <= log.last) and not self._is_full(state):
-                self._send_one(state, round_)
+                self.send_one(state, round_, state.settings.window)
             return
         end = self.match + state.settings.window + 1
         while self.next <= log.last and self.next < end:
@@ -151,17 +160,32 @@ class Progress:
         if self.sent_commit < log.commit:
             self._send_append(state, round_, most=0)
 
-    def beat(self, state: State, round_: int) -> None:
-        """Send a heartbeat, or repeat the pending probe or chunk in its place."""
-        self._in_flight = False
+    def stream(self, state: State, round_: int, beats: bool) -> None:
+        """Send all new entries, whatever the window. Without any, send a new commit index, or a heartbeat."""
+        log = state.log
+        if self.next > log.last and (beats or self.sent_commit < log.commit):
+            self._send_append(state, round_, most=0)
+        while self.next <= log.last:
+            self._send_append(state, round_, state.settings.window)
+
+    def poll(self, state: State, round_: int) -> None:
+        """Send the heartbeat at index 0, which is the same for all followers, and which each accepts and answers."""
+        state.send(Append(state.term, state.own, self.member, 0, 0, (), 0, round_))
+
+    def note_round(self, round_: int) -> None:
         if self.match > self._known_match:
             self._known_match, self._since = self.match, round_
+
+    def beat(self, state: State, round_: int) -> None:
+        """Send a heartbeat, or repeat the pending probe or chunk in its place."""
+        self.awaits_reply = False
+        self.note_round(round_)
         if state.crowded and (self._sending or self.next <= state.log.base):
             self._send_chunk(state, round_, size=0)  # repeating chunks to several followers would never let it drain
         elif state.crowded:
             self._send_heartbeat(state, round_)
-        elif self.probing or self._sending or self.next <= state.log.base:
-            self._send_one(state, round_)
+        elif not self.is_streaming(state):
+            self.send_one(state, round_, state.settings.window)
         else:
             self._send_append(state, round_, most=0)
 
@@ -176,14 +200,15 @@ class Progress:
 
     def _is_full(self, state: State) -> bool:
         if self.probing or self._sending:
-            return self._in_flight
+            return self.awaits_reply
         return self.next > self.match + state.settings.window
 
-    def _send_one(self, state: State, round_: int) -> None:
+    def send_one(self, state: State, round_: int, most: int) -> None:
+        """Send the next chunk, or one message with at `most` so many entries."""
         if self._sending or self.next <= state.log.base:
             self._send_chunk(state, round_, state.settings.message_bytes)
         else:
-            self._send_append(state, round_, most=state.settings.window)
+            self._send_append(state, round_, most)
 
     def _send_append(self, state: State, round_: int, most: int) -> None:
         log = state.log
@@ -191,7 +216,7 @@ class Progress:
         previous = self.next - 1
         self._send(state, round_, previous, entries)
         if self.probing:
-            self._in_flight = True
+            self.awaits_reply = True
         else:
             self.next += len(entries)
 
@@ -220,4 +245,4 @@ class Progress:
                 round_,
             )
         )
-        self._in_flight = True
+        self.awaits_reply = True

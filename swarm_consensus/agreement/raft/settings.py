@@ -39,6 +39,8 @@ class Settings:
     # Entries retained behind a snapshot if that is more than `window`. On a fast network, a follower that pauses
     # briefly falls many windows behind, and would otherwise need the whole snapshot.
     retained_entries: int = 0
+    # The network carries identical messages to several members at the cost of one; see `broadcast_feed`.
+    broadcasts: bool = False
 
     @property
     def lease_ticks(self) -> int:

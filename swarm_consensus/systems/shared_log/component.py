@@ -96,6 +96,7 @@ class LogComponent(SystemComponent):
         self.reader: Reader | None = None
         self.journal: Callable[[], Sequence[bytes]] = tuple
         self.anew: list[Callable[[], None]] = []  # called when the log and the journal have been set aside
+        self._names = config.names
         self._revision = -1  # of the membership ledger
         self._relay, self._robot = relay_of(robot, orders.mesh), robot
         self.devices = Devices(config.trust)  # authenticates the devices that act on entries of the log
@@ -156,6 +157,7 @@ class LogComponent(SystemComponent):
         self.log_node.begin(tick)
 
     def grow(self) -> None:
+        self._names = self._robot.config.names
         if self.log_node.roster is not None:
             self.log_node.roster.names = tuple(self._robot.config.names)
 
@@ -189,7 +191,7 @@ class LogComponent(SystemComponent):
         return True, RELEASED
 
     def status(self) -> Mapping[str, Any]:
-        report = self.log_node.standing(self._robot.config.names)
+        report = self.log_node.standing(self._names)
         return {} if report is None else {"reports": (report,)}
 
     def refused(self) -> Mapping[str, int]:

@@ -15,6 +15,7 @@ from swarm_consensus.systems.shared_log.log_node import LogConfig
 from swarm_consensus.systems.shared_log.schema import Agreement, Job, Permits
 
 VOTERS = 5  # default number of voters; fewer robots use the largest odd number
+_RETAINED = 12  # entries behind a snapshot, per robot: about two minutes of deliveries
 
 
 class LeaseTimes(Protocol):
@@ -37,7 +38,7 @@ def voters_of(agreement: Agreement, names: list[str], added: int = 0) -> list[st
     return names[: most - (most % 2 == 0)]
 
 
-def settings_of(agreement: Agreement, rate: int) -> Settings:
+def settings_of(agreement: Agreement, rate: int, robots: int = 0) -> Settings:
     """Return the Raft settings in ticks."""
     return Settings(
         election_ticks=round(agreement.election_s * rate),
@@ -45,6 +46,8 @@ def settings_of(agreement: Agreement, rate: int) -> Settings:
         delay_ticks=round(agreement.delay_s * rate),
         message_bytes=agreement.message_bytes,
         clock_drift=agreement.clock_drift,
+        retained_entries=_RETAINED * robots,
+        broadcasts=True,
     )
 
 
@@ -86,7 +89,7 @@ def log_config_of(scenario: Scenario) -> LogConfig | None:
     added = sum(len(names_of(entry)) for entry in scenario.robots if entry.added)
     return LogConfig(
         voters=tuple(names.index(name) for name in voters_of(agreement, names, added)),
-        settings=settings_of(agreement, rate),
+        settings=settings_of(agreement, rate, len(names)),
         mesh=mesh_of(scenario, agreement),
         replace=0 if agreement.replace_s is None else round(agreement.replace_s * rate),
         report=0 if agreement.report_s is None else max(round(agreement.report_s * rate), 1),

@@ -36,12 +36,17 @@ from swarm_consensus.agreement.sessions import pack as pack_entry
 from swarm_consensus.agreement.sessions import unpack as read_entry
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.mesh import MeshSettings
+from swarm_consensus.systems.shared_log.reordering import ReorderBuffer
 from swarm_consensus.systems.shared_log.replacement import VoterReplacement
 from swarm_consensus.systems.shared_log.status import LogStatus
 
-BACKLOG = 64  # forwarded commands that are queued while the mesh is congested
+MEMBERS = 128  # of one log, at most; all can restart once before the session table evicts one that is in use
+BACKLOG = MEMBERS  # forwarded commands that are queued while the mesh is congested
+OVERLOAD = "the log is the bottleneck: commands queue for the leader's radio; raise agreement.budget_bytes_s"
+OVERLOAD_S = 15  # for which they must have queued; the start of a large fleet takes less
 UNSERVED = 4  # confirmed reads that wait for missing entries, from which a robot asks only once per election timeout
 SESSION = 32  # maximum bytes that the session and sequence number add to a command
+_BATCH = 2  # messages that the commands of one tick may fill; a longer queue would delay acknowledgements
 _NOBODY = 0  # placeholder address in a multicast message
 _encoder = msgspec.msgpack.Encoder()
 _decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
@@ -121,7 +126,10 @@ class LogNode(LogHost):
         self._read: int | None = None
         self._next_read = 0  # tick at which a robot that is behind asks again
         self._received: list[Message] = []
-        self._commands: list[Message] = []  # backlog of forwarded commands
+        self._commands: list[Forward] = []  # backlog of forwarded commands
+        self._admitted_at = 0  # tick at which some were last taken from it
+        self._queued_for = 0  # ticks in which commands had to wait, less those in which none had to
+        self._reordering = ReorderBuffer(2 * config.mesh.gap)
 
     def attach(self, machine: str, client: LogClient) -> None:
         """Add the client of a state machine. The locks of applications yield to it in the request queue."""
@@ -172,11 +180,20 @@ class LogNode(LogHost):
                 self.reads, self.outcomes, self.anew = output.reads, output.outcomes, output.anew
                 self._post(output.messages)
         self._received = []
+        self._queued_for = min(max(self._queued_for + (1 if self._commands else -1), 0), 2 * OVERLOAD_S * self._rate)
 
     @property
     def stopped(self) -> str:
         """Why the replica has stopped until the next restart, or ''."""
         return "" if self._replica is None or self._replica.stopped is None else str(self._replica.stopped)
+
+    @property
+    def recent_leader(self) -> int | None:
+        """The leader, if this replica is running and has heard it within an election timeout."""
+        replica = self._replica
+        if replica is None or replica.stopped or replica.is_congested() or not replica.node.trusts_leader():
+            return None
+        return replica.node.state.leader
 
     def want(self, commands: Iterable[bytes], read: int | None) -> None:
         """Queue this tick's commands, and a read with a token that was never used before."""
@@ -192,17 +209,29 @@ class LogNode(LogHost):
         """
         now: list[Message] = []
         for message in received:
-            (self._commands if isinstance(message, Forward) else now).append(message)
+            if not isinstance(message, Forward):
+                now.append(message)
+            elif message not in self._commands:
+                self._commands.append(message)
         if len(self._commands) > BACKLOG:
             self.shed += len(self._commands) - BACKLOG  # their senders retry
             del self._commands[BACKLOG:]
-        if not self.mesh.lags:
-            now += self._commands
-            self._commands = []
+        if not self._commands or self.mesh.lags or self._yields_to_repairs():
+            return now
+        room, self._admitted_at = _BATCH * self._config.settings.message_bytes, self._tick
+        while self._commands and room > 0:
+            room -= len(self._commands[0].data)
+            now.append(self._commands.pop(0))
         return now
 
+    def _yields_to_repairs(self) -> bool:
+        """Return whether commands must wait, so that followers catch up faster than the log grows."""
+        lead = None if self._replica is None else self._replica.node.lead
+        is_recent = self._tick < self._admitted_at + 2 * self._config.settings.heartbeat_ticks
+        return is_recent and lead is not None and lead.feed.is_repairing
+
     def _deliver(self, replica: Replica, received: Iterable[Message]) -> None:
-        for message in self._admitted(received):
+        for message in self._reordering.ordered(self._admitted(received), replica.node.state, self._tick):
             if not isinstance(message, Forward):
                 replica.node.step(message)
             elif fresh := self._deduplicate(replica, message.data, message.sender):
@@ -270,7 +299,7 @@ class LogNode(LogHost):
             waits=_waits(state),
             identity=identity_text(state.identity) if isinstance(state, NamedState) else "",
             notice=self.notice,
-            trouble=self.trouble,
+            trouble=self.trouble or OVERLOAD * (self._queued_for > OVERLOAD_S * self._rate),
         )
 
 

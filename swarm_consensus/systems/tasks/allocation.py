@@ -30,7 +30,7 @@ BIDS = 4  # in one update
 AGEING_S = 0.1  # by which a task gains on newer ones each time that another ends, so that none waits for ever
 EMPTY_S = 20.0  # that a bid costs more with an empty battery than with a full one
 GAIN_S = 2.0  # that a robot must save to take a task from one that is under way
-NEAREST = 2  # idle robots that bid for a new task at once; the others wait for a round, which spares the log
+NEAREST = 2  # idle robots that bid for a new task at once; four times as many do with each second
 SHARE_S = 10.0  # least work that is worth taking over from another robot's part of a survey
 BESIDE = 1.2  # m beyond its clearance, that a robot needs between its work and a territory
 RETRY_S = 30.0  # for which a robot leaves a part to others after it was blocked there
@@ -48,12 +48,13 @@ class Bidder:
         self._is_apart = bool(config.apart)  # parts are then whole lanes, since territories cannot touch
         self._can_do: dict[int, bool] = {}  # by number, for the tasks that were candidates
         self.seen = 0  # number of the newest task at the last round
+        self._left: dict[int, int] = {}  # by number: tick since which a task is left to nearer robots
         self._lanes: dict[int, Lanes] = {}
         self._avoided: dict[tuple[int, int], int] = {}  # by number and end of a part: tick until which it is left
 
     def begin_anew(self) -> None:
         """Forget the task numbers of a log that was set aside."""
-        self._can_do, self._lanes, self._avoided = {}, {}, {}
+        self._can_do, self._lanes, self._avoided, self._left = {}, {}, {}, {}
 
     def lanes(self, entry: OpenTask) -> Lanes:
         if entry.number not in self._lanes:
@@ -89,6 +90,7 @@ class Bidder:
         board, (x, y, _), ranked = self._board, context.here.numbers, []
         if len(self._can_do) > 2 * len(board.open):
             self._can_do = {number: each for number, each in self._can_do.items() if number in board.open}
+        self._left = {number: tick for number, tick in self._left.items() if number in board.open}
         for entry in board.open.values():
             task, part, distance = entry.task, entry.parts[0], 0.0
             if task.area is None:
@@ -143,7 +145,9 @@ class Bidder:
             return self._share_of_survey(entry, context)
         part, here = entry.parts[0], context.reference
         place = self.validator.located(entry.task).stops[part.start].place()
-        if entry.number > self.seen and self._count_nearer(entry.task, place, context) >= NEAREST:
+        bidders, idle = self._bidders(entry, context.tick), len(self._robot.config.roster) - len(self._board.held)
+        if idle > bidders and self._count_nearer(entry.task, place, context) >= bidders:
+            self._left.setdefault(entry.number, context.tick)
             return None
         if self.is_shut_out(self.validator.located(entry.task), part.start, here):
             self.avoid(entry.number, part.end, context.tick, CLOSED_S)
@@ -157,6 +161,11 @@ class Bidder:
             else None
         )
 
+    def _bidders(self, entry: OpenTask, tick: int) -> int:
+        """Return how many of the nearest idle robots bid for a task. The others would lose, unless those do not bid."""
+        waited = (tick - self._left.get(entry.number, tick)) // self._robot.config.rate  # s
+        return NEAREST << 2 * min(max(waited, entry.number <= self.seen and entry.number not in self._left), 4)
+
     def is_shut_out(self, task: StoredTask, served: int, here: Array) -> bool:
         """Return whether a closed zone or a door that stays shut lies on every way to the remaining stops."""
         planner = self._robot.planner
@@ -167,7 +176,7 @@ class Bidder:
 
     def _count_nearer(self, task: StoredTask, place: Array, context: TickContext) -> int:
         """Return how many idle robots are nearer to a place than this one."""
-        neighbours, names, idle = context.neighbours, self._robot.config.names, self._idle_robots(task, context)
+        neighbours, names, idle = context.neighbours, self._robot.config.names, set(self._idle_robots(task, context))
         own, places = math.dist(context.here.numbers[:2], place[:2]), neighbours.places
         others = [robot for robot in neighbours.placed if names[robot] in idle]
         return sum([math.dist((places.x[robot], places.y[robot]), place[:2]) < own for robot in others])

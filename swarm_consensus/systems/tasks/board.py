@@ -312,6 +312,7 @@ class TaskBoard:
         for entry, part in list(self.held.values()):
             if (part.token, part.renewed) != (expiry.token, expiry.renewed):
                 continue
+            part.place = expiry.place or part.place
             if part.is_loaded or (part.due and entry.task.area is None):
                 self._strand(entry, part, "it is overdue" if part.due else "it does not answer")
             else:

@@ -25,6 +25,7 @@ from swarm_consensus.systems.tasks.commands import (
     shortened,
 )
 from swarm_consensus.systems.tasks.history import TaskHistory
+from swarm_consensus.systems.tasks.keep_alive import KeepAlives
 from swarm_consensus.systems.tasks.parts import Part
 from swarm_consensus.systems.tasks.task import StoredTask, pack_task
 
@@ -53,9 +54,11 @@ class TaskClient(LogClient):
         filed: Sequence[tuple[int, StoredTask]],
         largest: int,
         objection: Callable[[StoredTask], str],
+        keep_alives: KeepAlives,
     ) -> None:
         self._board, self._lease, self._filed, self._largest, self._objection = board, lease, filed, largest, objection
         self._history = history
+        self._keep_alives = keep_alives
         self._grantor, self._holder = Grantor(lease), Holder(lease)
         self._tick = -1
         self.announced = -1  # tick up to which a simulation's operators are due to submit tasks
@@ -68,6 +71,7 @@ class TaskClient(LogClient):
         self._next_filed = self._checked = 0  # an index into `filed`, and the number of a task
         self.is_current = False  # an update has been applied since the start, so the board is not an old one
         self._updated = -1  # tick of the last update
+        self._kept_alive = -1  # tick of the last keep-alive
 
     def begin(self, tick: int, jump: int = 0) -> None:
         if self._tick < 0:
@@ -76,6 +80,10 @@ class TaskClient(LogClient):
 
     def has_lease(self, part: Part) -> bool:
         return self._holder.may_use(self._tick, part.renewed)
+
+    def is_confirmed(self, part: Part) -> bool:
+        """Return whether the last update has taken effect. One whose session has expired may not have."""
+        return part.renewed == self._updated
 
     @property
     def is_updating(self) -> bool:
@@ -102,6 +110,14 @@ class TaskClient(LogClient):
         self._updated = self._tick if is_sent else self._updated
         return is_sent
 
+    def keep_alive(self, token: int) -> bool:
+        """Stand in for a renewal that is due; return whether that is possible."""
+        if 0 <= self._tick - self._kept_alive < self._lease.renew_ticks:
+            return True
+        is_sent = self._keep_alives.send(token, self._tick)
+        self._kept_alive = self._tick if is_sent else self._kept_alive
+        return is_sent
+
     def queue(self, command: Submit | Cancel | Redirect, reply: Callable[[str], None]) -> None:
         """Propose a command until it is applied or the robot restarts; `reply` then gets why it was refused, or ''.
 
@@ -124,15 +140,23 @@ class TaskClient(LogClient):
             if not board.is_filed(task.name):
                 break
             self._next_filed += 1
-        parts = [part for _, part in board.held.values() if leads and not part.stranded and part.due <= self._tick]
-        leases = Place(len(parts), [PermitGrant(0, part.token, part.renewed) for part in parts])
-        for overdue in self._grantor.overdue({TASKS: leases}, self._tick, leads)[:1]:
-            self._send("expiry", Expire(overdue.token, overdue.renewed, self._tick))
+        self._expire(leads)
         if leads:
             self._strand_overdue()
         if leads and self.is_current:
             self._submit_filed()
             self._check_next()
+
+    def _expire(self, leads: bool) -> None:
+        """End the first lease that has had neither a renewal nor a keep-alive."""
+        held, tick = self._board.held.values() if leads else (), self._tick
+        parts = {part.token: part for _, part in held if not part.stranded and part.due <= tick}
+        leases = Place(len(parts), [PermitGrant(0, token, part.renewed) for token, part in parts.items()])
+        for overdue in self._grantor.overdue({TASKS: leases}, tick, leads):
+            part = parts[overdue.token]
+            if not self._keep_alives.is_alive(part, tick - self._lease.lease_ticks, tick):
+                self._send("expiry", Expire(part.token, part.renewed, tick, self._keep_alives.place_of(part)))
+                return
 
     def _strand_overdue(self) -> None:
         """Strand a delivery whose holder is overdue by a lease. That revokes nothing, so a new leader need not wait."""

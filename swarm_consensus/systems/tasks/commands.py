@@ -85,6 +85,7 @@ class Expire(msgspec.Struct, array_like=True, frozen=True, tag=3):
     token: Count
     renewed: Count
     tick: Count | None = None
+    place: Place | None = None  # of the holder, if the leader knows a newer one than the log
 
 
 class Fail(msgspec.Struct, array_like=True, frozen=True, tag=4, omit_defaults=True):

@@ -36,6 +36,7 @@ from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Find, Redirect
 from swarm_consensus.systems.tasks.deck import Deck
 from swarm_consensus.systems.tasks.execution import SurveyExecution
 from swarm_consensus.systems.tasks.history import TaskHistory
+from swarm_consensus.systems.tasks.keep_alive import KeepAlives
 from swarm_consensus.systems.tasks.milestones import HELD_S
 from swarm_consensus.systems.tasks.serving import StopsExecution
 from swarm_consensus.systems.tasks.shutter import Picture
@@ -87,7 +88,10 @@ class TasksComponent(SystemComponent):
         lease = LeaseSettings(LEASE * raft.election_ticks, _RENEWAL * raft.election_ticks, 0, raft.clock_drift)
         self.history = history = TaskHistory(self.board, robot.disk)
         self._backfill = Backfill(robot, (history.endings, history.events))
-        self._client = TaskClient(self.board, history, lease, settings.filed, self.validator.largest, self._objection)
+        self._keep_alives = KeepAlives(robot, log)
+        self._client = TaskClient(
+            self.board, history, lease, settings.filed, self.validator.largest, self._objection, self._keep_alives
+        )
         scripted = [each.at_s for each in settings.scenario.commands if each.order == "task"]
         self._client.announced = round(max(scripted) * config.rate) + lease.lease_ticks if scripted else -1
         bidder = Bidder(robot, self.board, self.validator)
@@ -223,6 +227,7 @@ class TasksComponent(SystemComponent):
 
     def observe(self, context: TickContext) -> None:
         worker, self._context = self._worker, context
+        self._keep_alives.observe(context)
         worker.observe(context)
         self._hold()
         if isinstance(worker.execution, SurveyExecution):

@@ -17,12 +17,14 @@ from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.commands import Fail, shortened
 from swarm_consensus.systems.tasks.deck import Deck
 from swarm_consensus.systems.tasks.execution import Execution
+from swarm_consensus.systems.tasks.keep_alive import newer_place
 from swarm_consensus.systems.tasks.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.task import LOAD, handling_of
 from swarm_consensus.systems.tasks.validation import TaskValidator
 
 ACTION_S = 300.0  # without a result, after which an action counts as blocked
 RETRY_S = 30.0  # after an error of the station
+_HELD_UP_S = 1.0  # without progress, after which a robot looks whether it is queueing
 TRIES = 3  # robots that try an action, and attempts of an empty robot at a faulty station
 
 
@@ -114,7 +116,7 @@ class StopsExecution(Execution):
             self._await_result(part, has_lease)
             return
         trip, stop, rivals = self.trip, self._stop, self._rivals(part)
-        trip.update(context, is_trying and not self._queues(part), rivals)
+        trip.update(context, is_trying and not (trip.watch.idle > _HELD_UP_S and self._queues(part, context)), rivals)
         self.milestones.watch(trip, self.progress)
         self.remaining = trip.remaining if self.progress == self._first and not (trip.is_there or self._stayed) else 0.0
         self.activity, self.blocked = "travelling", trip.obstacle or self._station_error * self.is_loaded
@@ -181,12 +183,16 @@ class StopsExecution(Execution):
         bound = [part.robot for stops, part in others if stops and stops[part.start].name == self._stop.name]
         return [names.index(robot) for robot in bound if robot in names]
 
-    def _queues(self, own: Part) -> bool:
+    def _queues(self, own: Part, context: TickContext) -> bool:
         """Return whether another robot is working at the stop."""
         place, corridor = (self._stop.x, self._stop.y), self.trip.destination.corridor
         within = 100.0 * (THERE + SLACK + (0.0 if corridor is None else corridor.length))
-        others = [part for _, part in self._board.held.values() if part is not own and not part.stranded]
-        return any(math.dist(part.place, place) < within for part in others)
+        others = [part for _, part in self._board.held.values() if math.dist(part.place, place) < within]
+        return any(
+            math.dist(newer_place(part, self._robot.config, context) or part.place, place) < within
+            for part in others
+            if part is not own and not part.stranded
+        )
 
     def _advance(self) -> None:
         """Count the present stop as served."""

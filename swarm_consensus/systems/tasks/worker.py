@@ -32,6 +32,7 @@ from swarm_consensus.systems.tasks.task import LOAD, centimetres, handling_of
 BEHAVIOUR = "tasks"
 BID_S = 1.0  # between two rounds of bids of an idle robot
 NEAR_S = 3.0  # from its first stop, at which a robot can no longer be outbid
+LATE_S = 5.0  # by which an approaching robot may fall behind its bid before it tells the log
 HELD_S = 10.0  # for which a robot may be stopped, or driven by a user's program, before it gives its task back
 IDLE_S = 3.0  # without work, after which a robot parks, charges or lands
 FIRST_TASK_S = 60.0  # for which a drone waits for the first task of a flight
@@ -110,6 +111,8 @@ class TaskWorker:
             is_ready = not self.out_of_service and self._deck.state.action is None
             may_bid = is_ready and (is_together or self._alone.is_granted)
             self._report(context, is_available and not has_given_up, may_bid)
+        elif execution is not None and self._client.is_renewal_due:  # a congested log must not cost it its task
+            self._client.keep_alive(execution.token)
         self._idle = self._idle + 1 if execution is None and orders.cruises else 0
         self._rest(context)
 
@@ -226,11 +229,16 @@ class TaskWorker:
         phase = self._phase(execution, is_available)
         served = execution.progress if execution.task.area is None else 0
         state = execution.token, phase, served, execution.retries, self.rounds.due, load or ""
-        if state == self._reported and not (client.is_renewal_due or execution.is_done or execution.gap or lost):
+        if phase == "approaching" and self._is_just_awarded(execution, load):
+            self._reported = state
+        has_news = state != self._reported or execution.is_done or execution.gap or lost
+        if not (has_news or client.is_renewal_due):
+            return
+        cost = self._bidder.cost(min(execution.remaining, 1e6), context.charge) if phase == "approaching" else 0
+        if not has_news and self._may_skip_renewal(execution, cost, context) and client.keep_alive(execution.token):
             return
         if phase == "blocked":
             self._bidder.avoid(execution.number, execution.end, context.tick)
-        cost = self._bidder.cost(min(execution.remaining, 1e6), context.charge) if phase == "approaching" else 0
         bids = self._bids(context) if is_available and may_bid and execution.is_done else ()
         causes = [self.rounds.obstacle, execution.blocked] if execution.blocked else []
         why = shortened("; ".join(filter(None, causes)), load or "")
@@ -241,6 +249,24 @@ class TaskWorker:
         if client.update(update := client.fitted(update)):
             self._reported = state
             execution.milestones.sent(len(update.milestones or ()))
+
+    def _is_just_awarded(self, execution: Execution, load: str | None) -> bool:
+        """Return whether the robot's last update was the winning bid, which says all that a first report would."""
+        _, part = self._board.held[self._name]
+        is_first = self._reported is None or self._reported[0] != execution.token
+        return is_first and self._client.is_confirmed(part) and load == self._board.loads.get(self._name, "")
+
+    def _may_skip_renewal(self, execution: Execution, cost: int, context: TickContext) -> bool:
+        """Return whether the log knows all that matters, and the robot will not need a valid lease soon."""
+        _, part = self._board.held[self._name]
+        if not isinstance(execution, StopsExecution) or execution.milestones.unsent or part.stranded or part.due:
+            return False
+        if not self._client.is_confirmed(part):
+            return False
+        if cost:  # other robots estimate it from the last renewal
+            return cost < part.cost + 10.0 * (LATE_S - (context.tick - part.renewed) / self._rate)
+        is_far = not execution.trip.is_there and execution.trip.remaining > NEAR_S * self._bidder.speed
+        return part.is_loaded or is_far
 
     def _lost_drone(self, context: TickContext) -> tuple[str, ...]:
         """Return a drone that has fallen silent in the air during a survey, unless the log knows that."""

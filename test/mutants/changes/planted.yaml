@@ -192,7 +192,7 @@ raft lease is forgotten in a crash:
   guarantee: linearizable reads
 raft lease is broken by any candidate:
   file: agreement/raft/node.py
-  old: return not request.forced and self._trusts_leader()
+  old: return not request.forced and self.trusts_leader()
   new: return False
   origin: test/support/experiments/raft_mutants.py
   guarantee: linearizable reads

@@ -169,7 +169,7 @@ class RestartForgetsLease(Node):
 class EveryCandidateHeard(Node):
     """Grants votes even right after a heartbeat from the leader."""
 
-    def _trusts_leader(self) -> bool:
+    def trusts_leader(self) -> bool:
         return False
 
 

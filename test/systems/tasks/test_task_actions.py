@@ -17,10 +17,15 @@ from swarm_consensus.systems.tasks.component import TasksComponent
 from swarm_consensus.systems.tasks.history import TaskHistory
 from swarm_consensus.systems.tasks.parts import Part
 
+SILENT = SimpleNamespace(is_alive=lambda *_: False, place_of=lambda _: None)  # no holder sends a keep-alive
+
 
 def test_the_lease_of_a_task_ends_by_the_holders_own_clock():
     lease, part = LeaseSettings(), Part(0, 1, "bot_1", token=1, renewed=10)
-    client, held = TaskClient(board := TaskBoard(), TaskHistory(board, MemoryDisk()), lease, [], 1000, lambda _: ""), []
+    client, held = (
+        TaskClient(board := TaskBoard(), TaskHistory(board, MemoryDisk()), lease, [], 1000, lambda _: "", SILENT),
+        [],
+    )
     for tick in range(1, 100):
         client.begin(tick)
         held += [tick] * client.has_lease(part)
@@ -36,7 +41,7 @@ def test_election_restarts_a_lease_but_not_the_time_for_which_a_delivery_is_over
     lease, board, proposed, tick = LeaseSettings(), TaskBoard(), [], 104
     entry = SimpleNamespace(task=SimpleNamespace(area=area))
     board.held["bot_1"] = entry, Part(0, 1, "bot_1", token=1, renewed=renewed, due=due)
-    client = TaskClient(board, TaskHistory(board, MemoryDisk()), lease, [], 1000, lambda _: "")
+    client = TaskClient(board, TaskHistory(board, MemoryDisk()), lease, [], 1000, lambda _: "", SILENT)
     client.submit = proposed.append
     while not proposed and tick < 1000:
         tick += 1
