@@ -6,7 +6,10 @@ column has the longest collection, which covers the objects of all robots and of
 
 Cases: each shipped world by its name; ``obstacles``, 20,000 posts; ``signed``, 50 signing robots in range of each
 other; ``furnished``, four explorers in a room; and, with ``--maps``, three rovers on each Nav2 map of that folder and
-``explorers``, four in Willow Garage. Runs are deterministic, so ``--repeat`` removes the noise of a busy machine.
+``explorers``, four in Willow Garage. A map's name with ``+block`` has walls that block the radio, and with ``+lost`` a
+robot that fails. ``fleet`` has 50 delivering rovers.
+
+Runs are deterministic, so ``--repeat`` removes the noise of a busy machine.
 
 With a scanner, mapping a scan, a path search and a frontier search can fall into one tick, and each has its own budget.
 An order that changes the behaviour constructs it within one tick, without a budget.
@@ -27,6 +30,7 @@ from typing import Any
 import msgspec
 import numpy as np
 from _support import store
+from experiments.large_fleets import depot
 from start_up import world_of
 
 from swarm_consensus import compiled
@@ -35,10 +39,11 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import Fault, Scenario
 from swarm_consensus.scenario.maps.worlds import imported
 from swarm_consensus.scenario.reading.find import find_world, load, worlds
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.scenario.roster import robot_names
 
 TARGET_MS = 15.0
 REPORTED = 10  # ticks between status reports, as over ROS
@@ -105,7 +110,8 @@ def willow_explorers(path: Path) -> dict[str, Any]:
     return explorers(site.bounds_m, [each.polygon_m for each in site.obstacles], x - 2.1, y, 300)
 
 
-GENERATED = {"obstacles": obstacles, "signed": signed, "furnished": furnished}
+GENERATED = {"obstacles": obstacles, "signed": signed, "furnished": furnished, "fleet": lambda: depot(50, 0.1, 30.0)}
+VARIANTS = "block", "lost"
 
 
 def nav2_maps(folder: Path | None) -> dict[str, Path]:
@@ -115,6 +121,12 @@ def nav2_maps(folder: Path | None) -> dict[str, Path]:
 
 
 def scenario_of(case: str, maps: dict[str, Path]) -> Scenario:
+    name, _, variant = case.partition("+")
+    if name in maps and variant:
+        site = scenario_of(name, maps)
+        if variant == "block":
+            return msgspec.structs.replace(site, radio=msgspec.structs.replace(site.radio, walls="block"))
+        return msgspec.structs.replace(site, faults=[Fault(robot_names(site)[-1], crash_s=2.0)])
     if case in maps:
         try:
             return parse(world_of(maps[case]), case)
@@ -189,6 +201,7 @@ def main() -> None:
     options = parser.parse_args()
     maps, shipped = nav2_maps(options.maps), [path.stem for path in worlds()]
     known = [*shipped, *GENERATED, *maps, *(["explorers"] if "willow" in maps else [])]
+    known += [f"{name}+{variant}" for name in maps for variant in VARIANTS]
     cases = [case for name in options.cases or known for case in (shipped if name == "shipped" else [name])]
     if unknown := [case for case in cases if case not in known and not Path(case).is_file()]:
         parser.error(f"{unknown[0]} is neither a world file nor one of {', '.join(known)}")

@@ -59,10 +59,8 @@ class LinkObstruction:
         """Return whether a wall obstructs the link between two anchors. The test is symmetric."""
         ends, lowest = (one[:2], other[:2]), min(one[2], other[2])
         candidates = self._index.query(_lines([ends])[0], "dwithin", self._margin + _SLACK)
-        return any(
-            lowest < self._tops[edge] and _is_close(*ends, *self._edges[edge], self._margin**2)
-            for edge in candidates.tolist()
-        )
+        edges = (self._edges[edge] for edge in candidates.tolist() if lowest < self._tops[edge])
+        return any(_is_close(*ends, start, end, self._margin**2) for start, end in edges)
 
 
 def _lines(segments: Sequence[tuple[_Point, _Point]]) -> NDArray[np.object_]:

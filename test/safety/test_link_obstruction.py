@@ -48,3 +48,14 @@ def test_near_to_the_millimetre(one: tuple[int, int, int], other: tuple[int, int
 
 def test_nothing_is_obstructed_without_walls() -> None:
     assert not LinkObstruction([], 0.1).near((0, 0, 0), (9, 9, 9))
+
+
+def test_the_distant_edges_of_a_ragged_wall_are_not_tested(monkeypatch) -> None:
+    angles, tested = np.linspace(0.1, 6.2, 1000), []
+    arc = np.column_stack((np.cos(angles), np.sin(angles)))
+    walls = LinkObstruction([Prism(np.concatenate((20.0 * arc, 21.0 * arc[::-1])), 2.0)], 0.3)  # a hall's outer wall
+    monkeypatch.setattr("swarm_consensus.safety.link_obstruction._is_close", lambda *edge: tested.append(edge))
+    walls.near((-10_000, -10_000, 0), (10_000, 10_000, 0))
+    assert not tested
+    walls.near((0, 0, 0), (0, 30_000, 0))
+    assert 0 < len(tested) <= 2 * 6  # on each face, 0.6 m of edges that are 0.12 m long

@@ -16,7 +16,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.free_space import parts_of
 from swarm_consensus.motion.planning.kept_corner import WaypointCache
-from swarm_consensus.motion.planning.path_planner import RobotPlanners
+from swarm_consensus.motion.planning.robot_planners import RobotPlanners
 from swarm_consensus.safety.obstacles import Prism, blocking_walls
 
 _SPARE: Final = 0.05  # m, minimum height above the clearance for a path over a wall

@@ -4,7 +4,7 @@ The free space is the geofence shrunk by the clearance, minus the walls inflated
 at corners, so it lies in the visibility graph (`visibility`). The planner has no local minima and finds a door of any
 width, however large the site. A start or goal slightly inside the clearance is projected onto the free space.
 
-A robot gets its planners from `RobotPlanners`, which builds what it can before the first tick. On a map with more than
+A robot gets its planners from `robot_planners`, which builds what it can before the first tick. On a map with more than
 `COMPLETE` corners, a robot searches within its budget instead (`routes`). Among zones, paths are the fastest that keep
 their rules (`zone_routes`).
 """
@@ -28,10 +28,11 @@ from swarm_consensus.motion.planning.edge_grid import EdgeGrid
 from swarm_consensus.motion.planning.free_space import ROUND, free_space, walls_of
 from swarm_consensus.motion.planning.routes import MeshIndex, Routes, is_tangent
 from swarm_consensus.motion.planning.visibility_graph import VisibilityEdges, VisibilityGraph
+from swarm_consensus.motion.planning.work import Work, at_once
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 
 if TYPE_CHECKING:
-    from swarm_consensus.motion.planning.zone_routes import ZoneRoute, ZoneRoutes
+    from swarm_consensus.motion.planning.zone_routes import ZoneGraph, ZoneRoute, ZoneRoutes
 
 KEPT: Final = 128  # cached goals; bounds the memory that a moving goal uses
 COMPLETE: Final = 8192  # most corners for which a robot builds the whole graph before its first tick
@@ -176,13 +177,24 @@ class ShortestPaths:
         other._parts = self._parts
         return other
 
-    def among_zones(self, traffic: ZoneTraffic, before: ShortestPaths | None = None) -> ShortestPaths:
-        """Return the planner for one robot's zones. `before` is the one to which this one has added walls."""
+    def among_zones(self, traffic: ZoneTraffic, graph: ZoneGraph | None = None) -> ShortestPaths:
+        """Return the planner for one robot's zones. `graph` is the result of `zone_graph`, if that is at hand."""
         other = self._copy()
-        graph = _zone_graph(self, traffic.layout, None if before is None or before.open else before)
         other._original = self
-        other.zoned = import_module(_ZONE_ROUTES).ZoneRoutes(graph, traffic)
+        other.zoned = import_module(_ZONE_ROUTES).ZoneRoutes(graph or _zone_graph(self, traffic.layout), traffic)
         return other
+
+    def zone_graph(self, layout: ZoneLayout, before: ShortestPaths | None = None) -> Work[ZoneGraph]:
+        """Return the graph among zones. `before` is the planner to which this one has added walls."""
+        walled = self._copy()
+        if not walled._graph.whole:
+            walled._graph.expand_corners(np.flatnonzero(~walled._graph.looked))
+        earlier = None if before is None or before.open else _zone_graph(before, layout)
+        module = import_module(_ZONE_ROUTES)
+        graph: ZoneGraph = module.ZoneGraph(layout, walled.free, walled._graph, walled._is_clear, earlier)
+        yield 500 + len(walled._xs)
+        yield from graph.connect(walled._graph, earlier)
+        return graph
 
     def _zone_route(self, position: Array, goal: Array) -> ZoneRoute:
         assert self.zoned is not None
@@ -203,26 +215,37 @@ class ShortestPaths:
     def without(self, closed: shapely.Geometry) -> ShortestPaths:
         """Return a planner in which the robot's centre may not enter `closed`. The graph is updated incrementally."""
         # inflate the region so that no gap remains between it and the walls
-        return self._changed([closed.buffer(HAIR * wide) for wide in (10.0, 10.0 - THIN / HAIR, 9.0, 0.0)])
+        return at_once(self._changed([closed.buffer(HAIR * wide) for wide in (10.0, 10.0 - THIN / HAIR, 9.0, 0.0)]))
 
     def past(self, walls: shapely.Geometry) -> ShortestPaths:
         """Return a planner with additional walls, updated incrementally like `without`.
 
         Paths match those of a new map to within 1 mm, the error where new and old corners nearly coincide.
         """
+        return at_once(self.adding(walls))
+
+    def adding(self, walls: shapely.Geometry) -> Work[ShortestPaths]:
+        """Return the result of `past`, in steps."""
         if self._open:
             return ShortestPaths(walls, self._fence, self._clearance)
         kept = self._clearance
-        return self._changed(
-            [walls.buffer(wide, quad_segs=ROUND) for wide in (kept, kept - THIN, kept - HAIR, GRAZE * kept)]
-        )
+        wider = [walls.buffer(wide, quad_segs=ROUND) for wide in (kept, kept - THIN, kept - HAIR, GRAZE * kept)]
+        yield 300 + 20 * int(shapely.get_num_coordinates(walls))
+        return (yield from self._changed(wider))
 
-    def _changed(self, wider: Sequence[shapely.Geometry]) -> ShortestPaths:
+    def warming(self) -> Work[None]:
+        """Compute what the first query after `adding` would."""
+        if not self._open:
+            yield len(self._xs)  # on a large map, the next step takes a tick of its own
+            self._components()
+            yield 500 + 2 * len(self._xs)
+
+    def _changed(self, wider: Sequence[shapely.Geometry]) -> Work[ShortestPaths]:
         """Close a region, given in four shrinking sizes: for the free space, graph edges, visibility and `sees`."""
         closed, core, solid, near = wider
         other = ShortestPaths(_NOTHING, self._fence, self._clearance)
         other._open = False
-        other._graph = self._graph.without(closed, core)
+        other._graph = yield from self._graph.without(closed, core)
         other._free, other._taken = self._free, (*self._taken, closed)
         other._near = [*self._near, (near, 0.0)]
         other._edges = (*self._edges, EdgeGrid(solid))
@@ -495,57 +518,9 @@ def planner_for(polygons: Collection[Array], fence: Array, clearance: float) -> 
     return _shared(walls_of(polygons, fence), fence.tobytes(), clearance)
 
 
-def planner_with_walls(planner: ShortestPaths, polygons: Collection[Array]) -> ShortestPaths:
-    """Return a shared planner with additional walls, given as in `planner_for`."""
-    walls = shapely.union_all([shapely.Polygon(polygon) for polygon in polygons])
-    return planner if walls.is_empty else _past(planner, shapely.to_wkb(walls))
-
-
-class RobotPlanners:
-    """The planners of one robot, whose searches spend `budget`."""
-
-    def __init__(self, budget: Budget, zones: ZoneTraffic | None = None) -> None:
-        self._budget = budget
-        self.zones = zones
-        self._zoned: dict[ShortestPaths, ShortestPaths] = {}  # by the shared planner
-        self._own: dict[tuple[int, bytes], ShortestPaths] = {}  # by the fence and the number of walls at an altitude
-
-    def among(
-        self, walls: Collection[Array], added: Collection[Array], fence: Array, clearance: float
-    ) -> ShortestPaths:
-        """Return the planner for `walls`, as `planner_for` does, with the walls that were `added` during a run."""
-        shared = planner_for(walls, fence, clearance)
-        key = len(walls), fence.tobytes()
-        own = self._own.get(key) or shared.for_robot(self._budget)
-        if self.zones is not None:
-            return self._among_zones(self.zones, shared, planner_with_walls(shared, added))
-        if own is shared or len(added):
-            return planner_with_walls(shared, added)
-        return self._own.setdefault(key, own)
-
-    def _among_zones(self, zones: ZoneTraffic, lasting: ShortestPaths, planner: ShortestPaths) -> ShortestPaths:
-        own = self._zoned.pop(planner, None) or planner.among_zones(zones, None if planner is lasting else lasting)
-        self._zoned = dict([*self._zoned.items(), (planner, own)][-MAPS:])
-        return own
-
-    def work(self) -> None:
-        """Continue the searches on large maps."""
-        for planner in self._own.values():
-            planner.work()
-
-
-@lru_cache(maxsize=2 * MAPS)
-def _zone_graph(planner: ShortestPaths, layout: ZoneLayout, before: ShortestPaths | None) -> Any:
-    walled = planner._copy()
-    if not walled._graph.whole:
-        walled._graph.expand_corners(np.flatnonzero(~walled._graph.looked))
-    earlier = None if before is None else _zone_graph(before, layout, None)
-    return import_module(_ZONE_ROUTES).ZoneGraph(layout, walled.free, walled._graph, walled._is_clear, earlier)
-
-
 @lru_cache(maxsize=MAPS)
-def _past(planner: ShortestPaths, walls: bytes) -> ShortestPaths:
-    return planner.past(shapely.from_wkb(walls))
+def _zone_graph(planner: ShortestPaths, layout: ZoneLayout) -> Any:
+    return at_once(planner.zone_graph(layout))
 
 
 @lru_cache(maxsize=MAPS)

@@ -16,6 +16,7 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
+from swarm_consensus.motion.planning.work import Work
 
 TOGETHER = 2048  # corners per batch, which bounds the memory
 ROUND_OFF: Final = 1e-9  # relative tolerance
@@ -164,18 +165,23 @@ class VisibilityMesh:
         one, other = map(np.concatenate, zip(*found, strict=True))
         return np.divmod(np.unique(np.minimum(one, other) * count + np.maximum(one, other)), max(count, 1))
 
-    def seen_by(self, others: Corners) -> tuple[Places, Places]:
+    def seen_by(self, others: Corners) -> Work[tuple[Places, Places]]:
         """Return the pairs, as in `seen_from`, of an external corner and a corner of this space."""
         mesh, count = self.mesh, len(self._corners.at)
         sources, edge = [], []
         triangles = mesh.around(others.at.min(axis=0), others.at.max(axis=0))
+        yield 100 + len(mesh.start) // 10
         for number, place in enumerate(others.at):
             edge.append(mesh.edges_about(place, triangles))
             sources.append(np.full(len(edge[-1]), number))
+            yield 50 + len(triangles) // 3
         looking, through = np.concatenate(sources), np.concatenate(edge)
         beside = mesh.corner[mesh.start[through]]
-        near = self._taut(others, looking[beside >= 0], beside[beside >= 0])
-        one, other = map(np.concatenate, zip(near, *self._looking(others, looking, through), strict=True))
+        found = [self._taut(others, looking[beside >= 0], beside[beside >= 0])]
+        for pairs in self._looking(others, looking, through):
+            found.append(pairs)
+            yield 200 + len(others.at)
+        one, other = map(np.concatenate, zip(*found, strict=True))
         return np.divmod(np.unique(one * count + other), max(count, 1))
 
     def _looking(self, lookers: Corners, sources: Places, edge: Places) -> Iterator[tuple[Places, Places]]:

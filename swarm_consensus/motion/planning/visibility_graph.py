@@ -15,8 +15,10 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.visibility import Corners, Places, VisibilityMesh, corners_of
+from swarm_consensus.motion.planning.work import Work
 
 WHOLE = 4096  # largest number of corners for which the whole graph is built at once
+_BATCH = 200  # vertices whose edges are tested in one step
 _LEAST = 1e-12  # m, minimum edge length: a corner of a closed region may coincide with one of the free space
 
 
@@ -63,7 +65,7 @@ class VisibilityGraph:
         self.looked[indices] = True
         self.whole = bool(self.looked.all())
 
-    def without(self, closed: shapely.Geometry, core: shapely.Geometry) -> VisibilityGraph:
+    def without(self, closed: shapely.Geometry, core: shapely.Geometry) -> Work[VisibilityGraph]:
         """Return a copy of the graph with the region `closed` removed. Only that region's corners are expanded.
 
         `core` is the region shrunk slightly, so that paths along its boundary stay valid.
@@ -74,25 +76,30 @@ class VisibilityGraph:
         new = corners_of(around.difference(closed))
         shapely.prepare(core)
         other._closed = (*self._closed, core)
-        other.links = self.links.some(~_crossing(core, *self._ends()))
+        yield 700
+        links = other.links
+        other.links = links.some(~(yield from other.are_cut(self.corners.at, links.first, links.second)))
         if len(new.at):
-            other._add(new)
+            yield from other._add(new)
         return other
 
-    def are_cut(self, starts: Array, ends: Array) -> NDArray[np.bool_]:
-        """Return which segments, ends (k, 2) m, cross the region that `without` has closed last."""
-        return _crossing(self._closed[-1], starts, ends)
+    def are_cut(self, points: Array, first: Places, second: Places) -> Work[NDArray[np.bool_]]:
+        """Return which segments between `points`, (n, 2) m, cross the region that `without` has closed last."""
+        found = []
+        # The steps do not depend on the edges, of which other robots of the process may have computed some.
+        for some in np.array_split(np.arange(len(first)), 1 + len(points) // _BATCH):
+            found.append(_crossing(self._closed[-1], points[first[some]], points[second[some]]))
+            yield 200 + 5 * min(len(points), _BATCH)
+        return np.concatenate(found)
 
-    def _ends(self) -> tuple[Array, Array]:
-        return self.corners.at[self.links.first], self.corners.at[self.links.second]
-
-    def _add(self, new: Corners) -> None:
+    def _add(self, new: Corners) -> Work[None]:
         """Add the corners of a closed region, and their edges."""
         before, count = len(self.corners.at), len(new.at)
         self.corners = Corners(*map(np.concatenate, zip(self.corners, new, strict=True)))
         self.looked = np.concatenate((self.looked, np.ones(count, dtype=bool)))
-        which, own = self.lookout.seen_by(new)
+        which, own = yield from self.lookout.seen_by(new)
         self._add_edges(own, which + before)
+        yield 300 + 3 * len(own)
         # edges among the new corners, and to those added earlier
         first, second = np.triu_indices(before + count - self._own, 1)
         recent = second + self._own >= before
@@ -103,6 +110,7 @@ class VisibilityGraph:
         shapely.prepare(self._free)
         seen = shapely.covers(self._free, shapely.linestrings(np.stack((at[first], at[second]), axis=1)))
         self._add_edges(first[seen], second[seen])
+        yield 500 + 5 * len(first)
 
     def _add_edges(self, first: Places, second: Places) -> None:
         """Store edges, except those that cross a closed region."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
+from itertools import chain
 from typing import Any, Final, NamedTuple, TypeAlias
 
 import numpy as np
@@ -18,6 +19,7 @@ from scipy.sparse.csgraph import dijkstra
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.visibility import Places
 from swarm_consensus.motion.planning.visibility_graph import VisibilityGraph
+from swarm_consensus.motion.planning.work import Work
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 from swarm_consensus.safety.trail import distance_to_segment
 
@@ -32,6 +34,7 @@ _STRAYED: Final = 0.6  # m from that, at which it plans anew
 _STARTS: Final = 3  # paths that are kept for each goal
 _PASSED: Final = 0.15  # m from a vertex, within which a robot heads for the next
 _BATCH: Final = 12  # candidates for the first vertex
+_PAIRS: Final = 400  # of vertices, in one step
 _LEAST: Final = 1e-9  # m, since a cost of zero means no edge
 
 
@@ -58,25 +61,35 @@ class ZoneGraph:
         self._corners = walls.corners
         self.is_clear = is_clear
         self._bends: Array = _on_outlines(layout, free) if before is None else before._bends
-        count = len(self._bends)
         self._at = np.concatenate((self._bends, walls.corners.at))
         self._points: list[list[float]] = self._at.tolist()
-        known = 0 if before is None else len(before._corners.at)
-        links = walls.links.some(walls.links.second >= known)
-        pairs = [self._among_bends()] if before is None else []
-        pairs += [self._to_bends(corner) for corner in range(known, len(walls.corners.at))]
-        new = np.concatenate([count + np.column_stack((links.first, links.second)), *map(self._visible, pairs)])
-        edges = np.concatenate((new, new[:, ::-1]))
-        costs = layout.costs(self._at[edges[:, 0]], self._at[edges[:, 1]], frozenset()) + _LEAST
-        self._edges: Places = edges[np.isfinite(costs)]  # (m, 2), from and to
-        self._costs: Array = costs[np.isfinite(costs)]
-        if before is not None:
-            kept = ~walls.are_cut(self._at[before._edges[:, 0]], self._at[before._edges[:, 1]])
-            self._edges = np.concatenate((before._edges[kept], self._edges))
-            self._costs = np.concatenate((before._costs[kept], self._costs))
+        self._edges: Places = np.zeros((0, 2), dtype=np.intp)  # (m, 2), from and to
+        self._costs: Array = np.zeros(0)
         self._weights: dict[frozenset[int], Any] = {}  # by the avoided zones
         self._fields: dict[tuple[bytes, frozenset[int]], tuple[Array, Places]] = {}
+
+    def connect(self, walls: VisibilityGraph, before: ZoneGraph | None) -> Work[None]:
+        """Find the edges, before any other use. The arguments are those of the constructor."""
+        known = 0 if before is None else len(before._corners.at)
+        links = walls.links.some(walls.links.second >= known)
+        found = [len(self._bends) + np.column_stack((links.first, links.second))]
+        among_bends = _in_batches(self._among_bends()) if before is None else []
+        for pairs in chain(among_bends, map(self._to_bends, range(known, len(walls.corners.at)))):
+            found.append(self._visible(pairs))
+            yield 100 + 5 * len(pairs)
+        new = np.concatenate(found)
+        edges, costs = [self._edges], [self._costs]
+        if before is not None:
+            kept = ~(yield from walls.are_cut(self._at, before._edges[:, 0], before._edges[:, 1]))
+            edges, costs = [before._edges[kept]], [before._costs[kept]]
+        for pairs in _in_batches(np.concatenate((new, new[:, ::-1]))):
+            each = self._layout.costs(self._at[pairs[:, 0]], self._at[pairs[:, 1]], frozenset()) + _LEAST
+            edges.append(pairs[np.isfinite(each)])
+            costs.append(each[np.isfinite(each)])
+            yield 200 + len(pairs) * len(self._layout.regions.points) // 10
+        self._edges, self._costs = np.concatenate(edges), np.concatenate(costs)
         self._reversed(frozenset())
+        yield 500 + len(self._edges) // 8
 
     def _to_bends(self, corner: int) -> Places:
         towards = self._bends - self._corners.at[corner]
@@ -223,6 +236,10 @@ def _on_outlines(layout: ZoneLayout, free: shapely.Geometry) -> Array:
     spacing = max(_SPACING, float(shapely.length(layout.outlines).sum()) / _SAMPLES)
     lines = shapely.intersection(shapely.segmentize(layout.outlines, spacing), free)
     return np.unique(shapely.get_coordinates(lines), axis=0)
+
+
+def _in_batches(pairs: Places) -> list[Places]:
+    return [pairs[first : first + _PAIRS] for first in range(0, len(pairs), _PAIRS)]
 
 
 def _make_room(cache: dict[Any, Any], size: int) -> None:

@@ -173,7 +173,9 @@ class ExcursionControl:
             excursion.plan = None
         if excursion.plan is None:
             excursion.plan = self._automatic = self._own_plan(now, home, task.goal if aim is None else None)
-        if excursion.plan is not None and self._claim(now, excursion.plan):
+        if excursion.plan is None or (self._planner.is_changing and not excursion.plan.is_urgent):
+            return
+        if self._claim(now, excursion.plan):
             self._enter(ExcursionPhase.CLAIMING, now.tick)
             self.hold = _CLAIMING
 

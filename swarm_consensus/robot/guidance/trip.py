@@ -134,6 +134,8 @@ class Trip:
             self._queue.update(context, rivals)
             self._robot.progress.queues_behind = self._queue.awaited
             is_trying = is_trying and not self._queue.is_behind_others
+        if math.isinf(self.remaining):
+            self._robot.planner.pay_for_goal()
         if context.tick % self._robot.config.rate == 0 or math.isinf(self.remaining):
             self._plan(context)
         self._measure(context)

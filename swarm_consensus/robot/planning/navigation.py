@@ -24,7 +24,9 @@ from swarm_consensus.motion.planning.budget import PER_TICK, Budget
 from swarm_consensus.motion.planning.guidance import PathGuide, forwarding
 from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
 from swarm_consensus.motion.planning.passage import planning_walls
-from swarm_consensus.motion.planning.path_planner import RobotPlanners, ShortestPaths
+from swarm_consensus.motion.planning.path_planner import ShortestPaths
+from swarm_consensus.motion.planning.robot_planners import RobotPlanners
+from swarm_consensus.motion.planning.work import Work, at_once, resume
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
@@ -69,8 +71,13 @@ class PathsAroundFailed:
         self._columns: shapely.Geometry = shapely.Polygon()  # that lost robots close at all altitudes
         self._rim: shapely.Geometry = shapely.LineString()  # a little outside those
 
-    def mind(self, neighbours: Neighbours, leeway: float) -> None:
-        """Update the positions of the lost robots. Passing a running drone needs `leeway` beyond the separation, m."""
+    def mind(
+        self, neighbours: Neighbours, leeway: float, prepare: Callable[[Sequence[Prism]], Work[None]]
+    ) -> Work[None]:
+        """Update the positions of the lost robots, once `prepare` has added them to the map.
+
+        Passing a running drone needs `leeway` beyond the separation, m.
+        """
         # one that is away has no position, and none is in this robot's territory
         lost = [robot for robot in neighbours.lost if robot in neighbours.placed and not neighbours.is_apart]
         if not lost and not self._dead:
@@ -87,8 +94,10 @@ class PathsAroundFailed:
         )
         dead += _narrows(neighbours, dead, leeway)
         if dead != self._dead:
+            as_walls = tuple(map(self._wall, dead))
+            yield from prepare(as_walls)
             self._dead = dead
-            self.dead = tuple(map(self._wall, dead))
+            self.dead = as_walls
             self._past = self._among((*self._closed, *self.dead)) if dead else None
             walls = shapely.union_all([shapely.Polygon(wall.polygon) for wall in self.dead if wall.height == math.inf])
             columns = walls.buffer(self._clearance)
@@ -170,6 +179,7 @@ class PathPlanner:
         self._walls = planning_walls(config)
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
         self._back: PathGuide | None = None
+        self._change: Work[None] | None = None  # of the map; the old paths serve until it has ended
         self.asked: Array | None = None  # (d,) m, the last goal given to `ahead`: where a behaviour may be heading
         self._parking_clearance = 0.0  # m, from the parking areas; 0 while they are open
         self._parking: tuple[Prism, ...] = ()  # the closed ones as walls
@@ -195,6 +205,7 @@ class PathPlanner:
         config, altitude = self._config, _altitude(self._config, task)
         mapper, ordered = self._mapper, fence
         self._settings = task, fence, ceiling
+        self._change = None
         fence, closed = self._changes(fence)
         closed = (*closed, *self._parking, *self._borders)
         known = self._known = self._guidance(task, fence, closed)
@@ -228,15 +239,47 @@ class PathPlanner:
         )
         pieces = [] if wider.is_empty else convex_pieces(wider)
         self._borders = tuple([Prism(shapely.get_coordinates(piece)[:-1], math.inf) for piece in pieces])
+        self._change = self._closing()
+        self._resume_change()
+
+    @property
+    def is_changing(self) -> bool:
+        """Whether the paths do not know the latest closed areas or lost robots yet."""
+        return self._change is not None
+
+    def _closing(self) -> Work[None]:
+        yield from self._preparing(())
         task, fence, ceiling = self._settings
         self.reconfigure(task, fence, ceiling)
+
+    def _preparing(self, dead: Sequence[Prism]) -> Work[None]:
+        """Build the map at the robot's altitude with all closed areas and these lost robots."""
+        task, ordered, _ = self._settings
+        (fence, closed), altitude = self._changes(ordered), _altitude(self._config, task)
+        lasting, added = [
+            [wall.polygon for wall in blocking_walls(some, altitude, self.clearance)]
+            for some in (self._walls, (*closed, *self._parking, *self._borders, *dead))
+        ]
+        yield from self._planners.preparing(lasting, added, fence, self.clearance)
+
+    def _resume_change(self) -> None:
+        if self._change is not None and resume(self._change, self.budget):
+            self._change = None
 
     def _as_wall(self, region: shapely.Geometry, clearance: float) -> shapely.Geometry:
         return region.buffer(max(clearance - self.clearance, 0.0), join_style="mitre", mitre_limit=1.2)
 
     def past(self, region: shapely.Geometry, clearance: float) -> ShortestPaths:
         """Return the paths among the known walls that also keep a clearance, m, from a region."""
+        if self._change is not None:
+            at_once(self._change)
         return self._known if region.is_empty else self._known.past(self._as_wall(region, clearance))
+
+    def pay_for_goal(self) -> bool:
+        """Charge the search for a new goal; return False if this tick has no time for another."""
+        has_time = self.budget.has_share
+        self.budget.spent += self._known.goal_cost
+        return has_time
 
     def way(self, position: Array, goal: Array) -> Array:
         """Return the path among the known walls, (k, 2) m."""
@@ -256,8 +299,7 @@ class PathPlanner:
         self._parking = tuple([Prism(shapely.get_coordinates(area.exterior)[:-1], math.inf) for area in wider])
         self._parking_clearance = clearance
         self._back = None
-        task, fence, ceiling = self._settings
-        self.reconfigure(task, fence, ceiling)
+        self._change = self._closing()
 
     def closed_at(self, x: float, y: float) -> str:
         """Name the closed parking area, zone or territory that keeps the robot from a point, m; '' if none does."""
@@ -318,15 +360,19 @@ class PathPlanner:
         self._company.held_back.update(
             [limit.robot for limit in context.active if limit.kind in {"link", "sight"} and limit.robot is not None]
         )
-        if context.tick % self._config.rate:
-            return
+        if context.tick % self._config.rate == 0 and self._change is None:
+            self._mind_lost(context)
+        self._resume_change()
+
+    def _mind_lost(self, context: TickContext) -> None:
         revisits = len(self._settings[0].points) > 0  # it would pass a lost robot in every lap
         tolerated = 0 if revisits or (self._dims == 3 and self._config.vehicle.trails) else 1
         if self._paths is None and len(context.neighbours.lost) > tolerated and len(self._config.fence):
             self._paths = self._among_dead()
         if self._paths is not None:
             me = self._config.roster[self._config.index]
-            self._paths.mind(context.neighbours, me.speed * (me.silence + 2.0 * self._config.period))
+            leeway = me.speed * (me.silence + 2.0 * self._config.period)
+            self._change = self._paths.mind(context.neighbours, leeway, self._preparing)
 
     @property
     def dead(self) -> tuple[Prism, ...]:

@@ -14,7 +14,6 @@ from swarm_consensus.scenario.losses import deaths_of, end_of_majority
 from swarm_consensus.scenario.roster import members, robot_names
 from swarm_consensus.systems.shared_log.configuration import log_config_of, mesh_of, settings_of, times_of, voters_of
 from swarm_consensus.systems.shared_log.load import load_notes
-from swarm_consensus.systems.shared_log.log_node import MEMBERS
 from swarm_consensus.systems.shared_log.schema import Agreement, When
 
 MOST = 7  # voters: each one costs messages, and 7 already tolerate three crashes
@@ -29,9 +28,6 @@ def problems(scenario: Scenario) -> Iterator[str]:
             if getattr(expect, field) not in (None, {}):
                 yield f"expect.{field} is given, but agreement is missing: there is no log to evaluate"
         return
-    if scenario.squads is None and (count := len(robot_names(scenario))) > MEMBERS:
-        repair = "divide them into fleets with areas of their own, or add `squads: {}` if they have no tasks"
-        yield f"robots has {count} robots, must have at most {MEMBERS} in one log; {repair}"
     yield from _voter_problems(agreement, robot_names(scenario))
     yield from _setting_problems(scenario, agreement)
     yield from _job_problems(scenario, agreement)

@@ -40,8 +40,7 @@ from swarm_consensus.systems.shared_log.reordering import ReorderBuffer
 from swarm_consensus.systems.shared_log.replacement import VoterReplacement
 from swarm_consensus.systems.shared_log.status import LogStatus
 
-MEMBERS = 128  # of one log, at most; all can restart once before the session table evicts one that is in use
-BACKLOG = MEMBERS  # forwarded commands that are queued while the mesh is congested
+BACKLOG = 128  # forwarded commands that are queued while the mesh is congested
 OVERLOAD = "the log is the bottleneck: commands queue for the leader's radio; raise agreement.budget_bytes_s"
 OVERLOAD_S = 15  # for which they must have queued; the start of a large fleet takes less
 UNSERVED = 4  # confirmed reads that wait for missing entries, from which a robot asks only once per election timeout
@@ -128,7 +127,7 @@ class LogNode(LogHost):
         self._received: list[Message] = []
         self._commands: list[Forward] = []  # backlog of forwarded commands
         self._admitted_at = 0  # tick at which some were last taken from it
-        self._queued_for = 0  # ticks in which commands had to wait, less those in which none had to
+        self._queued_for = 0  # ticks in which this leader had a queue, less those in which it had none
         self._reordering = ReorderBuffer(2 * config.mesh.gap)
 
     def attach(self, machine: str, client: LogClient) -> None:
@@ -180,7 +179,8 @@ class LogNode(LogHost):
                 self.reads, self.outcomes, self.anew = output.reads, output.outcomes, output.anew
                 self._post(output.messages)
         self._received = []
-        self._queued_for = min(max(self._queued_for + (1 if self._commands else -1), 0), 2 * OVERLOAD_S * self._rate)
+        is_queueing = self.leads and (self._commands or self.state.crowded)
+        self._queued_for = min(max(self._queued_for + (1 if is_queueing else -1), 0), 2 * OVERLOAD_S * self._rate)
 
     @property
     def stopped(self) -> str:

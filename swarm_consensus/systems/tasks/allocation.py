@@ -14,6 +14,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.planning.work import Work, resume
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import pace
@@ -47,6 +48,7 @@ class Bidder:
         self.speed = pace(config.vehicle, config.roster[config.index].speed, config.rate)
         self._is_apart = bool(config.apart)  # parts are then whole lanes, since territories cannot touch
         self._can_do: dict[int, bool] = {}  # by number, for the tasks that were candidates
+        self._check: Work[None] | None = None  # of one survey
         self.seen = 0  # number of the newest task at the last round
         self._left: dict[int, int] = {}  # by number: tick since which a task is left to nearer robots
         self._lanes: dict[int, Lanes] = {}
@@ -55,6 +57,7 @@ class Bidder:
     def begin_anew(self) -> None:
         """Forget the task numbers of a log that was set aside."""
         self._can_do, self._lanes, self._avoided, self._left = {}, {}, {}, {}
+        self._check = None
 
     def lanes(self, entry: OpenTask) -> Lanes:
         if entry.number not in self._lanes:
@@ -85,8 +88,8 @@ class Bidder:
         """Return the bid for a task that begins at a distance, m."""
         return 1 + round(10.0 * (distance / self.speed + (0.0 if charge is None else EMPTY_S * (1.0 - charge))))
 
-    def bids(self, context: TickContext, spare: float, is_loaded: bool = False) -> tuple[Bid, ...]:
-        """Return the best bids first. `spare` is the energy that the robot may use, J."""
+    def bids(self, context: TickContext, spare: float, is_loaded: bool = False) -> tuple[Bid, ...] | None:
+        """Return the best bids first; None if it needs another tick. `spare` is the energy that it may use, J."""
         board, (x, y, _), ranked = self._board, context.here.numbers, []
         if len(self._can_do) > 2 * len(board.open):
             self._can_do = {number: each for number, each in self._can_do.items() if number in board.open}
@@ -104,19 +107,33 @@ class Bidder:
                     continue
             if self._suits(entry):
                 ranked.append((-task.priority, distance / self.speed + AGEING_S * entry.ended_before, entry.number))
-        found, has_built = [], False
-        for priority, _, number in heapq.nsmallest(CANDIDATES, ranked):
-            entry = board.open[number]
-            if number not in self._can_do:
-                if has_built and entry.task.area is not None:  # lanes take milliseconds, so one survey per round
-                    continue
-                has_built = has_built or entry.task.area is not None
-                self._can_do[number] = self.validator.can_do(self._name, entry.task)
+        found: list[tuple[int, float, int, Bid]] = []
+        candidates = heapq.nsmallest(CANDIDATES, ranked)
+        if not all(self.is_checked(board.open[number]) for *_, number in candidates):
+            return None
+        for priority, _, number in candidates:
+            entry, planner = board.open[number], self._robot.planner
+            if planner.zones is not None and not planner.pay_for_goal() and found:  # each stop needs a search
+                break
             bid = self._bid(entry, context) if self._can_do[number] else None
             if bid is not None:
                 found.append((priority, bid.cost / 10.0 + AGEING_S * entry.ended_before, number, bid))
         self.seen = board.submitted
         return tuple([bid for *_, bid in sorted(found)[:BIDS]])
+
+    def is_checked(self, entry: OpenTask) -> bool:
+        """Go on checking a task against the map, which takes some ticks for a survey; return whether that has ended."""
+        if entry.number not in self._can_do and entry.task.area is None:
+            self._can_do[entry.number] = self.validator.can_do(self._name, entry.task)
+        elif entry.number not in self._can_do:
+            self._check = self._check or self._checking(entry)
+            if resume(self._check, self._robot.planner.budget):
+                self._check = None
+        return entry.number in self._can_do
+
+    def _checking(self, entry: OpenTask) -> Work[None]:
+        yield from self.validator.preparing(entry.task)
+        self._can_do[entry.number] = self.validator.can_do(self._name, entry.task)
 
     def _suits(self, entry: OpenTask) -> bool:
         return self._can_do.get(entry.number, True) and self.validator.may_do(self._name, entry.task)

@@ -26,7 +26,7 @@ from swarm_consensus.systems.tasks.commands import (
 )
 from swarm_consensus.systems.tasks.history import TaskHistory
 from swarm_consensus.systems.tasks.keep_alive import KeepAlives
-from swarm_consensus.systems.tasks.parts import Part
+from swarm_consensus.systems.tasks.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.task import StoredTask, pack_task
 
 _UNSURE = "the log has not confirmed this; see `swarm task list` before you repeat it"
@@ -43,7 +43,7 @@ class TaskClient(LogClient):
     largest
         Bytes of tasks in one command.
     objection
-        Returns why no robot can do a task, or ''.
+        Returns why no robot can do a task, or ''; None if it needs another tick.
     """
 
     def __init__(
@@ -53,7 +53,7 @@ class TaskClient(LogClient):
         lease: LeaseSettings,
         filed: Sequence[tuple[int, StoredTask]],
         largest: int,
-        objection: Callable[[StoredTask], str],
+        objection: Callable[[OpenTask], str | None],
         keep_alives: KeepAlives,
     ) -> None:
         self._board, self._lease, self._filed, self._largest, self._objection = board, lease, filed, largest, objection
@@ -191,7 +191,9 @@ class TaskClient(LogClient):
         if self._checked >= self._board.submitted or "failure" in self._in_flight:
             return
         entry = next((each for number, each in self._board.open.items() if number > self._checked), None)
-        why = "" if entry is None else self._objection(entry.task)
+        why = "" if entry is None else self._objection(entry)
+        if why is None:
+            return
         if entry is None or not why or self._send("failure", Fail(entry.number, shortened(why))):
             self._checked = self._board.submitted if entry is None else entry.number
 

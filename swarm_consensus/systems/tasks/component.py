@@ -38,6 +38,7 @@ from swarm_consensus.systems.tasks.execution import SurveyExecution
 from swarm_consensus.systems.tasks.history import TaskHistory
 from swarm_consensus.systems.tasks.keep_alive import KeepAlives
 from swarm_consensus.systems.tasks.milestones import HELD_S
+from swarm_consensus.systems.tasks.parts import OpenTask
 from swarm_consensus.systems.tasks.serving import StopsExecution
 from swarm_consensus.systems.tasks.shutter import Picture
 from swarm_consensus.systems.tasks.signed import SignedTasks, at
@@ -90,11 +91,11 @@ class TasksComponent(SystemComponent):
         self._backfill = Backfill(robot, (history.endings, history.events))
         self._keep_alives = KeepAlives(robot, log)
         self._client = TaskClient(
-            self.board, history, lease, settings.filed, self.validator.largest, self._objection, self._keep_alives
+            self.board, history, lease, settings.filed, self.validator.largest, self._recheck, self._keep_alives
         )
         scripted = [each.at_s for each in settings.scenario.commands if each.order == "task"]
         self._client.announced = round(max(scripted) * config.rate) + lease.lease_ticks if scripted else -1
-        bidder = Bidder(robot, self.board, self.validator)
+        bidder = self._bidder = Bidder(robot, self.board, self.validator)
         self._deck = Deck(robot.disk, config.rate)
         self._worker = TaskWorker(robot, self.board, self._client, bidder, self._deck)
         log.machines[TASKS], log.clients[TASKS] = self.board, self._client
@@ -119,6 +120,9 @@ class TasksComponent(SystemComponent):
     def _objection(self, task: StoredTask) -> str:
         knows_all = len(self._robot.config.roster) <= len(self.validator.names)  # an added robot may be able to do it
         return "".join(self.validator.problems(task)[:1]) if knows_all else ""
+
+    def _recheck(self, entry: OpenTask) -> str | None:
+        return self._objection(entry.task) if entry.task.area is None or self._bidder.is_checked(entry) else None
 
     # Requests of the user
 

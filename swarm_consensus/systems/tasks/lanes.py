@@ -15,6 +15,7 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.planning.work import Work, at_once
 from swarm_consensus.systems.tasks.axis_lanes import axis_lanes, covered_share, line_count
 from swarm_consensus.systems.tasks.task import EXTENT, SurveyArea
 
@@ -75,11 +76,22 @@ class Lanes:
     """
 
     def __init__(self, area: SurveyArea, free: shapely.Geometry, error: float = 0.0) -> None:
+        at_once(self._build(area, free, error))
+
+    @classmethod
+    def building(cls, area: SurveyArea, free: shapely.Geometry, error: float) -> Work[Lanes]:
+        """Return what the constructor does, in steps."""
+        lanes = cls.__new__(cls)
+        yield from lanes._build(area, free, error)
+        return lanes
+
+    def _build(self, area: SurveyArea, free: shapely.Geometry, error: float) -> Work[None]:
         angle, swath, shape = 1e-6 * area.angle_urad, area.swath_cm / 100.0, area.shape
         self.swath, self._corner = swath, np.array(shape.bounds[:2])
         strip, self._free = max(swath - error, 0.75 * swath), _turned(free.buffer(-_INSET), -angle)
         self._unturned = _rotation(-angle)
         shapely.prepare(self._free)
+        yield 500 + 3 * int(shapely.get_num_coordinates(free))
         if area.width_cm:  # its angle is 0
             tour = axis_lanes(area, (1.0 - OVERLAP) * strip, self._free)
             self.spacing = area.width_cm / 100.0 / line_count(area, (1.0 - OVERLAP) * strip)
@@ -87,7 +99,7 @@ class Lanes:
         else:
             rows = _LaneRows(_turned(shape, -angle), strip)
             self.spacing = rows.spacing
-            tour = self._sweep(rows, area.first_end)
+            tour = yield from self._sweep(rows, area.first_end)
         steps = np.zeros((len(tour), 2))
         steps[1:, 0], steps[:, 1] = self._ways(tour[:-1, 1], tour[1:, 0]), _norm(tour[:, 1] - tour[:, 0])
         self.count, self.length = len(tour), float(steps.sum())
@@ -95,7 +107,7 @@ class Lanes:
         self.ends: Array = tour @ _rotation(angle)
         self.lengths: Array = steps[:, 1]
 
-    def _sweep(self, rows: _LaneRows, first_end: int) -> Array:
+    def _sweep(self, rows: _LaneRows, first_end: int) -> Work[Array]:
         """Return the ends of the lanes in the order of travel, and set `covered_share`."""
         swath = self.swath
         wanted, allowed = rows.spans(1, 0.49), rows.inside(self._free)
@@ -104,11 +116,15 @@ class Lanes:
         closed += np.multiply((1, -1), round(0.25 * swath / _MM))  # the footprint reaches beyond the end of a lane
         patches = _overlap(3, _overlap(1, closed - _LINE, closed + _LINE), allowed, rows.spans(0, 0.25))
         patches = _longer(patches, 0.5 * swath)[: MOST_LANES // 4]
+        yield 2000 + 5 * rows.count
         self.covered_share = self._share(rows, np.concatenate((lanes, patches)), allowed)
+        yield 1500 + 5 * rows.count
         tour = rows.segments(lanes)
         if len(tour) <= MOST_LANES:  # a survey with more is refused
             tour = tour[:: -1 if first_end & 2 else 1, :: -1 if first_end & 1 else 1]
-            tour = self._with_patches(self._shortened(self._nearest_first(tour)), rows.segments(patches))
+            tour = yield from self._nearest_first(tour)
+            tour = yield from self._shortened(tour)
+            tour = yield from self._with_patches(tour, rows.segments(patches))
         return tour
 
     def is_free(self, start: Array, end: Array) -> bool:
@@ -161,7 +177,7 @@ class Lanes:
         ways[far[~shapely.covers(self._free, shapely.linestrings(pairs[far]))]] *= _DETOUR
         return ways
 
-    def _nearest_first(self, lanes: Array) -> Array:
+    def _nearest_first(self, lanes: Array) -> Work[Array]:
         """Order lanes by always taking the nearest end next, which sweeps each convex part back and forth."""
         points, order = np.asfortranarray(lanes.reshape(-1, 2)), [0, 1][: 2 * len(lanes)]
         taken = np.zeros(len(points))
@@ -173,9 +189,10 @@ class Lanes:
                 near = away.argsort(kind="stable")[: min(_TRIED, left)]
                 best = int(near[self._ways(points[order[-1]][None], points[near]).argmin()])
             order += [best, best ^ 1]
+            yield 60
         return points[order].reshape(-1, 2, 2)
 
-    def _shortened(self, tour: Array) -> Array:
+    def _shortened(self, tour: Array) -> Work[Array]:
         """Replace the longest ways by reversing a run of lanes (2-opt). The tour's two ends are ways of no length."""
         ways = np.concatenate(([0.0], self._ways(tour[:-1, 1], tour[1:, 0]), [0.0]))
         for rank in range(min(_SHORTENED, len(tour) - 1)):
@@ -189,10 +206,11 @@ class Lanes:
             new = np.concatenate(([0.0], self._ways(changed[:-1, 1], changed[1:, 0]), [0.0]))
             if new.sum() < ways.sum() - 0.01:
                 tour, ways = changed, new
+            yield 300 + len(tour)
         return tour
 
     @staticmethod
-    def _with_patches(tour: Array, patches: Array) -> Array:
+    def _with_patches(tour: Array, patches: Array) -> Work[Array]:
         """Insert each patch where, and in the direction in which, it adds the least distance."""
         for patch in patches:
             added = np.zeros((2, len(tour) + 1))
@@ -201,6 +219,7 @@ class Lanes:
             added[:, 1:-1] -= _norm(tour[1:, 0] - tour[:-1, 1])
             is_reversed, place = divmod(int(added.argmin()), len(tour) + 1)
             tour = np.insert(tour, place, patch[::-1] if is_reversed else patch, axis=0)
+            yield 150
         return tour
 
 

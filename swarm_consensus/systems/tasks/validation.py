@@ -19,6 +19,7 @@ from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.motion.excursion import round_trip
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.motion.planning.passage import planning_walls
+from swarm_consensus.motion.planning.work import SharedWork, Work, at_once
 from swarm_consensus.robot.guidance.trip import THERE
 from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
@@ -60,6 +61,7 @@ from swarm_consensus.systems.tasks.terrain_checks import height_problems, stop_o
 
 REACHED = 0.9  # least share of a survey's area that its lanes must cover
 _ENTRY = 48  # bytes that a log entry adds to a task that is not signed
+_SURVEYS = 16  # whose lanes are kept
 _SPEC = msgspec.inspect.type_info(TaskSpec)
 
 
@@ -83,6 +85,7 @@ class TaskValidator:
         self.origin = None if origin is None else GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m)
         self._terrain, self._band = terrain_of(scenario), band_of(scenario)
         self._spaces: dict[tuple[VehicleModel, int], shapely.Geometry] = {}
+        self._lanes: dict[bytes, SharedWork[Lanes]] = {}  # by the encoded task
         self._places = {each.name: each for each in scenario.places}
         self._stops = {each.name: stop_of(StopSpec(each.at_m)) for each in scenario.places}
         self._refusals: dict[tuple[str, _Mobility], str] = {}  # by the name of a place
@@ -251,6 +254,22 @@ class TaskValidator:
 
     def lanes(self, task: StoredTask) -> Lanes:
         """Return the lanes of a valid survey. They lie where every eligible robot can go, so all derive the same."""
+        return at_once(self._shared_lanes(task).steps())
+
+    def preparing(self, task: StoredTask) -> Work[None]:
+        """Build the lanes of a survey that may be invalid, so that `problems` and `lanes` find them ready."""
+        area = task.area
+        if area and self._eligible(task) and not any(outline_problems(area, "")) and lane_count(area) <= MOST_LANES:
+            yield 1000
+            yield from self._shared_lanes(task).steps()
+
+    def _shared_lanes(self, task: StoredTask) -> SharedWork[Lanes]:
+        key = pack_task(task)
+        work = self._lanes.pop(key, None) or SharedWork(lambda: self._building(task))
+        self._lanes = dict([*self._lanes.items(), (key, work)][-_SURVEYS:])
+        return work
+
+    def _building(self, task: StoredTask) -> Work[Lanes]:
         assert task.area is not None
         spaces, error = [], 0.0
         for each in self._eligible(task):
@@ -259,7 +278,9 @@ class TaskValidator:
                 shapely.union_all(each.regions),
                 self._space(each, task.area.altitude_cm / 100.0 or each.altitude),
             ]
-        return Lanes(task.area, shapely.intersection_all(list(dict.fromkeys(spaces))), error)
+        free = shapely.intersection_all(list(dict.fromkeys(spaces)))
+        yield 500 + 3 * int(shapely.get_num_coordinates(free))
+        return (yield from Lanes.building(task.area, free, error))
 
     def _eligible(self, task: StoredTask) -> list[_Mobility]:
         return list(dict.fromkeys([each for name, each in self.workers.items() if self.may_do(name, task)]))

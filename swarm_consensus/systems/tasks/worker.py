@@ -283,12 +283,12 @@ class TaskWorker:
     def _bids(self, context: TickContext) -> tuple[Bid, ...]:
         charging, charge = self.charging, 1.0 if context.charge is None else context.charge
         if charging is not None and charging.is_docking and charge < TOPPED_UP:
-            bids: tuple[Bid, ...] = ()
+            bids: tuple[Bid, ...] | None = ()
         else:
             spare = math.inf if charging is None or charge >= FULL else charging.spare
             bids = self._bidder.bids(context, spare, bool(self._deck.state.load))
-        self._next_bid = context.tick + (0 if bids else round(BID_S * self._rate))
-        return bids
+        self._next_bid = context.tick + (round(BID_S * self._rate) if bids == () else 0)
+        return bids or ()
 
     def _rest(self, context: TickContext) -> None:
         """Let an idle robot clear the way and charge, and end a drone's flight once no work is left for it."""

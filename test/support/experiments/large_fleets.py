@@ -46,7 +46,6 @@ class FleetShift:
     done: int  # by the ground truth
     busy: float  # share of the robots that hold a task
     entries: float  # of the log, per finished task
-    behind: int  # the most entries by which a robot's log has lagged
     problems: list[str]
 
 
@@ -56,11 +55,11 @@ def run_shift(world: dict[str, Any], seed: int = 0) -> FleetShift:
         while not sim.done:
             commits = [status.report_of(LogStatus).commit for status in sim.step().status]
             board = boards(sim)[int(np.argmax(commits))]
-            samples.append((len(board.held) / len(commits), max(commits), board.counts["done"], np.ptp(commits)))
+            samples.append((len(board.held) / len(commits), max(commits), board.counts["done"]))
     verdict = sim.verdict()
     problems = [f"{each.name} {each.value}: {each.detail}" for each in verdict.expectations if not each.held]
     if missing := board.submitted - len(board.open) - verdict.metrics["tasks_done"]:
         problems.append(f"{missing} tasks are neither open nor done")
-    busy, commits, done, behind = np.array(samples[len(samples) // 2 :]).T
+    busy, commits, done = np.array(samples[len(samples) // 2 :]).T
     entries = np.ptp(commits) / max(np.ptp(done), 1)
-    return FleetShift(verdict.metrics["tasks_done"], busy.mean(), entries, int(behind.max()), problems)
+    return FleetShift(verdict.metrics["tasks_done"], busy.mean(), entries, problems)

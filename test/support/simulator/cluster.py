@@ -29,13 +29,13 @@ SETTINGS = Settings(clock_drift=0.1, message_bytes=64, window=8, snapshot_entrie
 class Cluster:
     """The robots, clients and faults of one run, fully determined by the seed.
 
-    Without `settings`, the seed also decides whether lease reads are enabled.
+    Without `settings`, the seed also decides whether lease reads are enabled, and whether the leader broadcasts.
     """
 
     def __init__(self, seed: int, parts: Components | None = None, settings: Settings | None = None) -> None:
         parts = parts or Components()
         self.dice = dice = Dice(seed)
-        settings = settings or replace(SETTINGS, lease_reads=dice.chance(0.7))
+        settings = settings or replace(SETTINGS, lease_reads=dice.chance(0.7), broadcasts=seed % 3 == 2)
         self.clock = Clock()
         self.network = Network(self.clock, dice, self.deliver)
         self.checks = Checks(lambda: parts.sessions(Counters(), most=6))

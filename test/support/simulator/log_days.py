@@ -23,7 +23,8 @@ from swarm_consensus.systems.shared_log.log_node import LogConfig
 RATE = 10  # ticks per second
 LEAVE = 4 * RATE  # ticks for which a robot runs after a request to shut down
 NIGHT = 8 * 3600 * RATE
-SETTINGS = Settings(election_ticks=15, heartbeat_ticks=4, delay_ticks=3, snapshot_entries=80)  # a world's defaults
+# a world's defaults
+SETTINGS = Settings(election_ticks=15, heartbeat_ticks=4, delay_ticks=3, snapshot_entries=80, broadcasts=True)
 GATE = "gate"  # a lock
 
 

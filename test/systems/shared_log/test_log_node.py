@@ -61,7 +61,7 @@ from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.shared_log.log_node import BACKLOG, LogConfig
 from swarm_consensus.systems.shared_log.status import LogStatus
 
-SETTINGS = Settings(election_ticks=30, heartbeat_ticks=8, delay_ticks=6)
+SETTINGS = Settings(election_ticks=30, heartbeat_ticks=8, delay_ticks=6, broadcasts=True)
 NAMES = [f"r{i}" for i in range(9)]
 _decoder = msgspec.msgpack.Decoder(Parcels)
 _encoder = msgspec.msgpack.Encoder()
@@ -309,7 +309,7 @@ def test_identical_messages_are_multicast(monkeypatch: pytest.MonkeyPatch) -> No
     assert all(leader not in to for to in beats)
 
 
-def test_a_learner_answers_once_a_round_and_gets_everything_all_the_same() -> None:
+def test_a_learner_answers_in_its_turn_and_gets_everything_all_the_same() -> None:
     swarm = Swarm(count=4, voters=1)
     assert swarm.leader() == 0
     swarm.step(40)
@@ -319,8 +319,8 @@ def test_a_learner_answers_once_a_round_and_gets_everything_all_the_same() -> No
         swarm.step()
         answers += sum(b"\xa2rb" in said for said in swarm.said[1:])
     swarm.step(20)
-    # 10 rounds, three learners, and each answer is said at least once
-    assert 30 <= answers <= 3 * 4 * 10 < 3 * 80
+    # 10 rounds, three learners that answer every second one, and each answer is said one to four times
+    assert 15 <= answers <= 4 * 15
     assert swarm.settled(3) == swarm.settled(0)
 
 
@@ -709,7 +709,9 @@ def test_log_bootstraps_and_a_voter_with_a_new_disk_reports_why_it_waits() -> No
     lost = (leader + 1) % 3
     swarm.disks[lost] = MemoryStorage(swarm.orders.config(5), 999)
     swarm.robots[lost] = swarm.make(lost)
-    told = set()
+    told, lead = set(), swarm.robots[leader]._replica.node.lead
+    is_caught_up = lead._is_caught_up  # unless that waits, the demotion and the promotion may arrive in one tick
+    lead._is_caught_up = lambda progress: is_caught_up(progress) and any("caught up" in each for each in told)
     for _ in range(400):
         swarm.step()
         told.add(swarm.standing(lost).waits)

@@ -1,0 +1,58 @@
+"""Long computations as generators, which yield the cost of each step. Here, that is in the units of a `Budget`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator
+from typing import Generic, TypeAlias, TypeVar
+
+from swarm_consensus.motion.planning.budget import Budget
+
+_Result = TypeVar("_Result")
+Work: TypeAlias = Generator[int, None, _Result]
+
+
+def at_once(work: Work[_Result]) -> _Result:
+    """Do all steps, outside a tick."""
+    while True:
+        try:
+            next(work)
+        except StopIteration as ended:
+            result: _Result = ended.value
+            return result
+
+
+def resume(work: Work[None], budget: Budget) -> bool:
+    """Do this tick's steps, and return whether the work has ended. One is always done, so that it cannot starve."""
+    for cost in work:
+        budget.spent += cost
+        if not budget.has_share:
+            return False
+    return True
+
+
+class SharedWork(Generic[_Result]):
+    """Work that the robots of one process do once. Each pays for all steps, as if it had been alone."""
+
+    def __init__(self, begin: Callable[[], Work[_Result]]) -> None:
+        self._begin = begin
+        self._work = begin()
+        self._costs: list[int] = []
+        self._results: list[_Result] = []
+
+    def steps(self) -> Work[_Result]:
+        paid = 0
+        while paid < len(self._costs) or self._step():
+            yield self._costs[paid]
+            paid += 1
+        return self._results[0]
+
+    def _step(self) -> bool:
+        if not self._results:
+            try:
+                self._costs.append(next(self._work))
+            except StopIteration as ended:
+                self._results.append(ended.value)
+            except BaseException:  # such as Ctrl-C, after which a cache still has this object
+                self._work, self._costs = self._begin(), []
+                raise
+        return not self._results
