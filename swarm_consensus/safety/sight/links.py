@@ -69,9 +69,10 @@ class MappedSight(Sight):
             seen[0].add_to(into, [labels[robots[link]] for link in seen[1].tolist()])
 
     def hidden(self, extra: float) -> list[int]:
-        """Return the robots in range to which the walls may leave no link, with a margin larger by `extra`, m."""
+        """Return the running robots in range that walls may leave no link to, with a margin larger by `extra`, m."""
         places, radio_range = self._peers.places, self._config.radio_range
-        robots = [robot for robot in range(places.count) if places.distance[robot] <= radio_range]
+        in_range = [robot for robot in range(places.count) if places.distance[robot] <= radio_range]
+        robots = [robot for robot in in_range if robot not in self._peers.lost]
         near = zip(robots, self._ranges(robots, extra), strict=True)
         return [robot for robot, ranges in near if ranges and not self._through.is_within(robot, ranges[-1])]
 

@@ -46,6 +46,7 @@ OVERLOAD_S = 15  # for which they must have queued; the start of a large fleet t
 UNSERVED = 4  # confirmed reads that wait for missing entries, from which a robot asks only once per election timeout
 SESSION = 32  # maximum bytes that the session and sequence number add to a command
 _BATCH = 2  # messages that the commands of one tick may fill; a longer queue would delay acknowledgements
+_CALM_S = 2  # without a queue, that end an overload
 _NOBODY = 0  # placeholder address in a multicast message
 _encoder = msgspec.msgpack.Encoder()
 _decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
@@ -127,7 +128,8 @@ class LogNode(LogHost):
         self._received: list[Message] = []
         self._commands: list[Forward] = []  # backlog of forwarded commands
         self._admitted_at = 0  # tick at which some were last taken from it
-        self._queued_for = 0  # ticks in which this leader had a queue, less those in which it had none
+        self._queued_at = 0  # last tick in which this member, as the leader, had a queue
+        self._calm_at = 0  # and the last in which it had had none for a while
         self._reordering = ReorderBuffer(2 * config.mesh.gap)
 
     def attach(self, machine: str, client: LogClient) -> None:
@@ -179,8 +181,10 @@ class LogNode(LogHost):
                 self.reads, self.outcomes, self.anew = output.reads, output.outcomes, output.anew
                 self._post(output.messages)
         self._received = []
-        is_queueing = self.leads and (self._commands or self.state.crowded)
-        self._queued_for = min(max(self._queued_for + (1 if is_queueing else -1), 0), 2 * OVERLOAD_S * self._rate)
+        if self.leads and (self._commands or self.state.crowded):
+            self._queued_at = self._tick
+        elif self._tick - self._queued_at > _CALM_S * self._rate:
+            self._calm_at = self._tick
 
     @property
     def stopped(self) -> str:
@@ -299,7 +303,7 @@ class LogNode(LogHost):
             waits=_waits(state),
             identity=identity_text(state.identity) if isinstance(state, NamedState) else "",
             notice=self.notice,
-            trouble=self.trouble or OVERLOAD * (self._queued_for > OVERLOAD_S * self._rate),
+            trouble=self.trouble or OVERLOAD * (self._queued_at - self._calm_at > OVERLOAD_S * self._rate),
         )
 
 
