@@ -136,6 +136,12 @@ class LogHost:
         return self._replica is not None and self._replica.node.lead is not None
 
     @property
+    def _owes_repairs(self) -> bool:
+        """Whether this member leads, and new commands must wait for followers that catch up."""
+        lead = None if self._replica is None else self._replica.node.lead
+        return lead is not None and lead.feed.owed > 0
+
+    @property
     def trouble(self) -> str:
         """Why this log needs the user, with the repair: another log, or voters missing from the roster. Else ''."""
         return self._replica.node.trouble if isinstance(self._replica, NamedReplica) else ""
@@ -183,7 +189,7 @@ class LogHost:
     def _propose(self, replica: Replica) -> None:
         for client in self.clients.values():
             client.act(self.leads)
-        data = self._requests.due(self._tick)
+        data = None if self._owes_repairs else self._requests.due(self._tick)
         entry = b"" if data is None else self._deduplicate(replica, data, self._own)
         if entry and not replica.node.propose(entry):
             self._requests.failed()

@@ -127,7 +127,6 @@ class LogNode(LogHost):
         self._next_read = 0  # tick at which a robot that is behind asks again
         self._received: list[Message] = []
         self._commands: list[Forward] = []  # backlog of forwarded commands
-        self._admitted_at = 0  # tick at which some were last taken from it
         self._queued_at = 0  # last tick in which this member, as the leader, had a queue
         self._calm_at = 0  # and the last in which it had had none for a while
         self._reordering = ReorderBuffer(2 * config.mesh.gap)
@@ -220,19 +219,13 @@ class LogNode(LogHost):
         if len(self._commands) > BACKLOG:
             self.shed += len(self._commands) - BACKLOG  # their senders retry
             del self._commands[BACKLOG:]
-        if not self._commands or self.mesh.lags or self._yields_to_repairs():
+        if not self._commands or self.mesh.lags or self._owes_repairs:
             return now
-        room, self._admitted_at = _BATCH * self._config.settings.message_bytes, self._tick
+        room = _BATCH * self._config.settings.message_bytes
         while self._commands and room > 0:
             room -= len(self._commands[0].data)
             now.append(self._commands.pop(0))
         return now
-
-    def _yields_to_repairs(self) -> bool:
-        """Return whether commands must wait, so that followers catch up faster than the log grows."""
-        lead = None if self._replica is None else self._replica.node.lead
-        is_recent = self._tick < self._admitted_at + 2 * self._config.settings.heartbeat_ticks
-        return is_recent and lead is not None and lead.feed.is_repairing
 
     def _deliver(self, replica: Replica, received: Iterable[Message]) -> None:
         for message in self._reordering.ordered(self._admitted(received), replica.node.state, self._tick):

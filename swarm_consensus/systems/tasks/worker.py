@@ -110,7 +110,7 @@ class TaskWorker:
         if not self._client.is_updating:
             is_ready = not self.out_of_service and self._deck.state.action is None
             may_bid = is_ready and (is_together or self._alone.is_granted)
-            self._report(context, is_available and not has_given_up, may_bid)
+            self._report(context, part, is_available and not has_given_up, may_bid)
         elif execution is not None and self._client.is_renewal_due:  # a congested log must not cost it its task
             self._client.keep_alive(execution.token)
         self._idle = self._idle + 1 if execution is None and orders.cruises else 0
@@ -214,12 +214,12 @@ class TaskWorker:
         is_far = execution.remaining > NEAR_S * self._bidder.speed
         return "approaching" if is_far and not self.rounds.due else "working"
 
-    def _report(self, context: TickContext, is_available: bool, may_bid: bool) -> None:
+    def _report(self, context: TickContext, part: Part | None, is_available: bool, may_bid: bool) -> None:
         """Send an update if the state has changed, the lease needs a renewal, or the robot has a bid."""
         execution, client, (x, y, _) = self.execution, self._client, context.here.numbers
         sender = self._name, max(context.tick, 1), (centimetres(x), centimetres(y))
         load, lost = self._possible_load(), self._lost_drone(context)
-        if execution is None:
+        if execution is None or part is None:
             is_due = context.tick >= self._next_bid or self._bidder.seen != self._board.submitted
             bids = self._bids(context) if is_available and may_bid and client.is_current and is_due else ()
             is_back = any(self._name in entry.lost for entry in self._board.surveys.values())
@@ -229,13 +229,13 @@ class TaskWorker:
         phase = self._phase(execution, is_available)
         served = execution.progress if execution.task.area is None else 0
         state = execution.token, phase, served, execution.retries, self.rounds.due, load or ""
-        if phase == "approaching" and self._is_just_awarded(execution, load):
+        if phase == "approaching" and self._is_just_awarded(part, load):
             self._reported = state
         has_news = state != self._reported or execution.is_done or execution.gap or lost
         if not (has_news or client.is_renewal_due):
             return
         cost = self._bidder.cost(min(execution.remaining, 1e6), context.charge) if phase == "approaching" else 0
-        if not has_news and self._may_skip_renewal(execution, cost, context) and client.keep_alive(execution.token):
+        if not has_news and self._may_skip_renewal(execution, part, cost, context) and client.keep_alive(part.token):
             return
         if phase == "blocked":
             self._bidder.avoid(execution.number, execution.end, context.tick)
@@ -250,15 +250,13 @@ class TaskWorker:
             self._reported = state
             execution.milestones.sent(len(update.milestones or ()))
 
-    def _is_just_awarded(self, execution: Execution, load: str | None) -> bool:
+    def _is_just_awarded(self, part: Part, load: str | None) -> bool:
         """Return whether the robot's last update was the winning bid, which says all that a first report would."""
-        _, part = self._board.held[self._name]
-        is_first = self._reported is None or self._reported[0] != execution.token
+        is_first = self._reported is None or self._reported[0] != part.token
         return is_first and self._client.is_confirmed(part) and load == self._board.loads.get(self._name, "")
 
-    def _may_skip_renewal(self, execution: Execution, cost: int, context: TickContext) -> bool:
+    def _may_skip_renewal(self, execution: Execution, part: Part, cost: int, context: TickContext) -> bool:
         """Return whether the log knows all that matters, and the robot will not need a valid lease soon."""
-        _, part = self._board.held[self._name]
         if not isinstance(execution, StopsExecution) or execution.milestones.unsent or part.stranded or part.due:
             return False
         if not self._client.is_confirmed(part):

@@ -2,6 +2,7 @@
 
 import json
 import random
+from itertools import product
 
 import msgspec
 import pytest
@@ -89,6 +90,17 @@ def test_an_overloaded_log_goes_on_at_its_capacity_and_says_so():
     before = max(fleet.run(15))
     assert min(fleet.run(OVERLOAD_S + 5)) - before > 6 * (OVERLOAD_S + 5)  # what `swarm check` estimates
     assert fleet.troubles == {OVERLOAD}
+
+
+@pytest.mark.slow
+def test_followers_catch_up_although_new_commands_could_take_the_whole_budget():
+    fleet = Fleet(24, 0.1, budget_bytes_s=4000)
+    for second in range(25):
+        fleet.away = range(20, 15 + second) if second < 10 else ()  # each is behind by another number of entries
+        for node, number in product(fleet.nodes, range(4)):
+            node.ask(bytes([second, number]) * 200)
+        commits = fleet.run(1)
+    assert max(commits) - min(commits) <= 4  # one batch, and the leader's own command
 
 
 @pytest.mark.release
