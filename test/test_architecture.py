@@ -218,7 +218,7 @@ def test_a_folder_cycle_is_found_although_no_files_form_one(imports: dict[str, s
     assert set(folder_cycle({parent / one: [parent / other] for one, other in imports.items()}, parent)) == nodes
 
 
-@pytest.mark.release
+@pytest.mark.slow
 def test_folders_have_no_import_cycle_at_any_depth() -> None:
     files = [path for path in modules() if path != ROOT / "__init__.py"]  # it re-exports names from all layers
     imports = {path: [PATHS[name] for name in imported(path) if name in PATHS] for path in files}

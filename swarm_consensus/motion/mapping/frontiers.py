@@ -8,9 +8,9 @@ over one cell, about 10 ns. The result does not depend on where the pauses are.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Generator
 from itertools import accumulate, product
-from typing import Any, TypeAlias
+from typing import Any, TypeAlias, TypeVar
 
 import numpy as np
 from numpy.typing import NDArray
@@ -23,8 +23,9 @@ from swarm_consensus.motion.mapping.merge import grown
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, TILE, UNKNOWN, Cells, Points
-from swarm_consensus.motion.planning.work import Work
 
+_Result = TypeVar("_Result")
+Work: TypeAlias = Generator[int, None, _Result]
 Mask: TypeAlias = NDArray[np.bool_]
 
 BLOCK = 2.0 * CELL  # m, side of the squares on which paths are searched

@@ -1,4 +1,4 @@
-"""Long computations as generators, which yield the cost of each step. Here, that is in the units of a `Budget`."""
+"""Long computations as generators, which yield the cost of each step in the units of a `Budget`."""
 
 from __future__ import annotations
 

@@ -31,12 +31,11 @@ from swarm_consensus.motion.behaviours.common.parting import Parting
 from swarm_consensus.motion.behaviours.common.roaming import Roaming
 from swarm_consensus.motion.behaviours.common.survey import unexplored_at
 from swarm_consensus.motion.excursion import ExcursionPhase
-from swarm_consensus.motion.mapping.frontiers import Frontiers, advance
+from swarm_consensus.motion.mapping.frontiers import Frontiers, Work, advance
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, Points
 from swarm_consensus.motion.planning.progress import ProgressWatch
-from swarm_consensus.motion.planning.work import Work
 from swarm_consensus.motion.potential import attraction, saturate
 
 GAIN = 2.0  # 1/s

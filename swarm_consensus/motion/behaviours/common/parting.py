@@ -19,13 +19,12 @@ from msgspec import Meta
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation
 from swarm_consensus.motion.excursion import ExcursionPhase, round_trip
-from swarm_consensus.motion.mapping.frontiers import advance
+from swarm_consensus.motion.mapping.frontiers import Work, advance
 from swarm_consensus.motion.mapping.observations import free_range
 from swarm_consensus.motion.mapping.shares import ROUTE, Shares
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import EVERYWHERE, StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL
-from swarm_consensus.motion.planning.work import Work
 from swarm_consensus.motion.potential import repulsion, saturate
 from swarm_consensus.network.frame import Count, Index
 
