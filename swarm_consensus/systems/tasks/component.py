@@ -30,7 +30,7 @@ from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.tasks.actions import TOPIC, TRIGGER_NOTE, ActionResult, Exposure, TaskAction, read_reply
 from swarm_consensus.systems.tasks.allocation import Bidder
 from swarm_consensus.systems.tasks.backfill import Backfill
-from swarm_consensus.systems.tasks.board import TaskBoard
+from swarm_consensus.systems.tasks.board import TaskBoard, TaskOutcome
 from swarm_consensus.systems.tasks.client import TaskClient
 from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Find, Redirect, Submit
 from swarm_consensus.systems.tasks.deck import Deck
@@ -109,6 +109,7 @@ class TasksComponent(SystemComponent):
         self._pictures: deque[Picture] = deque(maxlen=PICTURES)  # the latest
         self._unsaid: Trigger | None = None  # for a simulated camera
         self._trigger_count = 0
+        self._shown: tuple[list[TaskOutcome], tuple[TaskOutcome, ...]] = [], ()  # cache of `_outcomes`
         self._topics = TaskTopics(self, config.rate)
         if (operators := robot.components.find(OperatorsComponent)) is not None:
             SignedTasks(operators.desk.machine, self.board, self._objection, history)
@@ -276,7 +277,7 @@ class TasksComponent(SystemComponent):
             done=board.counts["done"],
             failed=board.counts["failed"],
             cancelled=board.counts["cancelled"],
-            outcomes=tuple(board.outcomes[-SHOWN:]),
+            outcomes=self._outcomes(),
             stranded=tuple(stranded[:SHOWN]),
             load=deck.load,
             out_of_service=self._worker.out_of_service,
@@ -287,6 +288,15 @@ class TasksComponent(SystemComponent):
             report.task, report.number, report.token = execution.task, execution.number, execution.token
             report.progress, report.end, report.is_loaded = execution.progress, execution.end, execution.is_loaded
         return {"reports": (report,)}
+
+    def _outcomes(self) -> tuple[TaskOutcome, ...]:
+        """Return the latest outcomes, and this robot's last: in a large fleet, many end between two statuses."""
+        outcomes = self.board.outcomes  # a new list after each ending
+        if outcomes is not self._shown[0]:
+            own = [each for each in outcomes if each.robot == self._name and each.ending == "done"][-1:]
+            latest = outcomes[-SHOWN:]
+            self._shown = outcomes, (*[each for each in own if each not in latest], *latest)
+        return self._shown[1]
 
     def _alarm(self) -> str:
         """Return what an operator must do for this robot, or ''."""

@@ -32,7 +32,7 @@ class TaskStatus(StatusReport):
     done: int = 0
     failed: int = 0
     cancelled: int = 0
-    outcomes: tuple[TaskOutcome, ...] = ()  # the latest few, oldest first
+    outcomes: tuple[TaskOutcome, ...] = ()  # the latest few and its own last, oldest first
     stranded: tuple[str, ...] = ()  # a sentence for each of the first few stranded loads
     # The robot itself
     load: str = ""  # the task whose load is on board; it may have ended

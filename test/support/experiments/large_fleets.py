@@ -59,7 +59,7 @@ def run_shift(world: dict[str, Any], seed: int = 0) -> FleetShift:
     verdict = sim.verdict()
     problems = [f"{each.name} {each.value}: {each.detail}" for each in verdict.expectations if not each.held]
     if missing := board.submitted - len(board.open) - verdict.metrics["tasks_done"]:
-        problems.append(f"{missing} tasks are neither open nor done")
+        problems.append(f"{missing} tasks are neither open nor truly done; the log has {board.counts}")
     busy, commits, done = np.array(samples[len(samples) // 2 :]).T
     entries = np.ptp(commits) / max(np.ptp(done), 1)
     return FleetShift(verdict.metrics["tasks_done"], busy.mean(), entries, problems)

@@ -60,6 +60,18 @@ def test_a_robot_keeps_its_task_while_its_update_waits_for_a_congested_log():
     assert [part.token for _, part in boards(sim)[0].held.values()] == [token]
 
 
+def test_the_verdict_counts_all_tasks_that_end_in_one_batch_of_the_log():
+    stops = [{"at_m": [1 + 1.2 * k, 1.5], "stay_s": 3} for k in range(6)]
+    tasks = [{"name": str(k), "robots": [f"bot_{k + 1}"], "stops": [stop]} for k, stop in enumerate(stops)]
+    sim = unrecorded(world(tasks, 6, duration_s=40))
+    step_until(sim, lambda board: sum(not part.cost for _, part in board.held.values()) == 6)
+    queues, resumes = [log_of(sim, robot)._requests for robot in range(6)], sim.state.time + 8.0
+    for queue in queues:
+        queue.due = lambda tick, due=queue.due: due(tick) if sim.state.time > resumes else None
+    step_until(sim, lambda board: board.ended == 6 and sim.state.time > resumes + 4.0)
+    assert sim.verdict().metrics["tasks_done"] == 6
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("robots", "loss", "duration"), [(50, 0.1, 18.0), pytest.param(128, 0.3, 50.0, marks=pytest.mark.release)]
