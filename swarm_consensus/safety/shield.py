@@ -134,6 +134,7 @@ class Shield:
         if setpoint[0] != self._setpoint[0] or setpoint[1] != self._setpoint[1]:
             self.peers.placed_at = self._tick + 1 if self.is_placed else self.peers.liveness.boot
         self.base_case.note_placement()
+        self._odometer.note_placement()
         self.filter.corridor.note_placement()
         if self.filter.passage is not None:
             self.filter.passage.note_placement()

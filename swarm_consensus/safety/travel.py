@@ -23,7 +23,7 @@ from librt.vecs import vec
 from mypy_extensions import i64
 
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.known_places import NEVER, KnownPlaces
+from swarm_consensus.safety.known_places import FOR_EVER, NEVER, KnownPlaces
 from swarm_consensus.safety.lease import Lease
 
 _BETA: Final = 0.866  # cos 30 deg: the fallback then allows 30 deg to either side
@@ -50,10 +50,17 @@ class Odometer:
         self._lengths = vec[float]([0.0 for _ in range(self._window)])  # m
         self._newest: i64 = 0  # its index
         self._by_quorum: i64 = 0  # a tick that a quorum has granted
+        # m, to the states of stationary robots: by tick, robot and tick of the state, in a ring by tick
+        self._gaps: list[dict[tuple[int, int, int], float]] = [{} for _ in range(self._window)]
 
     def add(self, tick: i64, length: float) -> None:
         self._newest = self._newest + 1 if self._newest + 1 < self._window else 0
         self._ticks[self._newest], self._lengths[self._newest] = tick, length
+
+    def note_placement(self) -> None:
+        """Forget the measured distances, since the steps do not include the way to the new place."""
+        for gaps in self._gaps:
+            gaps.clear()
 
     def _since(self, tick: i64) -> float:
         total = 0.0
@@ -75,24 +82,35 @@ class Odometer:
         """Return the speed that keeps the invariant with every robot, m/s. `contact` is S by robot index, m."""
         allowed, is_followed = math.inf, False
         self._by_quorum = max(self._by_quorum, tick - self._window)
+        gaps = self._gaps[tick % self._window]
+        gaps.clear()
         robot: i64 = 0
         while robot < len(lease.granted):
+            if places.travel_ticks[robot] != FOR_EVER and places.ticks[robot] != NEVER:
+                gaps[tick, robot, places.ticks[robot]] = places.gap[robot]
             granted = max(lease.granted[robot], self._by_quorum)
             near, least = places.gap[robot] - places.rho[robot], contact[robot]
             most = self._stride * float(tick - granted)
             if robot != self._own and most + self._longest > _BETA * max(near - most, least):
-                left = self._left(granted, near, least)
+                left = self._left(granted, places, robot, least)
                 if left < self._longest and not is_followed:  # few ticks need the grant of a quorum
                     self._follow_quorum(tick, lease)
-                    left, is_followed = self._left(max(granted, self._by_quorum), near, least), True
+                    left, is_followed = self._left(max(granted, self._by_quorum), places, robot, least), True
                 allowed = min(allowed, left)
             robot += 1
         return max(allowed, 0.0) / self._ahead
 
-    def _left(self, granted: i64, near: float, least: float) -> float:
-        """Return the travel that is left, m. At the granted tick, D was at least S and at least `near` less u."""
-        travel = self._since(granted)
-        return _BETA * max(near - travel, least) - travel
+    def _left(self, granted: i64, places: KnownPlaces, robot: i64, least: float) -> float:
+        """Return the travel that is left, m. At the granted tick, D was at least S, and the present D less u.
+
+        A stationary robot grants nothing, and a quorum's grant can be seconds old. That estimate would then slow every
+        approach to a crawl, so the distance that was measured at the granted tick replaces it.
+        """
+        travel, gaps = self._since(granted), self._gaps[granted % self._window]
+        gap = places.gap[robot] - travel
+        if gaps:
+            gap = gaps.get((granted, robot, places.ticks[robot]), gap)
+        return _BETA * max(gap - places.rho[robot], least) - travel
 
     def _follow_quorum(self, tick: i64, lease: Lease) -> None:
         """Find the newest tick that a quorum has granted, by bisection."""

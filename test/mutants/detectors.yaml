@@ -15,6 +15,8 @@ a corridor has no speed limit: test/systems/tasks/test_stations.py::test_no_comm
 a decision needs only a majority: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[small_quorum]
 a delayed submission is not checked again: test/systems/tasks/test_history.py::test_a_submission_that_was_delayed_beyond_the_boards_memory_is_refused
 a different world file is accepted: test/robot/test_world_check.py::test_both_sides_stay_and_name_the_robot_and_the_setting_until_the_file_is_corrected[open-file]
+a distance from before a placement allows travel: test/safety/test_travel.py::test_a_distance_from_before_a_placement_allows_no_travel
+a distance to an outdated state allows travel: test/safety/test_travel.py::test_the_travel_stays_within_its_bound_although_a_newer_state_of_the_lost_robot_arrives
 a dock accepts an old release: test/agreement/test_claim.py::test_delayed_release_from_before_a_crash_is_ignored
 a dock does not compare versions: test/agreement/test_claim.py::test_delayed_renewal_does_not_reacquire_a_released_slot
 a dock forgets its claims: test/systems/charging/test_claims.py::test_dock_stores_a_grant_before_it_replies

@@ -331,6 +331,18 @@ one grant counts as that of a quorum:
   new: 'if sorted(lease.granted)[-2] >= middle:'
   origin: docs/specification/guarantees.md
   guarantee: S2
+a distance to an outdated state allows travel:
+  file: safety/travel.py
+  old: 'gap = gaps.get((granted, robot, places.ticks[robot]), gap)'
+  new: 'gap = max(gaps.values())'
+  origin: docs/specification/guarantees.md
+  guarantee: S2
+a distance from before a placement allows travel:
+  file: safety/travel.py
+  old: 'for gaps in self._gaps:'
+  new: 'for gaps in ():'
+  origin: docs/specification/guarantees.md
+  guarantee: S2
 a placement is not checked:
   file: safety/shield.py
   old: '        self.base_case.note_placement()
