@@ -12,7 +12,7 @@ Work: TypeAlias = Generator[int, None, _Result]
 
 
 def at_once(work: Work[_Result]) -> _Result:
-    """Do all steps, outside a tick."""
+    """Do all steps, without a budget."""
     while True:
         try:
             next(work)
@@ -42,8 +42,9 @@ class SharedWork(Generic[_Result]):
     def steps(self) -> Work[_Result]:
         paid = 0
         while paid < len(self._costs) or self._step():
-            yield self._costs[paid]
-            paid += 1
+            if paid < len(self._costs):  # else the work has begun again, and is catching up
+                yield self._costs[paid]
+                paid += 1
         return self._results[0]
 
     def _step(self) -> bool:

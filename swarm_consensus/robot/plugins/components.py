@@ -29,8 +29,9 @@ class Components:
 
     def __init__(self) -> None:
         self._all: list[SystemComponent] = []
-        self._travellers: list[SystemComponent] = []  # those that have trips
-        self._greeters: list[Callable[[int], None]] = []  # the hooks that run for each frame, without the empty ones
+        # the hooks that run several times per tick, without the empty ones
+        self._trip_goals: list[Callable[[], TripGoal | None]] = []
+        self._greeters: list[Callable[[int], None]] = []
         self._listeners: list[Callable[[int, int, Message], None]] = []
         self.take_commands = False
         self._kinds: Demultiplexer | None = None  # None: no component handles packets other than frames
@@ -43,12 +44,15 @@ class Components:
                 self._all.append(part)
         for part in self._all:
             part.complete()
-        self._travellers = [part for part in self._all if type(part).trip_goal is not SystemComponent.trip_goal]
-        self._greeters = self._overridden("meet")
-        self._listeners = self._overridden("hear")
+        self._collect_hooks()
         self.take_commands = any(part.takes_commands for part in self._all)
         packet_handlers = {kind: taker for part in self._all for kind, taker in part.packet_handlers().items()}
         self._kinds = Demultiplexer(packet_handlers) if packet_handlers else None
+
+    def _collect_hooks(self) -> None:
+        self._trip_goals = self._overridden("trip_goal")
+        self._greeters = self._overridden("meet")
+        self._listeners = self._overridden("hear")
 
     def _overridden(self, name: str) -> list[Any]:
         hooks = [getattr(part, name) for part in self._all]
@@ -57,6 +61,7 @@ class Components:
     def add(self, part: SystemComponent) -> None:
         """Add a shared component, ahead of the one that is being created."""
         self._all.append(part)
+        self._collect_hooks()
 
     def find(self, kind: type[_Kind]) -> _Kind | None:
         """Return the component of a shipped system by its type, or None."""
@@ -84,8 +89,8 @@ class Components:
             part.act(None if position is None else np.array(position))
 
     def trip_goal(self) -> TripGoal | None:
-        for part in self._travellers:
-            goal = part.trip_goal()
+        for trip_goal in self._trip_goals:
+            goal = trip_goal()
             if goal is not None:
                 return goal
         return None

@@ -31,7 +31,7 @@ BIDS = 4  # in one update
 AGEING_S = 0.1  # by which a task gains on newer ones each time that another ends, so that none waits for ever
 EMPTY_S = 20.0  # that a bid costs more with an empty battery than with a full one
 GAIN_S = 2.0  # that a robot must save to take a task from one that is under way
-NEAREST = 2  # idle robots that bid for a new task at once; four times as many do with each second
+BIDDERS = (2, 8, 32, 128, 512)  # nearest idle robots that bid for a task, by the seconds that it has waited
 SHARE_S = 10.0  # least work that is worth taking over from another robot's part of a survey
 BESIDE = 1.2  # m beyond its clearance, that a robot needs between its work and a territory
 RETRY_S = 30.0  # for which a robot leaves a part to others after it was blocked there
@@ -47,17 +47,16 @@ class Bidder:
         self._name = config.names[config.index]
         self.speed = pace(config.vehicle, config.roster[config.index].speed, config.rate)
         self._is_apart = bool(config.apart)  # parts are then whole lanes, since territories cannot touch
+        self.begin_anew()
+
+    def begin_anew(self) -> None:
+        """Forget the task numbers of a log that was set aside."""
         self._can_do: dict[int, bool] = {}  # by number, for the tasks that were candidates
         self._check: Work[None] | None = None  # of one survey
         self.seen = 0  # number of the newest task at the last round
         self._left: dict[int, int] = {}  # by number: tick since which a task is left to nearer robots
         self._lanes: dict[int, Lanes] = {}
         self._avoided: dict[tuple[int, int], int] = {}  # by number and end of a part: tick until which it is left
-
-    def begin_anew(self) -> None:
-        """Forget the task numbers of a log that was set aside."""
-        self._can_do, self._lanes, self._avoided, self._left = {}, {}, {}, {}
-        self._check = None
 
     def lanes(self, entry: OpenTask) -> Lanes:
         if entry.number not in self._lanes:
@@ -180,8 +179,11 @@ class Bidder:
 
     def _bidders(self, entry: OpenTask, tick: int) -> int:
         """Return how many of the nearest idle robots bid for a task. The others would lose, unless those do not bid."""
-        waited = (tick - self._left.get(entry.number, tick)) // self._robot.config.rate  # s
-        return NEAREST << 2 * min(max(waited, entry.number <= self.seen and entry.number not in self._left), 4)
+        if entry.number in self._left:
+            waited = max(tick - self._left[entry.number], 0) // self._robot.config.rate  # s
+        else:
+            waited = 0 if entry.number > self.seen else 1  # the nearest have had a round to take an older task
+        return BIDDERS[min(waited, len(BIDDERS) - 1)]
 
     def is_shut_out(self, task: StoredTask, served: int, here: Array) -> bool:
         """Return whether a closed zone or a door that stays shut lies on every way to the remaining stops."""

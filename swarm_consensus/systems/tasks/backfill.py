@@ -14,7 +14,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.shared_log.relay import MeshChannel
 from swarm_consensus.systems.tasks.archive import LOST, Archive
 
-TOPIC = "task history"
+TOPIC = "~task history"
 ROOM = 700  # bytes of records in one reply
 PAUSE_S = 0.25  # between two questions, and between two replies; the log needs the radio more
 AGAIN_S = 1.5  # without a reply, after which the next robot is asked

@@ -215,6 +215,7 @@ class TasksComponent(SystemComponent):
         self._topics.begin(tick)
 
     def act(self, position: Array | None) -> None:
+        self._keep_alives.receive(self._tick)
         self._deck.begin(self._tick, self._robot.active_orders)
         self._hold()
         self._backfill.update(self._tick, self._log.log_node.state.leader is not None)

@@ -11,25 +11,29 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.shared_log.relay import MeshChannel
-from swarm_consensus.systems.tasks.commands import TASKS, Place
+from swarm_consensus.systems.tasks.commands import Place
 from swarm_consensus.systems.tasks.parts import Part
 from swarm_consensus.systems.tasks.task import centimetres
 
+_TOPIC = "~tasks"  # a user's channel may be named "tasks"
+
 
 class KeepAlives:
-    """Call `observe` in each tick."""
+    """Call `receive` in each tick, and `observe` in those with a position."""
 
     def __init__(self, robot: RobotContext, log: LogComponent) -> None:
         self._robot = robot
         self._log = log
-        self._channel = MeshChannel(robot, TASKS)
+        self._channel = MeshChannel(robot, _TOPIC)
         self._received: dict[str, tuple[bytes, int]] = {}  # by robot: its token, and the tick
         self._context: TickContext | None = None
 
     def observe(self, context: TickContext) -> None:
         self._context = context
+
+    def receive(self, tick: int) -> None:
         for sender, token in self._channel.receive():
-            self._received[self._robot.config.names[sender]] = token, context.tick
+            self._received[self._robot.config.names[sender]] = token, tick
 
     def send(self, token: int, tick: int) -> bool:
         """Return False if this robot does not follow the log, so that it should lose its task."""

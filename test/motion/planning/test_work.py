@@ -42,6 +42,9 @@ def test_interrupted_work_begins_again():
         return "result"
 
     shared = SharedWork(work)
+    of_another_robot = shared.steps()
+    next(of_another_robot)
     with pytest.raises(KeyboardInterrupt):
         at_once(shared.steps())
+    assert at_once(of_another_robot) == "result"
     assert (list(shared.steps()), at_once(shared.steps())) == ([1], "result")

@@ -8,6 +8,7 @@ from experiments.task_runs import boards, delivery, unrecorded, world
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.systems.tasks.component import TasksComponent
 
 LEASE_S = 12.0  # six of this world's election timeouts
 
@@ -57,6 +58,16 @@ def test_a_robot_keeps_its_task_while_its_update_waits_for_a_congested_log():
     token = boards(sim)[0].held["bot_4"][1].token
     log_of(sim, 3)._requests.due = lambda tick: None
     step_until(sim, lambda _: sim.state.time > 3.0 * LEASE_S)
+    assert [part.token for _, part in boards(sim)[0].held.values()] == [token]
+
+
+def test_a_leader_without_a_position_takes_keep_alives():
+    sim = long_hall(delivery("order", [38, 1], [30, 1], robots=["bot_4"]))
+    step_until(sim, lambda board: board.held)
+    token, leader = boards(sim)[0].held["bot_4"][1].token, log_of(sim).recent_leader
+    assert leader != 3
+    sim._loop.agents[leader].part(TasksComponent).observe = lambda context: None  # as before its first position
+    step_until(sim, lambda _: sim.state.time > 2.0 * LEASE_S)
     assert [part.token for _, part in boards(sim)[0].held.values()] == [token]
 
 
