@@ -53,9 +53,21 @@ def test_a_leader_is_found_and_stays_however_slow_the_network_is(delay: int, see
     assert commits(nodes) >= 80
 
 
-def test_election_fails_without_timeout_back_off(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_back_off_is_needed_on_the_slowest_networks(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert all(commits(ran(40, seed)) for seed in range(10))
     monkeypatch.setattr(election, "MOST", 1)
-    nodes = ran(25, 0)
+    assert not all(commits(ran(40, seed)) for seed in range(10))
+
+
+def test_election_fails_without_timeout_back_off_and_tie_break(monkeypatch: pytest.MonkeyPatch) -> None:
+    class Unyielding(Node):
+        def _answer_pre_vote(self, request) -> None:
+            own = self._pre_ballot
+            super()._answer_pre_vote(request)
+            self._pre_ballot = own
+
+    monkeypatch.setattr(election, "MOST", 1)
+    nodes = ran(25, 0, Unyielding)
     assert max(node.state.term for node in nodes) > 10
     assert commits(nodes) < 40
 

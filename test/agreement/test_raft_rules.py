@@ -485,3 +485,15 @@ def test_congestion_holds_snapshot_chunks_back_until_it_clears(stage: Stage) -> 
     stage.tick(0)
     stage.flow(0, 1, 2)
     assert stage.node(2).state.log.commit == leader.state.log.commit
+
+
+def test_simultaneous_pre_votes_elect_a_leader_in_the_first_term(stage: Stage) -> None:
+    nodes, in_flight = [stage.node(member) for member in range(3)], []
+    for node in nodes:
+        while not (ready := node.ready()):
+            node.tick()
+        in_flight += ready.messages
+        node.advance()
+    while in_flight:
+        in_flight = [reply for message in in_flight for reply in answers(nodes[message.to], message)]
+    assert [(node.state.leader, node.state.term) for node in nodes] == [(0, 1)] * 3

@@ -348,6 +348,8 @@ class Node:
 
     def _answer_pre_vote(self, request: VoteRequest) -> None:
         granted = self._finds_fit(request)
+        if granted and request.sender < self.state.own:
+            self._pre_ballot = None  # both would win their pre-votes, and then split the vote
         term = request.term if granted else self.state.term
         self._send_vote(request, term, granted)
 
