@@ -32,6 +32,13 @@ def test_each_mutant_applies_to_the_source() -> None:
     assert [name for name, each in MUTANTS.items() if each.old == each.new] == []
 
 
+@pytest.mark.slow
+def test_each_mutant_is_valid_python() -> None:
+    """Any test would detect a syntax error."""
+    for name, each in MUTANTS.items():
+        compile(each.applied_to((ROOT / PACKAGE / each.file).read_text(encoding="utf-8")), name, "exec")
+
+
 def test_each_guarantee_has_a_mutant() -> None:
     page = (ROOT / "docs" / "specification" / "guarantees.md").read_text(encoding="utf-8")
     numbered = set(re.findall(r"\b[SL]\d+\b", page))

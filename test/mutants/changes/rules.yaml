@@ -491,7 +491,7 @@ a robot drives off during an action:
 an action begins on the way:
   file: systems/tasks/serving.py
   old: 'elif trip.outcome is TripOutcome.ARRIVED:'
-  new: 'else:'
+  new: 'elif True:'
   origin: docs/specification/stations.md
   guarantee: actions run at rest
 a robot delivers a load that was taken off:
