@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from math import ceil, inf, isfinite, pi
+from math import ceil, inf, pi
 
 import msgspec
 import numpy as np
@@ -33,6 +33,7 @@ from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.ledger import Ledger, Stage
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.obstacles import blocking_walls
+from swarm_consensus.systems.charging.dock_distances import DockDistances
 from swarm_consensus.systems.charging.docks import Rights
 from swarm_consensus.systems.charging.occupancy import Occupancy
 from swarm_consensus.systems.charging.reserve import AWAY, DETOUR, SLACK, leave_s, reserve
@@ -165,7 +166,8 @@ class ChargingPlanner:
 
     def keep_to(self, fence: Array) -> None:
         """Recompute paths and dock exits for a geofence, (m, 2) m."""
-        self._map = planner_for(self._walls, fence, self._clearance)
+        paths = planner_for(self._walls, fence, self._clearance)
+        self._distances = DockDistances(paths.distance, self.middle)
         self._exits = [self._find_exits(place, keep, fence) for place, keep in zip(self.middle, self.keep, strict=True)]
 
     def tick(
@@ -225,8 +227,7 @@ class ChargingPlanner:
 
     def _farthest(self, place: Array, apart: Array) -> float:
         """Return the distance to the farthest dock, m, or more if a path exceeds the detour `reserve` assumes."""
-        lengths = [self._map.distance(place, middle) / DETOUR for middle in self.middle]
-        return max([float(apart.max()), *filter(isfinite, lengths)])
+        return max(float(apart.max()), self._distances.longest(place) / DETOUR)
 
     def _may_have_had(self, tick: int) -> bool:
         """Return whether the robot may hold a permit from before this start that its log does not show yet."""

@@ -35,6 +35,7 @@ class DockPermits(LeaseClient):
         self.charge = 1.0  # unused: the charge gives no priority
         self.elsewhere = False
         self._berths = dict(config.queues)
+        self._queue_of = {dock: queue for queue, berths in config.queues for dock, _ in berths}
 
     def berth(self, queue: str, grant: PermitGrant) -> Berth:
         """Return the slot of a permit."""
@@ -65,8 +66,8 @@ class DockPermits(LeaseClient):
 
     def holders(self, dock: int) -> Iterator[PermitGrant]:
         """Yield the outstanding permits for a dock."""
-        for name, place in self._docks.items():
-            yield from (grant for grant in place.grants if self._berths[name][grant.slot][0] == dock)
+        if (queue := self._queue_of.get(dock)) is not None:  # `count` can leave a dock without a permit
+            yield from (grant for grant in self._docks[queue].grants if self._berths[queue][grant.slot][0] == dock)
 
     def out(self) -> tuple[int, ...]:
         """Return the tokens of all outstanding permits."""

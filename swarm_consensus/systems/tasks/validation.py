@@ -331,11 +331,16 @@ class TaskValidator:
             return self.moved(stop)
         return replace(stop_of(StopSpec(list(corridor.point(-corridor.length)))), name=stop.name)
 
+    @cached_property
+    def _leases_docks(self) -> bool:
+        scenario = self._scenario
+        return scenario.battery is not None and (claims_of(scenario) or permits_of(scenario)) is not None
+
     def _dock_at(self, mobility: _Mobility, stop: TaskStop) -> str:
         """Return the name of a leased dock that keeps a robot from getting near enough to a stop, or ''."""
-        scenario, place = self._scenario, self.moved(stop).place()[:2]
-        is_leased = scenario.battery is not None and (claims_of(scenario) or permits_of(scenario)) is not None
-        gaps = {dock.name: math.dist(dock.position_m, place) - dock.reach_m for dock in scenario.docks if is_leased}
+        docks = self._scenario.docks if self._leases_docks else []
+        place = self.moved(stop).place()[:2]
+        gaps = {dock.name: math.dist(dock.position_m, place) - dock.reach_m for dock in docks}
         return next((name for name, gap in gaps.items() if gap + THERE < mobility.model.reach), "")
 
     def _place_objection(self, mobility: _Mobility, name: str) -> str:
