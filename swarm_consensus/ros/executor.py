@@ -76,6 +76,8 @@ class EventLoop:
 
     def remove(self, node: Node) -> None:
         """Stop running a node's callbacks."""
+        for timer in node.timers:  # one that is due would still run, on a node that may be destroyed by then
+            timer.cancel()
         self._executor.remove_node(node)
 
     @property

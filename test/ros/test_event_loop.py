@@ -6,6 +6,7 @@ import signal
 from types import SimpleNamespace
 
 import pytest
+from rclpy.node import Node
 
 from swarm_consensus.ros import executor
 from swarm_consensus.ros.executor import EventLoop
@@ -33,3 +34,22 @@ def test_first_signal_winds_down_and_a_second_ends_unless_it_is_an_echo(
     monkeypatch.setattr(loop, "_executor", SimpleNamespace(spin_until_future_complete=spin))
     loop.run(wind_down)
     assert done == steps
+
+
+def test_no_timer_of_a_removed_node_runs_although_it_was_due(ros: int) -> None:
+    node, other = Node("crashing"), Node("simulator")
+    loop, calls = EventLoop(node, other), []
+
+    def crash() -> None:
+        calls.append("timer")
+        if len(calls) == 1:
+            loop.remove(node)
+            node.destroy_node()
+            other.create_timer(1e-6, loop.end)
+
+    for _ in range(5):
+        node.create_timer(1e-6, crash)
+    loop.run()
+    loop.close()
+    other.destroy_node()
+    assert calls == ["timer"]
