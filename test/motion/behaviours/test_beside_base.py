@@ -9,6 +9,7 @@ from msgspec import Raw
 from situations import brief, seen
 
 from swarm_consensus.motion.behaviour import Task
+from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.coverage import Coverage
 from swarm_consensus.motion.behaviours.flocking import Flocking
 from swarm_consensus.motion.behaviours.formation import Formation
@@ -71,3 +72,9 @@ def test_patrol_base_has_no_target_and_relays_idleness() -> None:
     told = [msgspec.msgpack.decode(note, type=PatrolNote) for note in notes if note]
     assert told
     assert {words.going for words in told} == {-1}
+
+
+def test_an_explorer_has_returned_when_it_is_below_a_base_that_hovers_high() -> None:
+    base = np.array([[0.0, 0.0, 10.0]])
+    assert home(seen(np.array([1.0, 0.0, 1.0]), base, base=1), 1) is None
+    assert home(seen(np.array([4.0, 0.0, 1.0]), base, base=1), 1) == pytest.approx([0.0, 0.0])

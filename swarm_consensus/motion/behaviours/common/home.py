@@ -7,7 +7,7 @@ import numpy as np
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.behaviour import Situation
 
-HOME = 2.5  # m, distance from the base that counts as returned
+HOME = 2.5  # m, horizontal distance from the base that counts as returned
 ROW = 0.4  # m per robot, added to HOME for a robot that is queued behind returned ones
 BESIDE = 0.3  # m beyond the separation, within which a robot is queued behind another
 STILL = 0.05  # m/s
@@ -23,7 +23,8 @@ def home(situation: Situation, base: int | None) -> Array | None:
 
 def _is_back(situation: Situation, base: int) -> bool:
     """Return whether the robot is at the base, or queued behind a robot that has stopped nearer to it."""
-    away, offset = float(situation.distance[base]), situation.offset
+    offset = situation.offset[:, :2]
+    away = float(length(offset[base]))
     if away <= HOME or away > HOME + ROW * situation.count:
         return away <= HOME
     beside = situation.distance <= situation.separation + BESIDE
