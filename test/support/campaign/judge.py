@@ -197,6 +197,7 @@ class GroundTruthJudge:
             Reason.DISARMED: is_ordered_down or (has_autopilot and self._was_grounded(index)),
             Reason.LEFT: robot.name in retired,
             Reason.WAITING_FOR_ROBOT: status.detail in retired and self._is_parked(index),
+            Reason.NO_CLEARANCE: status.detail in retired and self._has_restarted_beside(index, status.detail),
         }
         return reasons.get(status.reason, is_ordered_down and status.state is LifeState.LANDED)
 
@@ -206,6 +207,18 @@ class GroundTruthJudge:
         sizes = [robot.model.radius + robot.model.reach + robot.model.uncertainty for robot in self._engine.robots]
         return any(
             shapely.Polygon(area).distance(place) < sizes[index] + max(sizes) for area in self._scenario.parking_m
+        )
+
+    def _has_restarted_beside(self, index: int, retired: str) -> bool:
+        """A robot that has left during a partition may be anywhere within its lease, and no start there is safe."""
+        scenario, names = self._scenario, [robot.name for robot in self._engine.robots]
+        other = names.index(retired)
+        left = max((each.time for each in self._records if each.alive[other]), default=0.0)
+        places = self._records[-1].truth.position
+        return (
+            any(each.from_s < left < each.until_s for each in scenario.radio.partitions)
+            and any(each.robot == names[index] and (each.restart_s or 0.0) > left for each in scenario.faults)
+            and math.dist(places[index], places[other]) < self._engine.robots[other].speed * SETTLE_S
         )
 
     def _was_grounded(self, index: int) -> bool:
