@@ -76,9 +76,14 @@ class EventLoop:
 
     def remove(self, node: Node) -> None:
         """Stop running a node's callbacks."""
-        for timer in node.timers:  # one that is due would still run, on a node that may be destroyed by then
-            timer.cancel()
         self._executor.remove_node(node)
+
+    def destroy(self, node: Node) -> None:
+        """Remove and destroy a node. Safe from callbacks."""
+        for timer in node.timers:  # one that is due would still run
+            timer.cancel()
+        self.remove(node)
+        node.destroy_node()
 
     @property
     def ended(self) -> bool:

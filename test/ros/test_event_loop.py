@@ -36,15 +36,14 @@ def test_first_signal_winds_down_and_a_second_ends_unless_it_is_an_echo(
     assert done == steps
 
 
-def test_no_timer_of_a_removed_node_runs_although_it_was_due(ros: int) -> None:
+def test_no_timer_of_a_destroyed_node_runs_although_it_was_due(ros: int) -> None:
     node, other = Node("crashing"), Node("simulator")
     loop, calls = EventLoop(node, other), []
 
     def crash() -> None:
         calls.append("timer")
         if len(calls) == 1:
-            loop.remove(node)
-            node.destroy_node()
+            loop.destroy(node)
             other.create_timer(1e-6, loop.end)
 
     for _ in range(5):

@@ -45,8 +45,7 @@ class Composed(ProcessManager):
     def stop(self, robot: int) -> None:
         node = self._nodes.pop(robot, None)
         if node is not None:
-            self._loop.remove(node)
-            node.destroy_node()
+            self._loop.destroy(node)
 
     def wipe(self, robot: int) -> None:
         self._wipe(robot)
