@@ -50,6 +50,7 @@ class BaseCase:
         # m; the others allow for `reach` about the old setpoint, and the new one may lead the vehicle by its leash
         self._spare: float = vehicle.reach - vehicle.offset - LEASH * vehicle.tracking
         self._is_due = False
+        self._is_own = False  # the check is due for a placement of this robot, and not only of another
         self._worst = 0.0  # m, the greatest lack in this tick
         self._way: Vector = (0.0, 0.0, 0.0)  # m, sum of the displacements that would remove each lack
         self.hold: Hold | None = None
@@ -57,6 +58,7 @@ class BaseCase:
 
     def note_placement(self) -> None:
         self._is_due = True
+        self._is_own = True
 
     def waive(self) -> None:
         """Skip this tick's check, because the filter does not control the vehicle."""
@@ -76,6 +78,7 @@ class BaseCase:
         self._check_robots()
         if self.hold is None:
             self._is_due = not is_admitted
+            self._is_own = self._is_own and self._is_due
         elif self._worst <= self._spare:
             rate = self._config.rate
             self.retreat = (rate * self._way[0], rate * self._way[1], rate * self._way[2])
@@ -91,21 +94,20 @@ class BaseCase:
 
     def _is_too_close(self, robot: int) -> bool:
         peers, reach = self._peers, self._config.roster[robot].reach
-        if robot in peers.adrift or robot in peers.misplaced:  # a running robot may leave these
-            return False
         return peers.newest(robot) >= 0 and self._counts(robot) and bool(peers.slack(robot) < -reach)
 
     def _counts(self, robot: int) -> bool:
-        """A robot may escape from a drone that is out of control in the air. In a territory, the border protects it.
+        """A running robot may leave a vehicle that is misplaced or out of control.
 
-        A vehicle on the ground counts even if it is misplaced or out of control, since it may be where it reports.
-        Robots that their scanners keep apart have their own base case (`Pairing`).
+        For a robot's own placement such a vehicle counts unless it is in the air, since it may be where it reports. In
+        a territory, the border protects it. Robots that their scanners keep apart have their own base case (`Pairing`).
         """
         peers, places, peer = self._peers, self._peers.places, self._config.roster[robot]
         ground = ground_at(self._config.terrain, places.x[robot], places.y[robot])
         is_up = peer.flies and min(places.z[robot], places.w[robot]) > ground + peer.height + LIFT
         is_protected = peers.is_confined or peers.pairing is not None
-        return not (is_protected or (is_up and (robot in peers.adrift or robot in peers.misplaced)))
+        may_leave = is_up or not self._is_own
+        return not (is_protected or (may_leave and (robot in peers.adrift or robot in peers.misplaced)))
 
     def _check_walls(self) -> None:
         wall = self._filter.nearest_obstacle(self._peers.here, self._clearance)

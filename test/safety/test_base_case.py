@@ -84,3 +84,15 @@ def test_misplaced_or_uncontrolled_vehicle_counts_for_a_placement_but_stops_no_r
     setattr(robot.peers, condition, (1,))
     robot.run(1, EAST, heard=())
     assert (robot.shield.base_case.hold is not None) == is_placed
+
+
+def test_running_robot_goes_on_once_the_robot_beside_it_says_that_it_is_misplaced():
+    """The first frame of that robot cannot say so, because it has not heard of this one yet."""
+    robot = LoneShield([[0, 4]], "vague", vehicles=VAGUE)
+    robot.run(20)
+    robot.peers.places.put(1, 0.0, 1.0, robot.peers.places.z[1])
+    robot.run(1, EAST, heard=())
+    assert robot.shield.base_case.hold is not None
+    robot.peers.misplaced = (1,)
+    robot.run(1, EAST, heard=())
+    assert robot.shield.base_case.hold is None

@@ -83,7 +83,7 @@ a slow snapshot causes an election:
   origin: reverts bc4a706a
 a placement ignores misplaced robots:
   file: safety/base_case.py
-  old: (is_up and (robot in peers.adrift or robot in peers.misplaced))
+  old: (may_leave and (robot in peers.adrift or robot in peers.misplaced))
   new: robot in peers.adrift or robot in peers.misplaced
   origin: the contact search, seed 3545
   guarantee: S2
