@@ -125,6 +125,7 @@ class Node:
         self._pre_ballot: ElectionBallot | None = None  # pre-votes for the next term
         self._campaign_tick = 0  # tick at which this member became a candidate in the current term
         self._alone_after = alone_after
+        self._alone_since = 0  # tick from which it has not heard of an existing log
         self._patience = ElectionTimer(settings.election_ticks, rng)
         self._follower = self.following(self.state)
         self._handover = Handover(self.state, saved.vote)
@@ -320,13 +321,17 @@ class Node:
             else:
                 self._ballot = None
 
+    def note_existing_log(self) -> None:
+        """Begin the wait for a bootstrap quorum again: the voter that it lacks may not be absent, but have a log."""
+        self._alone_since = self.state.now
+
     def _may_found(self, ballot: ElectionBallot, patient: bool) -> bool:
         """Return whether to bootstrap a log, if necessary without the voters that never started; see `membership`.
 
         While the candidate is `patient`, the votes of present robots may still be on their way.
         """
         voters = self.state.members.current.voters
-        waited = not patient and 0 < self._alone_after <= self.state.now
+        waited = not patient and 0 < self._alone_after <= self.state.now - self._alone_since
         return ballot.founds(voters, patient) or (waited and has_majority(voters, ballot.stayed))
 
     def _become_leader(self) -> None:

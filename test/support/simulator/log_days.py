@@ -86,10 +86,10 @@ class LogDays:
         self.contends = False  # two robots take turns with the lock
         self.boot(*range(count))
 
-    def boot(self, *robots: int) -> None:
+    def boot(self, *robots: int, alone_after: int = 0) -> None:
         for robot in robots:
             self.diaries[robot], ledger = Diary(), self.ledgers[robot]
-            more = _Radio(robot, self), self.disks[robot], {"diary": self.diaries[robot]}
+            more = _Radio(robot, self), self.disks[robot], {"diary": self.diaries[robot]}, alone_after
             self.running[robot] = FleetLog(ledger, robot, self.count, self.orders, RATE, *more, names=self.names)
             ledger.announce(robot, self.tick // RATE)
 
