@@ -84,12 +84,13 @@ def _policy(choice: Choice, robot: PlacedRobot, count: int) -> choices.Policy:
     start = np.array([cruise.best])
     fair = choice.fairness == "max-min"
     term: Term = Regret(cruise, weight, start) if fair else Scaled(cruise, weight)
+    penalty, windows = (8.0, 4) if fair else (1.0, 8)  # max-min needs a high one, and under latency it hardly adapts
     return choices.Policy(
         name=choice.name,
         term=term,
         start=np.append(start, 0.0) if fair else start,
         size=1,
-        settings=NegotiatorSettings(robots=count, absolute=EXACT, relative=EXACT, windows=4 if fair else 8),
+        settings=NegotiatorSettings(penalty, robots=count, absolute=EXACT, relative=EXACT, windows=windows),
     )
 
 
