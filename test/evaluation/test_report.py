@@ -83,10 +83,7 @@ def test_the_page_shows_expectations_events_and_plots_and_escapes_users_text(fol
         "Frames",
         "Distance to the goal",
         "Active constraints",
-        "Order and polarisation",
-        "Cohesion radius",
-        "Velocity mismatch",
-    ]
+    ]  # only a world that flocks has the plots of flocking
     for name in ("lambda2_held_min", "relative_connectivity_min", "order_mean", "cohesion_radius_end_m"):
         assert f"<td>{name}<td>" in page
     assert "<td>deviation_energy_end<td>none" in page  # no spacing is asked for

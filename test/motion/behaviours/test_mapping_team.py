@@ -135,7 +135,7 @@ def test_a_malformed_note_changes_nothing(words: object) -> None:
 @pytest.mark.release
 def test_a_robot_that_cannot_move_tries_each_frontier_then_rests_and_tries_again() -> None:
     law = explore(scout(mapped(CORRIDOR)))
-    velocities = [law(seen(ORIGIN, NOBODY, tick=20 * second)) for second in range(110)]
+    velocities = [law(seen(ORIGIN, NOBODY, tick=tick)) for tick in range(110 * 20)][::20]
     # two ends, three tries each, and each try lasts for the patience, 5.8 s, rounded up to the next plan
     rests = [second for second, preferred in enumerate(velocities) if preferred.arrived]
     assert rests == list(range(36, 36 + 61))
