@@ -26,6 +26,7 @@ from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, MotionPlan, decode, encode
@@ -88,7 +89,10 @@ class RightOfWay(SystemComponent):
         self._repeats = False
 
     def grow(self) -> None:
-        self._margins: list[float] = [MARGIN + peer.speed * peer.silence for peer in self._robot.config.roster]
+        config = self._robot.config
+        self._margins: list[float] = [
+            _margin(config.roster[self._index], peer, config.period) for peer in config.roster
+        ]
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         if isinstance(message, Note) and message.topic == TOPIC:
@@ -452,3 +456,13 @@ def _is_shared(trip: RankedTrip, others: list[Other]) -> bool:
 
 def _is_idle(preferred: PreferredVelocity) -> bool:
     return preferred.arrived or float(preferred.velocity @ preferred.velocity) < _SLOW * _SLOW
+
+
+def _margin(me: Peer, other: Peer, period: float) -> float:
+    """Return the distance beyond the separation at which neither robot's safety filter holds it back, m.
+
+    Each filter allows for the other's speed during its own command timeout. That of a slow robot also needs room for
+    what a faster one travels while its state ages.
+    """
+    coasting = max(other.speed * me.silence, me.speed * other.silence)
+    return MARGIN + coasting + 2.0 * period * max(me.speed - other.speed, 0.0)

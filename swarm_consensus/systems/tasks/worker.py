@@ -299,7 +299,7 @@ class TaskWorker:
         if orders.motors == "disarmed" or orders.task.behaviour != BEHAVIOUR:
             orders.is_finished = self._has_seen_work = False
         elif config.vehicle.dims == 3 and context.tick % self._rate == 0 and self._client.is_current:
-            has_work = self._client.expects_tasks or self._bidder.has_work()
+            has_work = self._client.expects_tasks or self._bidder.has_work(self.parking.home, context.neighbours.widest)
             has_work = self.execution is not None or (has_work and self._deck.state.withdrawn != NO_PICTURES)
             self._has_seen_work = self._has_seen_work or has_work
             has_waited = self._idle > (IDLE_S if self._has_seen_work else FIRST_TASK_S) * self._rate
