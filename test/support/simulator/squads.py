@@ -314,8 +314,8 @@ class SquadCluster:
             self.blame(f"squad {robot.log.squad} has two logs at {machines.index}")
 
     def blame(self, what: str) -> None:
-        """Record an invariant violation."""
-        if len(self.found.broken) < 20:
+        """Record an invariant violation. One that lasts is recorded once, so that it hides no other."""
+        if len(self.found.broken) < 20 and not any(each.endswith(f": {what}") for each in self.found.broken):
             self.found.broken.append(f"{self.tick}: {what}")
 
 
