@@ -97,6 +97,22 @@ def test_a_late_first_election_includes_every_present_voter(tmp_path: Path) -> N
     assert set(robots.replicas[robots.leader()].node.state.founders) == {0, 1, 2}
 
 
+def test_a_majority_with_new_disks_founds_a_log_only_once_it_no_longer_receives_the_last_copy(tmp_path: Path) -> None:
+    robots = Robots(tmp_path, alone_after=150)
+    robots.tick(100)
+    added(robots, 1)
+    robots.cut = {0}
+    robots.tick(60)  # if it was the leader, it steps down
+    robots.lose(1)
+    robots.lose(2)
+    robots.cut = set()
+    robots.tick(600)
+    assert all(replica.node.lead is None for replica in robots.replicas.values())
+    robots.cut = {0}
+    robots.tick(300)
+    assert robots.leader() in (1, 2)
+
+
 def test_lost_disk_and_late_voter_do_not_bootstrap_a_second_log(tmp_path: Path) -> None:
     robots = Robots(tmp_path, alone_after=150)
     robots.cut = {2}

@@ -27,7 +27,7 @@ the swarm started, and after a timeout a majority of such members is enough. Any
 that never restarted and so has forgotten nothing. A robot that rejoins a running swarm must be started as such.
 
 Not guaranteed: a new log is created if a bootstrap quorum has lost its disks, or if a majority without a log starts as
-if for the first time, unless the host calls `Node.note_existing_log`. The two logs then never mix (`identity`).
+if for the first time and receives no voter that has one. The two logs then never mix (`identity`).
 
 Disk ID 0 and configurations without IDs come from version 0.1.0, and match each other.
 """

@@ -77,6 +77,11 @@ class NamedNode(Node):
             return (
                 f"no new log is founded, because most voters of the log of {', '.join(orphans)} are not in the roster"
             )
+        if not state.log.last and state.now >= LONG * self._timeout and (kept := self._members_with_log()):
+            return (
+                f"no new log is founded beside that of {', '.join(sorted(map(roster.name, kept)))}; start more of its "
+                "voters, or move its files away to give it up"
+            )
         others = [roster.name(each) for each in self._recent(self._foreign)]
         if not others or state.now - self._foreign_since < RECENT * self._timeout:  # one log may yet prevail
             return ""

@@ -125,7 +125,7 @@ class Node:
         self._pre_ballot: ElectionBallot | None = None  # pre-votes for the next term
         self._campaign_tick = 0  # tick at which this member became a candidate in the current term
         self._alone_after = alone_after
-        self._alone_since = 0  # tick from which it has not heard of an existing log
+        self._with_log: dict[int, int] = {}  # by member: tick at which it last showed that it has a log
         self._patience = ElectionTimer(settings.election_ticks, rng)
         self._follower = self.following(self.state)
         self._handover = Handover(self.state, saved.vote)
@@ -236,6 +236,8 @@ class Node:
         """Process a message from another member."""
         state = self.state
         self._dirty = True
+        if isinstance(message, VoteRequest) and message.last_index:
+            self.note_existing_log(message.sender)
         if message.to != state.own:
             state.faults += 1
         elif message.term == state.term or (message.term > state.term and self._catch_up(message)):
@@ -321,9 +323,12 @@ class Node:
             else:
                 self._ballot = None
 
-    def note_existing_log(self) -> None:
-        """Begin the wait for a bootstrap quorum again: the voter that it lacks may not be absent, but have a log."""
-        self._alone_since = self.state.now
+    def note_existing_log(self, member: int) -> None:
+        """Begin the wait for a bootstrap quorum again, since this member has a log."""
+        self._with_log[member] = self.state.now
+
+    def _members_with_log(self) -> list[int]:
+        return [member for member, tick in self._with_log.items() if self.state.now - tick < self._alone_after]
 
     def _may_found(self, ballot: ElectionBallot, patient: bool) -> bool:
         """Return whether to bootstrap a log, if necessary without the voters that never started; see `membership`.
@@ -331,7 +336,7 @@ class Node:
         While the candidate is `patient`, the votes of present robots may still be on their way.
         """
         voters = self.state.members.current.voters
-        waited = not patient and 0 < self._alone_after <= self.state.now - self._alone_since
+        waited = not patient and 0 < self._alone_after <= self.state.now and not self._members_with_log()
         return ballot.founds(voters, patient) or (waited and has_majority(voters, ballot.stayed))
 
     def _become_leader(self) -> None:

@@ -107,8 +107,8 @@ class FleetLog(LogNode):
             self.faults += 1
             return True
         state = self._named
-        if offer.log != BLANK and self._replica is not None:  # an operator can recover that log
-            self._replica.node.note_existing_log()
+        if offer.log != BLANK and self._replica is not None:  # a learner's copy can be recovered too
+            self._replica.node.note_existing_log(origin)
         if offer.log != state.identity and BLANK not in (offer.log, state.identity):
             offer = CopyOffer(BLANK, 0, 0, 0, offer.voters, None, offer.is_idle)  # another log is no copy of this one
         elif offer.generation < state.term // GENERATION:

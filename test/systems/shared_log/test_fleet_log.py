@@ -148,6 +148,7 @@ def test_log_names_a_repair_that_works_if_most_voters_run_with_new_disks(alone_a
     days.step(alone_after)  # the leader steps down, so they get no copy
     days.boot(1, 2, alone_after=alone_after)
     assert not days.works(150)
+    assert ("beside that of r0" in days.running[1].standing(days.names).trouble) == bool(alone_after)
     advice = re.fullmatch(
         r"too few voters have the log: switch r(.) off, and 'swarm fleet away --force'", days.waits(0)
     )
