@@ -77,22 +77,11 @@ class Bidder:
         self._avoided = {key: until for key, until in self._avoided.items() if until > tick}
         self._avoided[number, end] = tick + round(seconds * self._robot.config.rate)
 
-    def has_work(self, pad: Array | None, apart: float) -> bool:
-        """Return whether any open task may still fall to this robot, or need it as a relay or off its pad."""
+    def has_work(self) -> bool:
+        """Return whether any open task may still fall to this robot, or need it as a relay."""
         if self._robot.config.index in self._robot.config.task.relays:
             return bool(self._board.open)
-        return any(
-            (self._suits(entry) and not entry.parts[0].is_loaded) or self._stops_near(entry, pad, apart)
-            for entry in self._board.open.values()
-        )
-
-    def _stops_near(self, entry: OpenTask, pad: Array | None, apart: float) -> bool:
-        """Return whether a robot is under way to a stop that a drone on this pad would block; m."""
-        part = entry.parts[0]
-        stops = entry.task.stops[part.start :] if part.robot and not part.stranded else ()
-        return pad is not None and any(
-            math.dist(self.validator.moved(stop).place()[:2], pad[:2]) < apart for stop in stops
-        )
+        return any(self._suits(entry) and not entry.parts[0].is_loaded for entry in self._board.open.values())
 
     def cost(self, distance: float, charge: float | None) -> int:
         """Return the bid for a task that begins at a distance, m."""

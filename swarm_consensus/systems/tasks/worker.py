@@ -299,8 +299,19 @@ class TaskWorker:
         if orders.motors == "disarmed" or orders.task.behaviour != BEHAVIOUR:
             orders.is_finished = self._has_seen_work = False
         elif config.vehicle.dims == 3 and context.tick % self._rate == 0 and self._client.is_current:
-            has_work = self._client.expects_tasks or self._bidder.has_work(self.parking.home, context.neighbours.widest)
+            has_work = self._client.expects_tasks or self._bidder.has_work()
             has_work = self.execution is not None or (has_work and self._deck.state.withdrawn != NO_PICTURES)
+            has_work = has_work or self._would_block_a_stop(context.neighbours.widest)
             self._has_seen_work = self._has_seen_work or has_work
             has_waited = self._idle > (IDLE_S if self._has_seen_work else FIRST_TASK_S) * self._rate
             orders.is_finished = not has_work and (has_waited or orders.is_finished)
+
+    def _would_block_a_stop(self, apart: float) -> bool:
+        """Return whether a robot is under way to a stop within `apart` of this drone's home, m."""
+        home = self.parking.home
+        return home is not None and any(
+            math.dist(self._bidder.validator.moved(stop).place()[:2], home[:2]) < apart
+            for entry in self._board.open.values()
+            if (part := entry.parts[0]).robot and not part.stranded
+            for stop in entry.task.stops[part.start :]
+        )
