@@ -115,6 +115,7 @@ def _compile(commit: str, tree: Path, build: str) -> None:
     command = [sys.executable, "setup.py", "build_ext", "--inplace"]
     done = subprocess.run(command, cwd=tree, env=_environment(tree, build), capture_output=True, text=True, check=False)
     if done.returncode or _side(commit[:8], tree, build).build == "source":
-        why = done.stderr.strip()[-300:] or "it has no compiled form"
+        errors = [line for line in done.stdout.splitlines() if ": error:" in line]  # those of mypyc
+        why = "; ".join(errors[:2]) or done.stderr.strip()[-300:] or "it has no compiled form"
         raise ComparisonError(f"{commit[:8]} was not compiled ({why}). Add --build source to compare the sources")
     shutil.rmtree(tree / "build", ignore_errors=True)
