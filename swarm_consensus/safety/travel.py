@@ -101,10 +101,10 @@ class Odometer:
         return max(allowed, 0.0) / self._ahead
 
     def _left(self, granted: i64, places: KnownPlaces, robot: i64, least: float) -> float:
-        """Return the travel that is left, m. At the granted tick, D was at least S, and the present D less u.
+        """Return the travel that is left, m, from a lower bound on D at the granted tick.
 
-        A stationary robot grants nothing, and a quorum's grant can be seconds old. That estimate would then slow every
-        approach to a crawl, so the distance that was measured at the granted tick replaces it.
+        That bound is the present D less u, and at least S. For a stationary robot it is the D measured at that tick:
+        only a quorum grants for it, seconds late, so the estimate would slow every approach to a crawl.
         """
         travel, gaps = self._since(granted), self._gaps[granted % self._window]
         gap = places.gap[robot] - travel

@@ -62,6 +62,15 @@ def three(at: list[list[float]], **radio: object) -> tuple[Scenario, dict[str, n
     return scenario, series
 
 
+@pytest.mark.release
+def test_a_world_that_flocks_has_the_plots_of_flocking(tmp_path: Path) -> None:
+    world = tmp_path / "trio.yaml"
+    world.write_text(re.sub("mission: .*", "mission: {behaviour: flocking, goal_m: [0, -2]}", WORLD))
+    page = (run(Options(world=world, out=tmp_path / "run")).folder / "report.html").read_text()
+    labels = re.findall(r'role="img" aria-label="([^"]+)"', page)
+    assert {"Order and polarisation", "Cohesion radius", "Velocity mismatch"} <= set(labels)
+
+
 def test_what_is_no_run_folder_is_refused_by_the_name_of_what_is_missing(tmp_path: Path) -> None:
     with pytest.raises(InputError, match=r"no run folder, verdict\.json is missing"):
         write_report(tmp_path)

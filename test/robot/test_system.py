@@ -13,6 +13,7 @@ from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.plugins.component import SystemComponent, VelocityConstraint
+from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -242,3 +243,17 @@ def test_constraint_of_a_component_bounds_the_speed_along_its_direction(orders, 
         place, (east, north, _) = agent.parts.shield.setpoint, agent.parts.shield.velocity
         speeds.append(0.8 * east + 0.6 * north)
     assert max(speeds) == pytest.approx(0.1)  # the goal is due east
+
+
+def test_a_component_that_is_added_after_the_start_gets_its_hooks_called() -> None:
+    met = []
+
+    class Greeter(SystemComponent):
+        def meet(self, sender):
+            met.append(sender)
+
+    components = Components()
+    components.make([], None)
+    components.add(Greeter())
+    components.meet(3)
+    assert met == [3]

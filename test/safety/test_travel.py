@@ -6,7 +6,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from safety.lone_shield import LoneShield
 
-from swarm_consensus.safety.travel import Odometer, farthest_travel
+from swarm_consensus.safety.travel import farthest_travel
 
 LATE = 30  # ticks
 
@@ -16,7 +16,8 @@ class Approach:
 
     def __init__(self, lost_at):
         robot = LoneShield(control={"redundancy": 0, "lost_after_s": 4})
-        self.config, self.peers, self.odometer = robot.config, robot.peers, Odometer(robot.config)
+        self.config, self.peers = robot.config, robot.peers
+        self.shield, self.odometer = robot.shield, robot.shield._odometer
         self.path = [0.0]  # m, at the start of each tick
         self.peers.places.travel_ticks[1] = 0
         self.learn(lost_at)
@@ -63,6 +64,6 @@ def test_a_robot_uses_nearly_all_of_its_bound_on_the_way_to_a_stationary_one():
 def test_a_distance_from_before_a_placement_allows_no_travel():
     approach = Approach((9.0, 1.0))
     approach.drive(1)
-    approach.odometer.note_placement()
+    approach.shield.reset((8.5, 0.0, 0.0), None, None)
     approach.path = [8.5 + x for x in approach.path]
     assert approach.drive(LATE - 1) > 0.0

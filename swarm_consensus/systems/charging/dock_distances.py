@@ -1,4 +1,4 @@
-"""The path lengths from a robot to all docks, at a cost per tick that does not grow with their number."""
+"""The path lengths from a robot to all docks, with a fixed number of path searches in each tick but the first."""
 
 from __future__ import annotations
 
