@@ -11,7 +11,7 @@ import zlib
 from collections import defaultdict
 from collections.abc import KeysView
 from dataclasses import dataclass
-from functools import lru_cache
+from functools import lru_cache, reduce
 from typing import TypeAlias
 
 import numpy as np
@@ -27,6 +27,7 @@ LONGEST_TILE = _PACKED + 16  # bytes, with what DEFLATE adds to incompressible d
 _SHIFTS = np.array([0, 2, 4, 6], dtype=np.uint8)
 _OCTAVE = 6  # age codes per doubling of the age
 _AGES = np.floor(2.0 ** (np.arange(256) / _OCTAVE) - 1.0).astype(np.int64)  # ticks, by code
+_NEVER = -(2**60)  # tick at which an unknown cell was observed
 _OWN_FIRST = 0.25  # s by which a teammate's observation must be newer than the robot's own
 _SLACK = 2  # cells by which two robots may disagree on the position of a wall
 _EVIDENCE = 40  # wall cells that two layers must have in common view before they vote on each other
@@ -177,11 +178,16 @@ class SharedLayers:
 
     def newest(self, key: Key, *, with_own: bool = True) -> tuple[Cells, Ticks] | None:
         """Return each cell's newest state in the layers that are not outvoted, and its time; None if there are none."""
-        ignored, found = self.outvoted(), None
-        for layer, tile in self._tiles.get(key, {}).items():
-            if with_own if layer == self.own else layer not in ignored:
-                found = (tile.cells, tile.seen) if found is None else _newer(*found, tile.cells, tile.seen)
-        return found
+        ignored = self.outvoted()
+        ranks = [
+            _ranks(tile)
+            for layer, tile in self._tiles.get(key, {}).items()
+            if (with_own if layer == self.own else layer not in ignored)
+        ]
+        if not ranks:
+            return None
+        best = reduce(np.maximum, ranks)
+        return (best & 3).astype(np.uint8), best >> 2
 
     def merged(self, key: Key, own: Cells | None = None, seen: Array | None = None) -> Cells:
         """Return a tile of the merged map, which the caller must not change.
@@ -209,7 +215,7 @@ class SharedLayers:
         self._outvoted = None
 
 
-def _newer(a: Cells, a_seen: Ticks, b: Cells, b_seen: Ticks) -> tuple[Cells, Ticks]:
-    """Merge two tiles: a known cell beats an unknown one, then the newer, then the occupied."""
-    second = (b != UNKNOWN) & ((a == UNKNOWN) | (4 * b_seen + b > 4 * a_seen + a))
-    return np.where(second, b, a), np.where(second, b_seen, a_seen)
+@lru_cache(maxsize=1024)
+def _ranks(tile: Tile) -> NDArray[np.int64]:
+    """Return each cell's time and state in one number. The greatest wins: known, then newer, then occupied."""
+    return 4 * np.where(tile.cells == UNKNOWN, _NEVER, tile.seen) + tile.cells
