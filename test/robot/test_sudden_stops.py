@@ -24,10 +24,22 @@ def test_vehicle_stays_near_its_segment(like, speed):
 @pytest.mark.release_after(1)
 @pytest.mark.parametrize(("like", "speed"), FAST)
 def test_vehicle_under_a_users_command_stays_near_its_segment(like, speed):
+    stop_repeatedly(commanded_rig(like, speed))
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("speed", [8, 5, 12])
+def test_drone_under_a_users_command_can_stop_at_any_moment_of_its_acceleration(speed):
+    for share in np.arange(0.8, 1.25, 0.1):
+        stop_repeatedly(commanded_rig("copter_450", speed), [share])
+
+
+def commanded_rig(like, speed):
     rig = fast_rig(like, speed, external={"robots": ["a"]})
     full_speed = ExternalInput(VelocityCommand(np.array((speed, 0.0, 0.0)), 0.0))
     rig.change = lambda given: setattr(given, "external", full_speed)
-    stop_repeatedly(rig)
+    return rig
 
 
 def fast_rig(like, speed, **sections):
@@ -36,14 +48,14 @@ def fast_rig(like, speed, **sections):
     return FaultRig(towards_wall(like, 400, vehicle, control={"margin_m": 1.0}, **sections))
 
 
-def stop_repeatedly(rig):
+def stop_repeatedly(rig, shares=(0.5, 1.0, 1.5, 2.0)):
     shield, errors = rig.agent.parts.shield, []
 
     def measure(_):
         x, y, _ = rig.engine.truth.position[0]
         errors.append(off_by((x, y, shield.setpoint[2]), shield.tail, shield.setpoint))
 
-    for share in (0.5, 1.0, 1.5, 2.0):  # of the time in which it could brake from that speed
+    for share in shares:  # of the time in which it could brake from that speed
         rig.run(share * shield.config.vehicle.speed / shield.config.vehicle.braking)
         shield.announce_stop(shield.peers.liveness.tick + 7 * RATE)
         rig.run(7.0, until=measure)

@@ -35,6 +35,7 @@ _PATIENCE_S: Final = 1.0  # s for which it stays on that arc before it turns, an
 _GLANCING: Final = 0.5  # cosine of the largest angle by which it turns to get past a constraint
 _CLEAR: Final = 0.1  # rad by which it turns farther, so that it leaves the constraint
 _NEAR_LIMIT: Final = 0.9  # share of the speed limit
+_AT_ONCE: Final = 0.75  # share of the speed limit up to which a multirotor may accelerate as fast as it can
 _TURN_GAIN: Final = 2.5  # 1/s
 _SPEED: Final = Limit("speed")
 _TRACKING: Final = Limit("tracking")
@@ -74,6 +75,7 @@ class PassThrough:
         self._lever = 0.0  # m, from a rover's axle forward to its stopping point
         self._setpoint: Vector = (0.0, 0.0, 0.0)
         self._rest_point: Vector = (0.0, 0.0, 0.0)
+        self._velocity: Vector = (0.0, 0.0, 0.0)
 
     def begin(
         self,
@@ -92,6 +94,7 @@ class PassThrough:
             self._corrects = 0
         self._tick = tick
         self._heading = pose.heading
+        self._velocity = pose.velocity
         self._setpoint = setpoint
         self._rest_point = rest_point if traits.flies else (rest_point[0], rest_point[1], setpoint[2])
         self._speed = speed if margin is None else min(speed, margin.speed)
@@ -111,11 +114,12 @@ class PassThrough:
         return self._fly(forward, left, up, turn) if self._traits.flies else self._drive(forward, turn)
 
     def _fly(self, forward: float, left: float, up: float, turn: float) -> Passed | None:
-        x, y, z = shortened(forward, left, up, self._speed)
+        fastest = self._fastest_command(norm(forward, left, up))
+        x, y, z = shortened(forward, left, up, fastest)
         rate = min(max(turn, -self._traits.yaw_rate), self._traits.yaw_rate)
         if self._share(x, y, z, rate) < 1.0:
             return None
-        if rate != turn or norm(forward, left, up) > self._speed:
+        if rate != turn or norm(forward, left, up) > fastest:
             self._note(_SPEED)
         moves = _rotated(x, y, z, self._heading)
         velocity, is_held = self._chase(moves)
@@ -124,6 +128,20 @@ class PassThrough:
             self._note(_TRACKING)
             return None
         return Passed(VelocityCommand(np.array((x, y, z)), rate), velocity)
+
+    def _fastest_command(self, asked: float) -> float:
+        """Return the speed that a multirotor may be commanded now, if the user has `asked` for this one; m/s.
+
+        While it accelerates, its stopping point is faster than the command. Near the speed limit the setpoint cannot
+        keep up, and a sudden stop is overshot. Either the stopping point keeps that limit, or the overshoot (see
+        `following.eased`) fits into the share of the tracking error bound that the leash leaves.
+        """
+        traits, speed = self._traits, norm(*self._velocity)
+        if not traits.trails or speed == 0.0 or asked <= _AT_ONCE * self._speed:
+            return self._speed
+        within_limit = (self._speed - speed) * traits.lag / (traits.lag + speed / traits.braking)
+        within_bound = (1.0 - _LEASH) * traits.tracking * traits.braking / speed
+        return min(speed + max(within_limit, within_bound), self._speed)
 
     def _drive(self, forward: float, turn: float) -> Passed:
         excess = max(norm(forward, self._lever * turn) / self._speed, abs(turn) / self._traits.yaw_rate)
