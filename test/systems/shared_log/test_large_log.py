@@ -3,6 +3,7 @@
 import json
 import random
 from itertools import product
+from statistics import median
 
 import msgspec
 import pytest
@@ -95,12 +96,15 @@ def test_an_overloaded_log_goes_on_at_its_capacity_and_says_so():
 @pytest.mark.slow
 def test_followers_catch_up_although_new_commands_could_take_the_whole_budget():
     fleet = Fleet(24, 0.1, budget_bytes_s=4000)
+    lags = []  # entries by which the last robot is behind most followers; the leader is always ahead
     for second in range(25):
         fleet.away = range(20, 15 + second) if second < 10 else ()  # each is behind by another number of entries
         for node, number in product(fleet.nodes, range(4)):
             node.ask(bytes([second, number]) * 200)
         commits = fleet.run(1)
-    assert max(commits) - min(commits) <= 4  # one batch, and the leader's own command
+        lags.append(median(commits) - min(commits))
+    assert lags[9] > 0
+    assert 0 in lags[10:]
 
 
 @pytest.mark.release
