@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 import msgspec
 
@@ -49,6 +49,11 @@ class Requests:
             return False
         self._waiting.insert(1 if hurries else len(self._waiting), data)
         return True
+
+    def thin(self, is_redundant: Callable[[bytes], bool]) -> None:
+        """Drop the redundant commands, except for the current one, which may have been proposed."""
+        for data in list(filter(is_redundant, list(self._waiting)[1:])):
+            self._waiting.remove(data)
 
     def due(self, tick: int) -> bytes | None:
         """Return the command to propose in this tick, if any."""

@@ -118,6 +118,7 @@ a robot moves without a lease: test/safety/test_shield_rules.py::test_a_robot_th
 a robot off the floor moves: test/safety/test_teammate_rule.py::test_a_robot_outside_the_fence_does_not_move_where_teammates_expect_none
 a robot pairs inside the separation: test/worlds/test_dead_spots.py::test_robots_that_are_closer_than_the_separation_when_the_radio_returns_do_not_pair
 a robot pairs without a promise: test/worlds/test_dead_spots.py::test_both_robots_keep_the_separation_constraint_for_a_window_after_either_was_paired[mute_s]
+a robot proposes orders that are already committed: test/station/gateway/test_swarm_client.py::test_a_follower_keeps_working_during_a_stream_of_orders
 a robot starts without a confirmed view: test/robot/test_roll_call.py::test_robots_that_leave_their_start_all_know_each_other
 a robot stays below a descending drone: test/worlds/test_landings.py::test_the_column_below_a_failsafe_landing_is_cleared[-failures0]
 a robot takes the whole gap: test/safety/test_teammate_rule.py::test_both_nodes_may_fail_at_full_speed
@@ -155,6 +156,7 @@ a territory grows by narrowing: test/safety/test_territory_rules.py::test_a_terr
 a tie is a quorum: test/robot/test_membership_ledger.py::test_only_the_half_with_the_first_robot_is_a_quorum
 a timeout frees a territory: test/safety/test_territory_rules.py::test_the_border_of_a_silent_holder_stays_a_wall
 a title to a dock has no end: test/systems/squads/test_ownership.py::test_a_permit_ends_with_the_ownership_of_its_dock_although_it_is_renewed
+a user's command accelerates a drone at once: test/robot/test_sudden_stops.py::test_drone_under_a_users_command_can_stop_at_any_moment_of_its_acceleration[8]
 a view change omits its certificate: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
 advertisements of any epoch count: test/safety/test_topology_control.py::test_link_graph_stays_connected_while_links_change[1]
 an action begins on the way: test/systems/tasks/test_loads.py::test_an_action_begins_at_rest_and_gets_the_data_and_the_name_of_the_place
@@ -193,6 +195,7 @@ line of sight ignores the tails: test/safety/test_shield_rules.py::test_a_robot_
 line of sight trusts old data: test/safety/test_shield_rules.py::test_a_robot_does_not_move_towards_a_wall_that_a_possible_link_touches[2.0-0.0-False]
 links constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_at_the_end_of_its_link
 missing joiners are ignored: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it
+new entries outpace repairs: test/systems/shared_log/test_large_log.py::test_followers_catch_up_although_new_commands_could_take_the_whole_budget
 no pictures from the edge of a closed space: test/systems/tasks/test_photographing.py::test_space_around_a_lost_drone_is_photographed_from_its_edge
 no teammate hides in a shadow: test/safety/test_teammate_rule.py::test_robots_meet_at_a_blind_corner_without_touching
 one clock sets the time of the log: test/agreement/test_clocks.py::test_time_reports_are_not_journalled_and_change_nothing_else

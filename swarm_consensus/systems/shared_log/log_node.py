@@ -30,6 +30,7 @@ from swarm_consensus.agreement.raft.roster import Roster
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
 from swarm_consensus.agreement.replica import LogStorage, Replica
+from swarm_consensus.agreement.requests import Answer
 from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.agreement.sessions import Command, Machine, Outcome
 from swarm_consensus.agreement.sessions import pack as pack_entry
@@ -248,6 +249,13 @@ class LogNode(LogHost):
         if self._read is not None and not (is_behind and self._tick < self._next_read):
             replica.node.read(self._read)
             self._next_read = self._tick + self._config.settings.election_ticks
+
+    def _match(self, outcomes: list[Outcome]) -> list[Answer]:
+        """Also drop orders that another robot has committed first, which would delay this robot's own commands."""
+        answers = super()._match(outcomes)
+        if answers:
+            self._requests.thin(lambda command: self._machines.shorten(command, ()) != command)
+        return answers
 
     def _deduplicate(self, replica: Replica, data: bytes, proposer: int) -> bytes:
         """Return what the leader should append for a command; b'' if the log already has it.

@@ -137,6 +137,21 @@ a multirotor speeds up at any speed alike:
   old: 'if speed2 > most2:'
   new: 'if False:'
   origin: sudden stops of ArduCopter
+a user's command accelerates a drone at once:
+  file: robot/tracking/pass_through.py
+  old: 'asked <= _AT_ONCE * self._speed'
+  new: 'True'
+  origin: sudden stops with another seed
+a robot proposes orders that are already committed:
+  file: agreement/requests.py
+  old: 'self._waiting.remove(data)'
+  new: 'pass'
+  origin: the gateway's tests with another seed
+new entries outpace repairs:
+  file: agreement/host.py
+  old: 'lead.feed.owed > 0'
+  new: 'False'
+  origin: an overloaded log
 a landing ends with its cause:
   file: robot/sortie/control.py
   old: (life.descent is Descent.NONE and not life.released)

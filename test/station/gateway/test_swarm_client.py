@@ -39,6 +39,19 @@ def end_many(swarm, client, count):
     swarm.until(lambda: client.feed.counts["open"] == 0)
 
 
+@pytest.mark.slow
+def test_a_follower_keeps_working_during_a_stream_of_orders(swarm):
+    """It proposes each order too, but the leader commits them faster than a follower can."""
+    client = swarm.connect("wms")
+    swarm.submit(client, delivery("a"))
+    ends(swarm, client, "a")
+    row = (swarm.leader + 1) % 3
+    for number in range(80):
+        swarm.submit(client, {"name": f"t{number}", "stops": [{"place": f"shelf_{row}"}], "robots": [f"bot_{row}"]})
+    done = [each.time_s for each in swarm.events(client) if each.kind == "done" and each.task != "a"]
+    assert max(after - before for before, after in pairwise([*done, swarm.engine.time])) < 6.0
+
+
 def test_a_repetition_returns_the_state_and_other_content_is_a_conflict(swarm):
     first, second = swarm.connect("wms"), swarm.connect("ada")
     assert swarm.submit(first, delivery("a", data={"x": 1, "y": 2})).is_new
