@@ -1,6 +1,6 @@
 file_version: 1
 name: warehouse
-description: Six rovers share out 24 orders from the shelves to two packing stations; one fails on its way to a shelf, and another takes its order over.
+description: Six rovers share out 24 orders from the shelves to two packing stations; one fails on its way to a shelf, and its order is assigned again.
 bounds_m: [[0, 0], [20, 11]]
 radio: {range_m: 30.0, loss: 0.1}
 obstacles:

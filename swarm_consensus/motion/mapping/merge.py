@@ -218,4 +218,4 @@ class SharedLayers:
 @lru_cache(maxsize=1024)
 def _ranks(tile: Tile) -> NDArray[np.int64]:
     """Return each cell's time and state in one number. The greatest wins: known, then newer, then occupied."""
-    return 4 * np.where(tile.cells == UNKNOWN, _NEVER, tile.seen) + tile.cells
+    return np.asarray(4 * np.where(tile.cells == UNKNOWN, _NEVER, tile.seen) + tile.cells, np.int64)
