@@ -35,7 +35,7 @@ _PATIENCE_S: Final = 1.0  # s for which it stays on that arc before it turns, an
 _GLANCING: Final = 0.5  # cosine of the largest angle by which it turns to get past a constraint
 _CLEAR: Final = 0.1  # rad by which it turns farther, so that it leaves the constraint
 _NEAR_LIMIT: Final = 0.9  # share of the speed limit
-_AT_ONCE: Final = 0.75  # share of the speed limit up to which a multirotor may accelerate as fast as it can
+_OUTRUN: Final = 1.3  # speed limits that a stopping point may reach for a moment; found by simulating sudden stops
 _TURN_GAIN: Final = 2.5  # 1/s
 _SPEED: Final = Limit("speed")
 _TRACKING: Final = Limit("tracking")
@@ -137,7 +137,10 @@ class PassThrough:
         `following.eased`) fits into the share of the tracking error bound that the leash leaves.
         """
         traits, speed = self._traits, norm(*self._velocity)
-        if not traits.trails or speed == 0.0 or asked <= _AT_ONCE * self._speed:
+        if not traits.trails or speed == 0.0:
+            return self._speed
+        peak = 2.0 * asked - traits.braking * traits.lag  # m/s, of the stopping point after a step to that command
+        if peak <= _OUTRUN * self._speed:
             return self._speed
         within_limit = (self._speed - speed) * traits.lag / (traits.lag + speed / traits.braking)
         within_bound = (1.0 - _LEASH) * traits.tracking * traits.braking / speed

@@ -139,7 +139,7 @@ a multirotor speeds up at any speed alike:
   origin: sudden stops of ArduCopter
 a user's command accelerates a drone at once:
   file: robot/tracking/pass_through.py
-  old: 'asked <= _AT_ONCE * self._speed'
+  old: 'peak <= _OUTRUN * self._speed'
   new: 'True'
   origin: sudden stops with another seed
 a robot proposes orders that are already committed:
