@@ -166,6 +166,8 @@ class RecordedAgent(Agent):
             return Raw(b"")
 
     def _tap(self, name: str, _: object, call: Callable[[], Any]) -> Any:
+        if not self._is_busy:  # a replay does not repeat calls such as `publications`, so it must not get their answers
+            return call()
         try:
             value = call()
         except Exception as error:

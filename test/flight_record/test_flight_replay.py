@@ -24,6 +24,7 @@ from swarm_consensus.flight_record.reader import FlightSession, read_sessions
 from swarm_consensus.flight_record.replay import replay
 from swarm_consensus.network import key_files
 from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.messages import ExternalInput, Goal, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine
@@ -217,6 +218,30 @@ def test_a_plugin_is_imported_only_with_consent(
     plugin.unlink()
     assert main(["replay", str(tmp_path), "--allow", "recorded_plugin"]) == 2
     assert "recorded_plugin" in capsys.readouterr().err
+
+
+@pytest.mark.slow
+def test_a_look_at_the_disk_between_two_ticks_does_not_shift_the_answers_of_the_next(tmp_path: Path) -> None:
+    syncs = []
+
+    class Late(MemoryDisk):
+        def save(self, name, data):
+            super().save(name, data)
+            before = len(syncs)
+            return lambda: len(syncs) > before
+
+    def between(loop):
+        for _ in range(5):  # a node's single call matters only if the write ends at a certain point within the tick
+            loop.agents[0].publications()
+        syncs.append(True)
+
+    disks = Disks()
+    disks.files[0] = Late()
+    task = {"name": "a", "robots": ["rover"], "stops": [{"at_m": [0, -2], "action": "ring"}]}
+    scenario = small(mission={"behaviour": "tasks"}, agreement={}, tasks=[task], duration_s=12)
+    for session in record(scenario, tmp_path, 12.0, between, disks):
+        result = replay(session)
+        assert (result.difference, result.frames) == ("", "")
 
 
 @pytest.mark.slow

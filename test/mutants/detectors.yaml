@@ -315,6 +315,7 @@ the oldest certificate counts: test/agreement/test_byzantine.py::test_protocol_p
 the path before a scan does not count: test/safety/test_teammate_rule.py::test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_an_older_scan
 the path ignores commands: test/safety/test_teammate_rule.py::test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_an_older_scan
 the path ignores the command timeout: test/safety/test_teammate_rule.py::test_commands_alone_bound_the_path_and_the_time_to_rest[vehicle0]
+the recorder keeps answers from between two calls: test/flight_record/test_flight_replay.py::test_a_look_at_the_disk_between_two_ticks_does_not_shift_the_answers_of_the_next
 the region of a lost robot ignores its lease: test/safety/test_shield_rules.py::test_the_region_of_a_lost_robot_is_smaller_only_if_its_last_links_are_known[False]
 the region of a lost robot rests on dropped links: test/safety/test_shield_rules.py::test_the_region_of_a_lost_robot_is_smaller_only_if_its_last_links_are_known[False]
 the robot keeps a cancelled order: test/robot/test_arm_orders.py::test_a_failed_check_cancels_an_earlier_order_but_no_later_one

@@ -152,6 +152,11 @@ new entries outpace repairs:
   old: 'lead.feed.owed > 0'
   new: 'False'
   origin: an overloaded log
+the recorder keeps answers from between two calls:
+  file: flight_record/recorded_agent.py
+  old: 'if not self._is_busy:'
+  new: 'if False:'
+  origin: the replay of a delivery on real nodes
 a landing ends with its cause:
   file: robot/sortie/control.py
   old: (life.descent is Descent.NONE and not life.released)
