@@ -35,11 +35,28 @@ def test_drone_under_a_users_command_can_stop_at_any_moment_of_its_acceleration(
         stop_repeatedly(commanded_rig("copter_450", speed), [share])
 
 
-def commanded_rig(like, speed):
-    rig = fast_rig(like, speed, external={"robots": ["a"]})
-    full_speed = ExternalInput(VelocityCommand(np.array((speed, 0.0, 0.0)), 0.0))
-    rig.change = lambda given: setattr(given, "external", full_speed)
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("angle", [np.pi, 0.5, np.pi / 2])
+@pytest.mark.parametrize("push", [0.0, 0.5, -0.5])
+def test_drone_under_a_users_command_can_stop_during_a_change_of_course(angle, push):
+    gust = {"from_s": 5, "until_s": 20, "push_m_s2": [push, 0]}
+    for share in (0.5, 1.0, 2.0):
+        rig = commanded_rig("copter_450", 8, bounds_m=[[-500, -500], [500, 500]], gusts=[gust])
+        rig.run(5.0)
+        command(rig, 8 * np.cos(angle), 8 * np.sin(angle))
+        stop_repeatedly(rig, [share])
+
+
+def commanded_rig(like, speed, **sections):
+    rig = fast_rig(like, speed, external={"robots": ["a"]}, **sections)
+    command(rig, speed, 0.0)
     return rig
+
+
+def command(rig, forward, left):
+    external = ExternalInput(VelocityCommand(np.array((forward, left, 0.0)), 0.0))
+    rig.change = lambda given: setattr(given, "external", external)
 
 
 def fast_rig(like, speed, **sections):
