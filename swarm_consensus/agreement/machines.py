@@ -119,7 +119,10 @@ class Terse(Protocol):
     """A state machine that can deduplicate identical commands from many robots."""
 
     def shorten(self, command: bytes, waiting: Iterable[bytes]) -> bytes:
-        """Return a command with the same effect after the pending entries, shortened if it duplicates them."""
+        """Return a command with the same effect after the pending entries, shortened if it duplicates them.
+
+        Shorten only a command whose proposer needs no result: a robot may drop it if it duplicates an applied entry.
+        """
 
 
 class Machines:
