@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from numpy.random import Generator
 
-from swarm_consensus.agreement.raft.election import ElectionBallot, ElectionTimer
+from swarm_consensus.agreement.raft.election import MOST, ElectionBallot, ElectionTimer
 from swarm_consensus.agreement.raft.errors import AgreementError
 from swarm_consensus.agreement.raft.follower import Follower
 from swarm_consensus.agreement.raft.leader import Leader
@@ -328,7 +328,11 @@ class Node:
         self._with_log[member] = self.state.now
 
     def _members_with_log(self) -> list[int]:
-        return [member for member, tick in self._with_log.items() if self.state.now - tick < self._alone_after]
+        """Return the members that delay a bootstrap by a majority. Each counts at least until its next vote request."""
+        if not self._alone_after:
+            return []
+        memory = max(self._alone_after, 2 * MOST * self.state.settings.election_ticks)
+        return [member for member, tick in self._with_log.items() if self.state.now - tick < memory]
 
     def _may_found(self, ballot: ElectionBallot, patient: bool) -> bool:
         """Return whether to bootstrap a log, if necessary without the voters that never started; see `membership`.

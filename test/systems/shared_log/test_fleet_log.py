@@ -136,7 +136,7 @@ def test_forced_log_waits_for_a_member_that_may_have_a_better_copy() -> None:
     assert days.waits(0).startswith("waiting for r3:")
 
 
-@pytest.mark.parametrize("alone_after", [0, 50])
+@pytest.mark.parametrize("alone_after", [0, 1, 50])
 def test_log_names_a_repair_that_works_if_most_voters_run_with_new_disks(alone_after: int) -> None:
     """After `alone_after` ticks, they could found another log, and the only copy of this one would be set aside."""
     days = started(3, 3)
@@ -145,7 +145,7 @@ def test_log_names_a_repair_that_works_if_most_voters_run_with_new_disks(alone_a
     days.crash(1, 2)
     for robot in (1, 2):
         days.disks[robot] = MemoryStorage(days.orders.config(3), NUMBERED + 10 + robot)
-    days.step(alone_after)  # the leader steps down, so they get no copy
+    days.step(50 if alone_after else 0)  # the leader steps down, so they get no copy
     days.boot(1, 2, alone_after=alone_after)
     assert not days.works(150)
     assert ("beside that of r0" in days.running[1].standing(days.names).trouble) == bool(alone_after)
