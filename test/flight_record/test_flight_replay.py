@@ -222,7 +222,7 @@ def test_a_plugin_is_imported_only_with_consent(
 
 @pytest.mark.slow
 def test_a_look_at_the_disk_between_two_ticks_does_not_shift_the_answers_of_the_next(tmp_path: Path) -> None:
-    syncs = []
+    syncs, actions = [], []
 
     class Late(MemoryDisk):
         def save(self, name, data):
@@ -232,7 +232,7 @@ def test_a_look_at_the_disk_between_two_ticks_does_not_shift_the_answers_of_the_
 
     def between(loop):
         for _ in range(5):  # a node's single call matters only if the write ends at a certain point within the tick
-            loop.agents[0].publications()
+            actions.extend(loop.agents[0].publications()["task/action"])
         syncs.append(True)
 
     disks = Disks()
@@ -242,6 +242,7 @@ def test_a_look_at_the_disk_between_two_ticks_does_not_shift_the_answers_of_the_
     for session in record(scenario, tmp_path, 12.0, between, disks):
         result = replay(session)
         assert (result.difference, result.frames) == ("", "")
+    assert actions, "an action whose write ends between two ticks is published"
 
 
 @pytest.mark.slow

@@ -65,6 +65,7 @@ class TaskTopics:
         self._coming: list[str] = []  # for the next
         self._known: dict[tuple[str, str], str] = {}  # replies by request and id; '' while the log has not answered
         self._published: TaskAction | None = None  # so recently that it is not due again
+        self._last_seen: TaskAction | None = None  # by `publications`; an action can become durable between two ticks
 
     def subscriptions(self) -> Mapping[str, Subscriber]:
         requests = ("submit", "cancel", "redirect", *ROBOT_ORDERS, "action_result", "find")
@@ -78,11 +79,12 @@ class TaskTopics:
 
     def begin(self, tick: int) -> None:
         self._replies, self._coming = self._coming, []
-        self._published = self._tasks.action if tick % self._every else None
+        self._published = self._last_seen if tick % self._every else None
 
     def publications(self) -> Mapping[str, Sequence[str]]:
         """Return this tick's messages."""
         actions, request = [], self._tasks.action
+        self._last_seen = request
         if request is not None and request != self._published:
             fields = {
                 name: getattr(request, name) for name in ("key", "action", "task", "stop", "robot", "token", "abort")
