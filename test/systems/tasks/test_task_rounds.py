@@ -19,6 +19,12 @@ def run_until(sim, condition):
     assert condition()
 
 
+def time_when(sim, condition):
+    """Return the time at which the report of bot_1 first meets a condition, s."""
+    run_until(sim, lambda: condition(own_report(sim, 1)))
+    return sim.state.time
+
+
 def failed(sim):
     return [each.name for each in sim.verdict().expectations if not each.held]
 
@@ -44,10 +50,11 @@ def test_log_knows_of_the_load_before_the_rover_leaves_and_keeps_the_task_beyond
 @pytest.mark.release
 def test_rover_that_restarts_apart_with_a_load_does_not_give_the_task_back():
     stops = [{"at_m": [6.5, 1], "action": "inspect"}, *ORDER["stops"]]
-    faults = [{"robot": "bot_1", "crash_s": 27, "restart_s": 29}]
-    sim = unrecorded(outpost([{"name": "order", "stops": stops, "robots": ["bot_1"]}], faults=faults, duration_s=120))
+    world = outpost([{"name": "order", "stops": stops, "robots": ["bot_1"]}], duration_s=120)
+    loaded_at = time_when(unrecorded(world), lambda report: report.progress == 2)
+    sim = unrecorded(world | {"faults": [{"robot": "bot_1", "crash_s": loaded_at + 0.4, "restart_s": loaded_at + 2.4}]})
     board, loaded = boards(sim)[0], set()
-    run_until(sim, lambda: sim.state.time > 26.7)
+    run_until(sim, lambda: sim.state.time >= loaded_at)
     assert own_report(sim, 1).progress == 2  # the log has none of that
     part = board.held["bot_1"][1]
     run_until(sim, lambda: board.outcomes or loaded.add(part.is_loaded))
@@ -67,8 +74,17 @@ def test_survey_takes_several_rounds_if_it_does_not_fit_into_one():
 @pytest.mark.release
 def test_lanes_of_an_overdue_rover_are_done_again_only_outside_its_territory():
     survey = {"polygon_m": [[3, -4], [8, -4], [8, 4], [3, 4]], "swath_m": 2.1, "angle_rad": 0}
-    faults = [{"robot": "bot_1", "crash_s": 20}]
-    sim = unrecorded(outpost([{"name": "field", "survey": survey}], apart=45, faults=faults, duration_s=230))
+
+    def started(faults):
+        sim = unrecorded(outpost([{"name": "field", "survey": survey}], apart=45, faults=faults, duration_s=230))
+        sim.suspend("bot_2")  # it stays with the base, so that the two keep a quorum
+        return sim
+
+    crash = time_when(started([]), lambda report: report.activity == "surveying")
+    sim = started([{"robot": "bot_1", "crash_s": crash}])
+    run_until(sim, lambda: not sim.state.alive[1])
+    assert sim.state.status[2].territories
+    sim.reinstate("bot_2")
     with patch.object(board_module, "ATTEMPTS", 1):
         run_until(sim, lambda: boards(sim)[0].outcomes)
     outcome = boards(sim)[0].outcomes[0]
