@@ -56,6 +56,18 @@ def _operation(name: str, text: str, successes: Mapping[int, Any], *failures: in
     return {"operationId": name, "summary": text, "responses": {str(k): v for k, v in responses.items()}, **more}
 
 
+def _without_tuples(schema: Any) -> Any:
+    """Describe each tuple of one type as an array of fixed length. Client generators may refuse ``items: false``."""
+    if isinstance(schema, list):
+        return [_without_tuples(each) for each in schema]
+    if not isinstance(schema, dict):
+        return schema
+    plain = {key: _without_tuples(value) for key, value in schema.items()}
+    if (items := plain.get("prefixItems")) and all(each == items[0] for each in items):
+        plain["items"] = plain.pop("prefixItems")[0]
+    return plain
+
+
 def _schemas() -> dict[str, Any]:
     kinds = (TaskSpec, TaskState, TaskEvent, RobotState, ZoneState, Committed, RequestFailure)
     schemas = msgspec.json.schema_components(kinds, ref_template=_PREFIX + "{name}")[1]
@@ -63,7 +75,7 @@ def _schemas() -> dict[str, Any]:
         schemas[name]["additionalProperties"] = False
     del schemas["TaskSpec"]["properties"]["at_s"], schemas["SearchSpec"]["properties"]["target_m"]
     schemas["TaskSpec"]["required"] = []  # the path has the name
-    return schemas
+    return {name: _without_tuples(schema) for name, schema in schemas.items()}
 
 
 def _tasks() -> dict[str, Any]:

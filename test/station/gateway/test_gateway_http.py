@@ -194,6 +194,12 @@ def test_the_example_client_completes_an_order(ports):
     assert said.splitlines()[-1] == "example is done"
 
 
+def test_the_description_has_arrays_of_fixed_length_instead_of_tuples():
+    pixels = description()["components"]["schemas"]["CameraSpec"]["properties"]["pixels"]
+    assert '"items": false' not in json.dumps(description())  # openapi-python-client refuses the whole description
+    assert (pixels["items"]["type"], pixels["minItems"], pixels["maxItems"]) == ("integer", 2, 2)
+
+
 def tool(name):
     return shutil.which(name) or pytest.skip(f"{name} is not on the PATH; install it with pip")
 
