@@ -158,8 +158,10 @@ a timeout frees a territory: test/safety/test_territory_rules.py::test_the_borde
 a title to a dock has no end: test/systems/squads/test_ownership.py::test_a_permit_ends_with_the_ownership_of_its_dock_although_it_is_renewed
 a user's command accelerates a drone at once: test/robot/test_sudden_stops.py::test_drone_under_a_users_command_can_stop_at_any_moment_of_its_acceleration[8]
 a view change omits its certificate: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
+a voter with a log is forgotten between its vote requests: test/systems/shared_log/test_fleet_log.py::test_log_names_a_repair_that_works_if_most_voters_run_with_new_disks[1]
 advertisements of any epoch count: test/safety/test_topology_control.py::test_link_graph_stays_connected_while_links_change[1]
 an action begins on the way: test/systems/tasks/test_loads.py::test_an_action_begins_at_rest_and_gets_the_data_and_the_name_of_the_place
+an action counts as published once it is durable: test/flight_record/test_flight_replay.py::test_a_look_at_the_disk_between_two_ticks_does_not_shift_the_answers_of_the_next
 an echo has four reports at most: test/safety/test_motion_lease.py::test_the_echo_passes_on_many_different_reports
 an expired lease admits to a zone: test/systems/zones/test_capacity.py::test_a_holder_does_not_enter_once_its_lease_has_expired
 an idle robot keeps pushing towards its start: test/systems/tasks/test_task_runs.py::test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying

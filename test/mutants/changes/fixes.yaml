@@ -172,3 +172,13 @@ a take-off ignores where a lost drone may be:
   old: contact[robot] + unsure -
   new: contact[robot] -
   origin: the survey search, seed 313
+a voter with a log is forgotten between its vote requests:
+  file: agreement/raft/node.py
+  old: self.state.now - tick < memory
+  new: self.state.now - tick < self._alone_after
+  origin: new disks with a short absent_after_s
+an action counts as published once it is durable:
+  file: systems/tasks/topics.py
+  old: self._last_seen if tick
+  new: self._tasks.action if tick
+  origin: a write that ends between two ticks
