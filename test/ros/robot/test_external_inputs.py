@@ -155,6 +155,8 @@ def test_publishers_that_bypass_the_filter_or_have_the_other_type_are_logged(rig
     rig.until(lambda: warned)
     assert warned == {"/r0/user publishes on /r0/cmd_vel and bypasses the safety filter: remap it to /r0/cmd_vel_in"}
     rig.user.destroy_publisher(next(each for each in rig.user.publishers if each.topic_name == "/r0/cmd_vel_in"))
+    # An executor that has just handled a QoS event keeps the publisher, and so its type, until it spins again.
+    rig.until(lambda: all(each.node_name != "user" for each in rig.user.get_publishers_info_by_topic("cmd_vel_in")))
     rig.user.create_publisher(TwistStamped, "cmd_vel_in", 1)
     rig.until(lambda: any(text.startswith("ignores geometry_msgs/msg/TwistStamped") for text in warned))
 

@@ -25,7 +25,7 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.sim.fleet import SimClock
 
 RATE = 50  # Hz, of odometry
-LATE = 5  # ticks without a command after which it slows to real time, in case the sender is delayed
+LATE = 2  # ticks within one command period; after more it slows to real time, or a delayed sender would miss steps
 
 
 class Driver(Node):
