@@ -34,6 +34,7 @@ class ExcursionPlan:
     partly: bool = False
     is_urgent: bool = False
     avoided: shapely.Geometry | None = None
+    needed: shapely.Geometry | None = None
 
 
 class Excursion:
@@ -83,6 +84,7 @@ class Excursion:
         partly: bool = False,
         is_urgent: bool = False,
         avoided: shapely.Geometry | None = None,
+        needed: shapely.Geometry | None = None,
     ) -> None:
         """Ask for a territory; ignored unless the robot is TOGETHER.
 
@@ -98,10 +100,12 @@ class Excursion:
             The trip ranks above connectivity, and `longest` does not apply.
         avoided
             Where the others want to go, m. The territory leaves room for them there if it can.
+        needed
+            With `partly`, the part of the area without which the rest is of no use, m. It ranks above `avoided`.
         """
         if self.phase is ExcursionPhase.TOGETHER and (self.longest or is_urgent):
             duration = duration if is_urgent else min(duration, self.longest)
-            self.plan, self.refusal = ExcursionPlan(area, duration, partly, is_urgent, avoided), ""
+            self.plan, self.refusal = ExcursionPlan(area, duration, partly, is_urgent, avoided, needed), ""
 
     def finish(self) -> None:
         """Withdraw the request. A robot that has left returns."""

@@ -226,7 +226,7 @@ class ExcursionControl:
         pad = self._beside_lost(pad) if pad is not None and self._sortie.lands_if_cut_off else None
         docks = [shapely.Point(each.middle).buffer(each.radius, quad_segs=2) for each in self._systems.closed()]
         avoided = shapely.union_all([plan.avoided, *docks]) if docks else plan.avoided
-        shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad, avoided)
+        shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad, avoided, plan.needed)
         due = now.tick + round(plan.duration * self._rate) if math.isfinite(plan.duration) else 0
         is_left = bool(self._voters.leavers()) and not self._voters.leave_a_quorum()
         if shape is None and plan is self._automatic and is_left:  # better than being cut off

@@ -45,8 +45,9 @@ class TerritoryShapes:
         closed: shapely.Geometry,
         home: tuple[float, float] | None = None,
         spared: shapely.Geometry | None = None,
+        needed: shapely.Geometry | None = None,
     ) -> shapely.Polygon | None:
-        """Return a territory for an area, or None if there is none.
+        """Return a territory for an area, or None if there is none in which the robot can reach all of `needed`.
 
         If possible it includes the way to `home`, and leaves the other robots' homes and `spared` free. All are in m.
         """
@@ -68,7 +69,7 @@ class TerritoryShapes:
         best = avoided if spared is None else avoided.union(_wider(spared, self.clearance + self._leeway))
         for blocked, extra in dict.fromkeys([(best, (*homes,)), (avoided, (*homes,)), (avoided, ()), (taken, ())]):
             for leeway in (self._leeway, 5.0 * self._leeway):  # a winding corridor needs room to lose corners
-                if (shape := self._joined(area, partly, blocked, extra, self.clearance + leeway)) is not None:
+                if (shape := self._joined(area, partly, blocked, extra, self.clearance + leeway, needed)) is not None:
                     return shape
         return None
 
@@ -79,6 +80,7 @@ class TerritoryShapes:
         blocked: shapely.Geometry,
         extra: Sequence[shapely.Point],
         width: float,
+        needed: shapely.Geometry | None,
     ) -> shapely.Polygon | None:
         here = segment_of(self._neighbours.here)
         free = area.difference(_wider(blocked, self.clearance + _GAP)) if partly else area
@@ -99,7 +101,8 @@ class TerritoryShapes:
         inner = [part.buffer(_GAP) for part in shapely.get_parts(self.inner(shape))]
         reached = shapely.union_all([part for part in inner if part.intersects(here)])
         is_enough = reached.intersects(free) if partly else reached.covers(free)
-        return shape if is_enough and all(reached.covers(each) for each in extra) else None
+        required = extra if needed is None else (*extra, needed)
+        return shape if is_enough and all(reached.covers(each) for each in required) else None
 
     def ahead(self, shape: shapely.Polygon, goal: tuple[float, float] | None) -> shapely.Polygon | None:
         """Return the part of a territory that the robot needs on its way to a goal, m, or to stay where it is."""

@@ -247,6 +247,9 @@ class Bidder:
         robots = [self._robot.config.names.index(name) for name in sharing]
         known = context.neighbours
         places = [known.positions([each])[0] if each in known.placed else context.reference for each in robots]
+        if self._is_apart:  # the ways to the shares belong to the territories, and so must not cross
+            order = lanes.order_across(np.array(places)[:, :2], self._robot.clearance)
+            sharing, places = [sharing[each] for each in order], [places[each] for each in order]
         size, ways = part.end - part.start, np.zeros(len(robots))
         for step in range(4):
             shares = np.maximum((size + ways.sum()) / len(robots) - ways, 0.25 * size / len(robots))

@@ -152,6 +152,17 @@ class Lanes:
         """Return the convex hull of the lanes between two values of the progress, m."""
         return shapely.MultiPoint(self.between(start, end)).convex_hull
 
+    def order_across(self, points: Array, tolerance: float) -> list[int]:
+        """Return the indices of points, (k, 2) m, from the side of the first lane to that of the last.
+
+        Points that are level within a tolerance, m, keep their order, so that position errors do not decide it.
+        """
+        across = self.ends[-1].mean(axis=0) - self.ends[0].mean(axis=0)
+        offsets = points @ across
+        order = offsets.argsort()
+        rows = np.split(order, 1 + np.flatnonzero(np.diff(offsets[order]) > tolerance * math.hypot(*across)))
+        return [index for row in rows for index in sorted(row.tolist())]
+
     def cut(self, progress: int, is_whole: bool = False) -> int:
         """Return a progress near this one at which to divide the work: a lane's start, if near or if `is_whole`."""
         starts, within = self.marks[:, 0], np.inf if is_whole else min(2.0 * self.swath, 0.01 * self.length)

@@ -71,10 +71,8 @@ class Rounds:
         is_requested = self._plan is not None and excursion.plan is self._plan
         if is_requested or excursion.phase is not ExcursionPhase.TOGETHER:
             self.waits = not (is_requested and excursion.phase is ExcursionPhase.APART)
-            if execution is not None and not self.waits:
-                place = shapely.Point(execution.ahead()[0][0][:2])
-                if not excursion.area.covers(place.buffer(0.5 * _MARGIN, quad_segs=1)):
-                    self.end()
+            if execution is not None and not self.waits and not excursion.area.covers(_next_place(execution)):
+                self.end()
             return
         if self._plan is not None and execution is not None and (execution.token, execution.progress) == self._begun:
             self._next = tick + round(PAUSE_S * self._rate)
@@ -126,7 +124,8 @@ class Rounds:
         """Ask for the hull of the work that fits, with a corridor that leaves room for the others' lanes."""
         if ways := self._ways(here, execution.ahead()[: self._count], execution.task.area is not None):
             area = shapely.MultiPoint(np.concatenate(ways)).convex_hull.buffer(_MARGIN, quad_segs=1)
-            self._excursion.request(area, partly=True, avoided=self._bidder.lanes_of_others())
+            avoided = self._bidder.lanes_of_others()
+            self._excursion.request(area, partly=True, avoided=avoided, needed=_next_place(execution))
             self._plan = self._excursion.plan
 
     def _ways(self, here: Array, ahead: list[tuple[Array, float]], is_survey: bool) -> list[Array]:
@@ -144,3 +143,8 @@ class Rounds:
             if needed > longest:
                 break
         return ways
+
+
+def _next_place(execution: Execution) -> shapely.Geometry:
+    """Return the place of the next work, with the margin that a territory must leave around it, m."""
+    return shapely.Point(execution.ahead()[0][0][:2]).buffer(0.5 * _MARGIN, quad_segs=1)

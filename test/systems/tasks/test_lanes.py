@@ -46,6 +46,12 @@ def test_lanes_overlap_by_the_position_error_up_to_a_quarter_of_the_swath() -> N
     assert Lanes(area, OPEN, 50.0).count == Lanes(area, OPEN, 2.5).count == 14
 
 
+def test_points_are_ordered_across_the_lanes_unless_they_are_level() -> None:
+    lanes = Lanes(area_of(FIELD, 10.0), OPEN)
+    points = np.array([[-5.0, 50.2], [-10.0, 50.0], [-5.0, 45.0], [-15.0, 50.1], [-5.0, 55.0]])
+    assert lanes.order_across(points, 1.0) == [2, 0, 1, 3, 4]
+
+
 def test_too_many_lanes_are_recognised_without_building_them() -> None:
     assert lane_count(area_of(shapely.box(0, 0, 1e6, 1e6), 0.05)) > MOST_LANES  # 20 million
 

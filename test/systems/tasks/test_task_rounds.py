@@ -71,20 +71,23 @@ def test_survey_takes_several_rounds_if_it_does_not_fit_into_one():
     assert sim.verdict().metrics["excursions"] >= 2
 
 
+@pytest.mark.parametrize("side", [1, -1])
+def test_two_rovers_leave_together_for_the_lanes_on_their_own_sides(side):
+    survey = {"polygon_m": [[3, -4], [8, -4], [8, 4], [3, 4]], "swath_m": 2.1, "angle_rad": 0}
+    world = outpost([{"name": "field", "survey": survey}], apart=45, duration_s=40)
+    for robot in world["robots"]:
+        robot["position_m"][1] *= side
+    sim = unrecorded(world)
+    run_until(sim, lambda: own_report(sim, 1).activity == own_report(sim, 2).activity == "surveying")
+    assert side * sim.state.positions[1, 1] > 0 > side * sim.state.positions[2, 1]
+    assert len(sim.state.status[0].territories) == 2
+
+
 @pytest.mark.release
 def test_lanes_of_an_overdue_rover_are_done_again_only_outside_its_territory():
     survey = {"polygon_m": [[3, -4], [8, -4], [8, 4], [3, 4]], "swath_m": 2.1, "angle_rad": 0}
-
-    def started(faults):
-        sim = unrecorded(outpost([{"name": "field", "survey": survey}], apart=45, faults=faults, duration_s=230))
-        sim.suspend("bot_2")  # it stays with the base, so that the two keep a quorum
-        return sim
-
-    crash = time_when(started([]), lambda report: report.activity == "surveying")
-    sim = started([{"robot": "bot_1", "crash_s": crash}])
-    run_until(sim, lambda: not sim.state.alive[1])
-    assert sim.state.status[2].territories
-    sim.reinstate("bot_2")
+    faults = [{"robot": "bot_1", "crash_s": 20}]
+    sim = unrecorded(outpost([{"name": "field", "survey": survey}], apart=45, faults=faults, duration_s=230))
     with patch.object(board_module, "ATTEMPTS", 1):
         run_until(sim, lambda: boards(sim)[0].outcomes)
     outcome = boards(sim)[0].outcomes[0]
