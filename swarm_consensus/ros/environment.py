@@ -20,9 +20,12 @@ from swarm_consensus.errors import SwarmError
 
 VISITOR, LOCAL_VISITOR = (Path(__file__).with_name(name) for name in ("visitor.xml", "visitor_local.xml"))
 AIR, RADIO = (Path(__file__).with_name(name) for name in ("air.xml", "radio.xml"))
+NO_MULTICAST = Path(__file__).with_name("unicast.xml")
 _RANGE = "ROS_AUTOMATIC_DISCOVERY_RANGE"
 _PROFILES = ("FASTRTPS_DEFAULT_PROFILES_FILE", "FASTDDS_DEFAULT_PROFILES_FILE")  # up to Jazzy; from Kilted
 _UNICAST = ("ROS_STATIC_PEERS", "ROS_DISCOVERY_SERVER")
+# A process that dies can leave shared memory locked, which blocks its peers for seconds. LOCALHOST ignores this.
+_UDP_ONLY = {"FASTDDS_BUILTIN_TRANSPORTS": "UDPv4"}
 # rmw_cyclonedds allows 33 processes on a machine by default; a domain has ports for 120.
 _CYCLONE_LOCAL = {
     "CYCLONEDDS_URI": "<Discovery><MaxAutoParticipantIndex>119</MaxAutoParticipantIndex>"
@@ -103,22 +106,34 @@ def client_environment(environ: MutableMapping[str, str] = os.environ) -> Iterat
     """
     if environ.get("ROS_DOMAIN_ID"):
         _domain(environ["ROS_DOMAIN_ID"])
-    discovery_range = environ.get(_RANGE)
-    stays = discovery_range == "LOCALHOST" or environ.get("ROS_LOCALHOST_ONLY") == "1"
-    profile = {profile_variable(): str(LOCAL_VISITOR if stays else VISITOR)}
+    profile = {profile_variable(): str(LOCAL_VISITOR if _is_local(environ) else VISITOR)}
     settings = profile if _reads_profiles(environ) else _cyclone(environ)
-    with _defaults(environ, {} if discovery_range == "OFF" else settings):
+    with _defaults(environ, {} if environ.get(_RANGE) == "OFF" else settings):
         yield
 
 
 @contextmanager
 def robot_environment(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
-    """Set up the environment for a robot node, so that each frame is sent as one multicast datagram.
+    """Set up the environment for a robot node: it receives by UDP, and sends each frame as one multicast datagram.
 
-    Nothing changes in the cases that `multicast_warning` reports.
+    It does not multicast in the cases that `multicast_warning` reports.
     """
-    with _defaults(environ, {} if multicast_warning(environ) else {profile_variable(): str(AIR)}):
+    profile = {profile_variable(): str(NO_MULTICAST if multicast_warning(environ) else AIR)}
+    with _defaults(environ, _UDP_ONLY | (profile if _reads_profiles(environ) else {})):
         yield
+
+
+@contextmanager
+def deadman_environment(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
+    """Set up the environment for the deadman, so that its stop needs no lock that a dead robot node may hold."""
+    loopback = {_RANGE: "SYSTEM_DEFAULT", "ROS_LOCALHOST_ONLY": "", profile_variable(): str(LOCAL_VISITOR)}
+    is_equivalent = _is_local(environ) and _reads_profiles(environ) and not any(map(environ.get, _UNICAST))
+    with _defaults(environ, _UDP_ONLY), _replaced(environ, loopback if is_equivalent else {}):
+        yield
+
+
+def _is_local(environ: Mapping[str, str]) -> bool:
+    return environ.get(_RANGE) == "LOCALHOST" or environ.get("ROS_LOCALHOST_ONLY") == "1"
 
 
 def reaches_network(environ: Mapping[str, str] = os.environ) -> bool:
@@ -134,26 +149,21 @@ def on_board_variables(environ: Mapping[str, str] = os.environ) -> dict[str, str
 @contextmanager
 def on_board(is_on_board: bool = True, environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
     """Apply `on_board_variables` within a ``with`` block, if `is_on_board`."""
-    changed = on_board_variables(environ) if is_on_board else {}
-    before = {name: environ.pop(name) for name in changed if name in environ}
-    try:
-        with _defaults(environ, changed):
-            yield
-    finally:
-        environ.update(before)
+    with _replaced(environ, on_board_variables(environ) if is_on_board else {}):
+        yield
 
 
 def radio_variables(environ: Mapping[str, str] = os.environ) -> dict[str, str]:
     """Return the environment of the radio's own process. It has no shared memory, which it would leak if killed."""
     wide = {_RANGE: "SUBNET"} if environ.get(_RANGE) == "LOCALHOST" else {}
     profile = {name: str(RADIO) for name in _PROFILES if environ.get(name) == str(AIR)}
-    return {"FASTDDS_BUILTIN_TRANSPORTS": "UDPv4", **environ, **wide, **profile, "ROS_LOCALHOST_ONLY": ""}
+    return {**_UDP_ONLY, **environ, **wide, **profile, "ROS_LOCALHOST_ONLY": ""}
 
 
 def multicast_warning(environ: Mapping[str, str] = os.environ) -> str:
     """Return why a robot node does not configure one multicast datagram per frame, and the repair, or '' if it does."""
     name = middleware(environ)
-    own = [variable for variable in _PROFILES if environ.get(variable) not in (None, "", str(AIR))]
+    own = [variable for variable in _PROFILES if environ.get(variable) not in (None, "", str(AIR), str(NO_MULTICAST))]
     peers = [variable for variable in _UNICAST if environ.get(variable)]
     if "zenoh" in name:
         why = f"{name} sends through routers; run one on each robot, or its failure cuts off all of them"
@@ -164,7 +174,7 @@ def multicast_warning(environ: Mapping[str, str] = os.environ) -> str:
     elif peers:
         why = f"{peers[0]} is set, which implies a network without multicast"
     elif own:
-        why = f"{own[0]} is set; add the reader of {AIR} to that profile"
+        why = f"{own[0]} is set; add the contents of {AIR} to that profile"
     elif not sends_once(environ):
         why = "the installed Fast DDS is not known to be 3.2.3 or later; update it"
     else:
@@ -200,13 +210,19 @@ def sends_once(environ: Mapping[str, str] = os.environ) -> bool:
 @contextmanager
 def _defaults(environ: MutableMapping[str, str], values: Mapping[str, str]) -> Iterator[None]:
     """Set unset or empty variables within a ``with`` block."""
-    added = {name: value for name, value in values.items() if not environ.get(name)}
-    before = {name: environ[name] for name in added if name in environ}
-    environ.update(added)
+    with _replaced(environ, {name: value for name, value in values.items() if not environ.get(name)}):
+        yield
+
+
+@contextmanager
+def _replaced(environ: MutableMapping[str, str], values: Mapping[str, str]) -> Iterator[None]:
+    """Set variables within a ``with`` block."""
+    before = {name: environ[name] for name in values if name in environ}
+    environ.update(values)
     try:
         yield
     finally:
-        for name in added:
+        for name in values:
             environ.pop(name, None)
         environ.update(before)
 

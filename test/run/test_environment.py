@@ -17,9 +17,11 @@ from swarm_consensus.ros import environment
 from swarm_consensus.ros.environment import (
     AIR,
     LOCAL_VISITOR,
+    NO_MULTICAST,
     PROFILE,
     VISITOR,
     client_environment,
+    deadman_environment,
     local_domain,
     multicast_warning,
     profile_variable,
@@ -32,6 +34,7 @@ from swarm_consensus.ros.processes import single_instance
 RANGE = "ROS_AUTOMATIC_DISCOVERY_RANGE"
 PROFILES = profile_variable()
 PATIENCE_S = 60
+UDP_ONLY = {"FASTDDS_BUILTIN_TRANSPORTS": "UDPv4"}
 
 
 def test_concurrent_runs_get_different_domains_and_restore_the_environment() -> None:
@@ -154,14 +157,21 @@ def test_fast_dds_with_duplicate_multicast_is_detected(
 def test_a_robot_sends_one_datagram_for_all_unless_the_user_has_a_profile() -> None:
     environ: dict[str, str] = {}
     with robot_environment(environ):
-        assert environ == {PROFILES: str(AIR)}
+        assert environ == {PROFILES: str(AIR)} | UDP_ONLY
         assert multicast_warning(environ) == ""
     assert environ == {}
     peers = {"ROS_STATIC_PEERS": "10.0.0.2"}  # as on a network without multicast
     for mine in ({PROFILES: "/mine.xml"}, {"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp"}, peers):
         environ = dict(mine)
         with robot_environment(environ):
-            assert environ == mine
+            assert environ == mine | UDP_ONLY | ({PROFILES: str(NO_MULTICAST)} if mine is peers else {})
+
+
+@pytest.mark.parametrize("mine", [{RANGE: "SUBNET"}, {PROFILES: "/mine.xml"}, {"ROS_STATIC_PEERS": "10.0.0.2"}])
+def test_the_deadman_is_not_confined_to_loopback_if_its_base_may_be_elsewhere(mine) -> None:
+    environ = {RANGE: "LOCALHOST"} | mine
+    with deadman_environment(environ):
+        assert environ == {RANGE: "LOCALHOST"} | mine | UDP_ONLY
 
 
 @pytest.mark.parametrize(

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import math
+import os
+import re
 import subprocess
 import sys
 import time
@@ -26,7 +28,7 @@ from ros.fakes import FakeClock
 
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.ros.drivers.deadman import DeadmanNode
-from swarm_consensus.ros.environment import local_domain
+from swarm_consensus.ros.environment import local_domain, profile_variable
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.parameters import check_types
 from swarm_consensus.ros.robot.robot_parameters import PARAMETERS, check_parameters
@@ -43,6 +45,13 @@ robots: [{{name: rover_1, vehicle: {vehicle}, position_m: [-3, 0]}}]
 control: {{redundancy: 0}}
 mission: {{behaviour: patrol, points_m: [[4, 0], [-4, 0]]}}
 duration_s: 60
+"""
+PRINT_MAPPED_FILES = """
+import sys
+from swarm_consensus.ros.executor import EventLoop
+from swarm_consensus.ros.{module} import run
+EventLoop.run = lambda *_: print(open("/proc/self/maps").read())
+run(sys.argv)
 """
 
 
@@ -144,13 +153,41 @@ def test_the_deadman_stops_a_base_without_a_command_timeout(stamped: bool, monke
         node.destroy_node()
 
 
+def shared_memory_of(module, *arguments):
+    """Return the files of Fast DDS that a node has mapped once it runs, alone and with its graph on board."""
+    command = [sys.executable, "-c", PRINT_MAPPED_FILES.format(module=module), "--ros-args", *arguments]
+    with local_domain():
+        variables = os.environ | {"ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST"}
+        del variables[profile_variable()]
+        mapped = subprocess.check_output(command, env=variables, text=True, timeout=PATIENCE_S)
+    assert "libfast" in mapped
+    return re.findall(r"/dev/shm/fast\w+", mapped)
+
+
+@pytest.mark.slow
+@pytest.mark.dds
+def test_the_deadman_uses_no_shared_memory_that_a_dead_node_could_have_locked():
+    assert shared_memory_of("drivers.deadman") == []
+
+
+@pytest.mark.slow
+@pytest.mark.dds
+def test_the_robot_node_has_no_shared_memory_port_on_which_a_base_could_block(tmp_path):
+    world = tmp_path / "world.yaml"
+    world.write_text(WORLD.format(vehicle="turtlebot"))
+    given = {"scenario": world, "seal": "none", "storage": tmp_path, "robot": "rover_1"}
+    arguments = [word for key, value in given.items() for word in ("-p", f"{key}:={value}")]
+    assert [name for name in shared_memory_of("robot.robot_node", *arguments) if "port" in name] == []
+
+
 @pytest.mark.release
 @pytest.mark.dds
 @pytest.mark.parametrize("name", KINDS)
 def test_our_node_drives_it(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     kind, world = KINDS[name], tmp_path / "world.yaml"
     world.write_text(WORLD.format(vehicle=kind.vehicle))
-    monkeypatch.setenv("ROS_AUTOMATIC_DISCOVERY_RANGE", "LOCALHOST")
+    # Loopback without shared memory, which docs/bases.md requires of a base.
+    monkeypatch.delenv("ROS_AUTOMATIC_DISCOVERY_RANGE", raising=False)
     given = {"scenario": world, "seal": "none", "storage": tmp_path, "world_frame": kind.frame}
     arguments = [word for key, value in given.items() for word in ("-p", f"{key}:={value}")]
     for parameters in ("rover", name):

@@ -23,6 +23,7 @@ from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.ros.environment import deadman_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
@@ -77,7 +78,7 @@ class DeadmanNode(Node):
 
 def run(arguments: list[str]) -> None:
     """Run the node until a signal arrives."""
-    with session(arguments):
+    with deadman_environment(), session(arguments):
         given, namespace = read_parameters(arguments, NAME, PARAMETERS)
         timeout = given.get("timeout", TIMEOUT_S)
         if not 0.1 <= timeout <= 10.0:
