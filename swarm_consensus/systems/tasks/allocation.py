@@ -248,7 +248,9 @@ class Bidder:
         known = context.neighbours
         places = [known.positions([each])[0] if each in known.placed else context.reference for each in robots]
         if self._is_apart:  # the ways to the shares belong to the territories, and so must not cross
-            order = lanes.order_across(np.array(places)[:, :2], self._robot.clearance)
+            peers = [self._robot.config.roster[each] for each in robots]  # all must use the same tolerance
+            tolerance = max(peer.radius + peer.reach + peer.localisation[0] for peer in peers)
+            order = lanes.order_across(np.array(places)[:, :2], tolerance)
             sharing, places = [sharing[each] for each in order], [places[each] for each in order]
         size, ways = part.end - part.start, np.zeros(len(robots))
         for step in range(4):
