@@ -1,7 +1,7 @@
 """Environment variables for the middleware: domain ID, network interfaces and discovery settings.
 
 Everything that is specific to one middleware is in this module and the XML profiles beside it. Where a setting cannot
-be applied, `multicast_warning` and `simulation_warning` say so.
+be applied, `multicast_warning`, `shared_memory_warning` and `simulation_warning` say so.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import re
 import socket
 import sys
 from collections.abc import Iterator, Mapping, MutableMapping
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 from tempfile import NamedTemporaryFile
@@ -20,10 +20,10 @@ from swarm_consensus.errors import SwarmError
 
 VISITOR, LOCAL_VISITOR = (Path(__file__).with_name(name) for name in ("visitor.xml", "visitor_local.xml"))
 AIR, RADIO = (Path(__file__).with_name(name) for name in ("air.xml", "radio.xml"))
-NO_MULTICAST = Path(__file__).with_name("unicast.xml")
+UNICAST = Path(__file__).with_name("unicast.xml")
 _RANGE = "ROS_AUTOMATIC_DISCOVERY_RANGE"
 _PROFILES = ("FASTRTPS_DEFAULT_PROFILES_FILE", "FASTDDS_DEFAULT_PROFILES_FILE")  # up to Jazzy; from Kilted
-_UNICAST = ("ROS_STATIC_PEERS", "ROS_DISCOVERY_SERVER")
+_PEERS = ("ROS_STATIC_PEERS", "ROS_DISCOVERY_SERVER")
 # A process that dies can leave shared memory locked, which blocks its peers for seconds. LOCALHOST ignores this.
 _UDP_ONLY = {"FASTDDS_BUILTIN_TRANSPORTS": "UDPv4"}
 # rmw_cyclonedds allows 33 processes on a machine by default; a domain has ports for 120.
@@ -32,6 +32,7 @@ _CYCLONE_LOCAL = {
     '<Peers><Peer address="localhost"/></Peers></Discovery>'
 }
 _LIBRARY, _FIXED_IN = "libfastdds.so.", (3, 2, 3)
+_PORT_LOCK = re.compile(r"/fast\w+_port\d+_el$")  # held open by the process that listens on a shared-memory port
 _KILTED = 9  # rclpy's major version in Kilted
 _LAST_DOMAIN = 101  # higher domains overlap Linux's ephemeral port range
 _HIGHEST_DOMAIN = 231  # domain 232 has too few ports left for a swarm
@@ -118,7 +119,7 @@ def robot_environment(environ: MutableMapping[str, str] = os.environ) -> Iterato
 
     It does not multicast in the cases that `multicast_warning` reports.
     """
-    profile = {profile_variable(): str(NO_MULTICAST if multicast_warning(environ) else AIR)}
+    profile = {profile_variable(): str(UNICAST if multicast_warning(environ) else AIR)}
     with _defaults(environ, _UDP_ONLY | (profile if _reads_profiles(environ) else {})):
         yield
 
@@ -127,8 +128,8 @@ def robot_environment(environ: MutableMapping[str, str] = os.environ) -> Iterato
 def deadman_environment(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
     """Set up the environment for the deadman, so that its stop needs no lock that a dead robot node may hold."""
     loopback = {_RANGE: "SYSTEM_DEFAULT", "ROS_LOCALHOST_ONLY": "", profile_variable(): str(LOCAL_VISITOR)}
-    is_equivalent = _is_local(environ) and _reads_profiles(environ) and not any(map(environ.get, _UNICAST))
-    with _defaults(environ, _UDP_ONLY), _replaced(environ, loopback if is_equivalent else {}):
+    reaches_only_loopback = _is_local(environ) and _reads_profiles(environ) and not any(map(environ.get, _PEERS))
+    with _defaults(environ, _UDP_ONLY), _replaced(environ, loopback if reaches_only_loopback else {}):
         yield
 
 
@@ -163,8 +164,8 @@ def radio_variables(environ: Mapping[str, str] = os.environ) -> dict[str, str]:
 def multicast_warning(environ: Mapping[str, str] = os.environ) -> str:
     """Return why a robot node does not configure one multicast datagram per frame, and the repair, or '' if it does."""
     name = middleware(environ)
-    own = [variable for variable in _PROFILES if environ.get(variable) not in (None, "", str(AIR), str(NO_MULTICAST))]
-    peers = [variable for variable in _UNICAST if environ.get(variable)]
+    own = [variable for variable in _PROFILES if environ.get(variable) not in (None, "", str(AIR), str(UNICAST))]
+    peers = [variable for variable in _PEERS if environ.get(variable)]
     if "zenoh" in name:
         why = f"{name} sends through routers; run one on each robot, or its failure cuts off all of them"
     elif "cyclonedds" in name:
@@ -174,12 +175,24 @@ def multicast_warning(environ: Mapping[str, str] = os.environ) -> str:
     elif peers:
         why = f"{peers[0]} is set, which implies a network without multicast"
     elif own:
-        why = f"{own[0]} is set; add the contents of {AIR} to that profile"
+        why = f"{own[0]} is set; add the data_reader of {AIR} to that profile"
     elif not sends_once(environ):
         why = "the installed Fast DDS is not known to be 3.2.3 or later; update it"
     else:
         return ""
     return f"each frame may be sent once per subscriber, which limits the size of the swarm: {why}"
+
+
+def shared_memory_warning() -> str:
+    """Return a warning if the user's settings make the nodes of this process receive by shared memory, or ''."""
+    for descriptor in Path("/proc/self/fd").glob("*"):
+        with suppress(OSError):  # it was closed meanwhile
+            if _PORT_LOCK.search(str(descriptor.readlink())):
+                return (
+                    "this node receives by shared memory, so the base may stop seconds late if the robot node dies;"
+                    " make sure that the base's driver runs without shared memory (see docs/bases.md)"
+                )
+    return ""
 
 
 def simulation_warning(environ: Mapping[str, str] = os.environ) -> str:

@@ -17,8 +17,8 @@ from swarm_consensus.ros import environment
 from swarm_consensus.ros.environment import (
     AIR,
     LOCAL_VISITOR,
-    NO_MULTICAST,
     PROFILE,
+    UNICAST,
     VISITOR,
     client_environment,
     deadman_environment,
@@ -164,7 +164,7 @@ def test_a_robot_sends_one_datagram_for_all_unless_the_user_has_a_profile() -> N
     for mine in ({PROFILES: "/mine.xml"}, {"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp"}, peers):
         environ = dict(mine)
         with robot_environment(environ):
-            assert environ == mine | UDP_ONLY | ({PROFILES: str(NO_MULTICAST)} if mine is peers else {})
+            assert environ == mine | UDP_ONLY | ({PROFILES: str(UNICAST)} if mine is peers else {})
 
 
 @pytest.mark.parametrize("mine", [{RANGE: "SUBNET"}, {PROFILES: "/mine.xml"}, {"ROS_STATIC_PEERS": "10.0.0.2"}])

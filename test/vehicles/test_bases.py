@@ -153,31 +153,47 @@ def test_the_deadman_stops_a_base_without_a_command_timeout(stamped: bool, monke
         node.destroy_node()
 
 
-def shared_memory_of(module, *arguments):
-    """Return the files of Fast DDS that a node has mapped once it runs, alone and with its graph on board."""
+def shared_memory_of(module, *arguments, profile=""):
+    """Run a node alone, with its graph on board. Return its mapped files of Fast DDS, and whether it warned of them."""
     command = [sys.executable, "-c", PRINT_MAPPED_FILES.format(module=module), "--ros-args", *arguments]
     with local_domain():
-        variables = os.environ | {"ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST"}
-        del variables[profile_variable()]
-        mapped = subprocess.check_output(command, env=variables, text=True, timeout=PATIENCE_S)
-    assert "libfast" in mapped
-    return re.findall(r"/dev/shm/fast\w+", mapped)
+        variables = os.environ | {"ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST", profile_variable(): profile}
+        ended = subprocess.run(command, env=variables, text=True, timeout=PATIENCE_S, capture_output=True, check=True)
+    assert "libfast" in ended.stdout
+    return re.findall(r"/dev/shm/fast\w+", ended.stdout), "receives by shared memory" in ended.stderr
+
+
+def rover_arguments(folder):
+    world = folder / "world.yaml"
+    world.write_text(WORLD.format(vehicle="turtlebot"))
+    given = {"scenario": world, "seal": "none", "storage": folder, "robot": "rover_1"}
+    return [word for key, value in given.items() for word in ("-p", f"{key}:={value}")]
 
 
 @pytest.mark.slow
 @pytest.mark.dds
 def test_the_deadman_uses_no_shared_memory_that_a_dead_node_could_have_locked():
-    assert shared_memory_of("drivers.deadman") == []
+    assert shared_memory_of("drivers.deadman") == ([], False)
 
 
 @pytest.mark.slow
 @pytest.mark.dds
 def test_the_robot_node_has_no_shared_memory_port_on_which_a_base_could_block(tmp_path):
-    world = tmp_path / "world.yaml"
-    world.write_text(WORLD.format(vehicle="turtlebot"))
-    given = {"scenario": world, "seal": "none", "storage": tmp_path, "robot": "rover_1"}
-    arguments = [word for key, value in given.items() for word in ("-p", f"{key}:={value}")]
-    assert [name for name in shared_memory_of("robot.robot_node", *arguments) if "port" in name] == []
+    files, warned = shared_memory_of("robot.robot_node", *rover_arguments(tmp_path))
+    assert [name for name in files if "port" in name] == []
+    assert not warned
+
+
+@pytest.mark.release
+@pytest.mark.dds
+@pytest.mark.parametrize("module", ["drivers.deadman", "robot.robot_node"])
+def test_a_node_warns_if_the_users_profile_leaves_it_a_shared_memory_port(module, tmp_path):
+    profile = tmp_path / "mine.xml"
+    profile.write_text('<profiles><participant profile_name="mine"><rtps/></participant></profiles>')
+    arguments = rover_arguments(tmp_path) if module == "robot.robot_node" else []
+    files, warned = shared_memory_of(module, *arguments, profile=str(profile))
+    assert any("port" in name for name in files)
+    assert warned
 
 
 @pytest.mark.release

@@ -23,7 +23,7 @@ from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.ros.environment import deadman_environment
+from swarm_consensus.ros.environment import deadman_environment, shared_memory_warning
 from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
@@ -83,7 +83,10 @@ def run(arguments: list[str]) -> None:
         timeout = given.get("timeout", TIMEOUT_S)
         if not 0.1 <= timeout <= 10.0:
             raise SwarmError(f"parameter timeout is {timeout:g}, must be from 0.1 to 10 s")
-        with closing(EventLoop(DeadmanNode(timeout, given.get("stamped", True), namespace=namespace))) as loop:
+        node = DeadmanNode(timeout, given.get("stamped", True), namespace=namespace)
+        if warning := shared_memory_warning():
+            node.get_logger().warning(warning)
+        with closing(EventLoop(node)) as loop:
             loop.run()
 
 

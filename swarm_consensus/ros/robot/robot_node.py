@@ -73,7 +73,7 @@ from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.conversions import status_to_ros
-from swarm_consensus.ros.environment import multicast_warning, on_board, robot_environment
+from swarm_consensus.ros.environment import multicast_warning, on_board, robot_environment, shared_memory_warning
 from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.link.radio_link import OWN_TOPICS, RadioLink
 from swarm_consensus.ros.markers import body_markers, link_markers, motion_markers
@@ -598,6 +598,8 @@ def _serve(params: RobotParameters) -> None:
             link=node.link,
             reports=node.reports,
         )
+        if model.dims == 2 and (text := shared_memory_warning()):
+            node.get_logger().warning(text)
     serve(node, agent, params, leaves=params.pace == "clock")
 
 
