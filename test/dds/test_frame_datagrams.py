@@ -7,6 +7,7 @@ import socket
 import struct
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import pytest
@@ -18,13 +19,17 @@ LISTENERS, FRAMES = 3, 20
 PATIENCE_S = 60.0
 PACKET = 1500 - 28  # bytes of UDP payload in one packet
 LAST = 700  # size of the frame that marks the end of the measurement
+ETH_P_ALL = 0x0003
 LISTENER = """
 import sys, rclpy
 from std_msgs.msg import UInt8MultiArray
 from swarm_consensus.ros.qos import CLOCK
 rclpy.init()
 node, heard = rclpy.create_node("listener", start_parameter_services=False, enable_rosout=False), []
-node.create_subscription(UInt8MultiArray, "/swarm/air", heard.append, CLOCK.air, raw=True)
+air = node.create_subscription(UInt8MultiArray, "/swarm/air", heard.append, CLOCK.air, raw=True)
+while not air.get_publisher_count():
+    rclpy.spin_once(node, timeout_sec=0.1)
+print("matched", flush=True)
 while not heard:
     rclpy.spin_once(node)
 print("heard", flush=True)
@@ -55,21 +60,22 @@ def test_frame_is_one_datagram_for_all_subscribers(profile: Path, copies: int) -
     if profile is AIR and not sends_once():
         pytest.skip("this Fast DDS sends a copy for each listener also to a multicast address")
     try:
-        wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x0003))
+        wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
     except (PermissionError, AttributeError):
         pytest.skip("only root may look at the packets of the loopback interface")
     reach = "LOCALHOST" if profile is AIR else "SYSTEM_DEFAULT"
     environment = {**os.environ, profile_variable(): str(profile), "ROS_AUTOMATIC_DISCOVERY_RANGE": reach}
     with wire, local_domain(environment) as domain:
-        wire.bind(("lo", 0))
         wire.settimeout(PATIENCE_S)
         wire.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 22)
         listeners = [started(LISTENER, environment) for _ in range(LISTENERS)]
         talker = started(TALKER, environment, str(LISTENERS))
         try:
-            assert talker.stdout is not None
             assert talker.stdin is not None
-            assert talker.stdout.readline() == "matched\n"
+            # Each side matches on its own, and a listener drops the frames that arrive before it has.
+            for process in (talker, *listeners):
+                assert process.stdout.readline() == "matched\n"
+            wire.bind(("lo", ETH_P_ALL))  # starts the capture; any earlier, other traffic could fill its buffer
             for size in (*[ROOM + SEAL] * FRAMES, LAST):
                 talker.stdin.write(f"{size}\n")
                 talker.stdin.flush()
@@ -83,7 +89,8 @@ def test_frame_is_one_datagram_for_all_subscribers(profile: Path, copies: int) -
 
 
 def started(program: str, environment: dict[str, str], *arguments: str) -> subprocess.Popen[str]:
-    command = [sys.executable, "-c", program, *arguments]
+    """Start a program with a time limit, so that reading its output cannot block for ever."""
+    command = ["timeout", str(PATIENCE_S), sys.executable, "-c", program, *arguments]
     return subprocess.Popen(command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 
@@ -91,7 +98,8 @@ def datagrams(wire: socket.socket, domain: int) -> list[int]:
     """Return the sizes of a domain's datagrams that hold a whole frame, up to the end marker."""
     sizes: list[int] = []
     first = 7400 + 250 * domain
-    while True:
+    deadline = time.monotonic() + PATIENCE_S
+    while time.monotonic() < deadline:
         data, address = wire.recvfrom(65535)
         packet = data[14:]  # skip the Ethernet header
         if address[2] == socket.PACKET_OUTGOING or packet[9] != socket.IPPROTO_UDP:
@@ -102,3 +110,4 @@ def datagrams(wire: socket.socket, domain: int) -> list[int]:
         if bytes(ROOM + SEAL) not in packet:
             return sizes
         sizes.append(length - 8)
+    pytest.fail(f"the capture has {len(sizes)} frames, but no end marker")
