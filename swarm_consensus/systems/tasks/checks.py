@@ -11,13 +11,11 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import blocked
 from swarm_consensus.scenario.models import models_of
 from swarm_consensus.scenario.partly import Unread, path_of, sure
-from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.tasks.board import FILED
 from swarm_consensus.systems.tasks.schema import StopSpec, TaskSpec
 from swarm_consensus.systems.tasks.task import STOPS
 from swarm_consensus.systems.tasks.validation import TaskValidator
 
-LARGEST_FLEET = 128  # robots; their updates take half of what the log commits with the default budget
 _ALONE = ".stops[0].at_m"  # how problems name the stop of a task with one stop
 _MESSAGE = 320  # bytes, the least in which a robot's update with its bids fits
 
@@ -47,9 +45,6 @@ def _setting_problems(scenario: Scenario) -> Iterator[str]:
         yield "squads is given, but tasks need one log for all robots; remove it"
     elif (size := scenario.agreement.message_bytes) < _MESSAGE:
         yield f"agreement.message_bytes is {size}, must be at least {_MESSAGE} for tasks"
-    elif (count := len(robot_names(scenario))) > LARGEST_FLEET:
-        repair = "divide them into fleets, each with its own world file and area"
-        yield f"robots has {count} robots, must have at most {LARGEST_FLEET} for the tasks of one log; {repair}"
 
 
 def _task_problems(scenario: Scenario, index: int, owners: dict[str, int]) -> Iterator[str]:
@@ -65,7 +60,7 @@ def path_problems(scenario: Scenario) -> Iterator[str]:
 
     def refusals(spec: TaskSpec, path: str) -> list[str] | None:  # None: invalid fields prevent a judgement
         try:
-            validator().parse(spec, path)
+            validator().checked(spec, path)
         except InputError as error:
             return list(error.problems)
         except Unread:

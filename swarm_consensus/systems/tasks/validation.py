@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Container, Iterator, Mapping
+from collections.abc import Callable, Container, Iterator, Mapping
+from contextlib import suppress
 from copy import deepcopy
 from dataclasses import dataclass
 from functools import cached_property
@@ -140,20 +141,40 @@ class TaskValidator:
         return self.parse(spec, path)
 
     def parse(self, content: Mapping[str, Any] | TaskSpec, path: str = "task") -> StoredTask:
-        """Return the task for a submission with the keys of the world file, or raise `InputError`."""
-        content = content if isinstance(content, TaskSpec) else self.spec(content, path)
-        _refuse(self.form_problems(content, path))
+        """Return the task for a submission with the keys of the world file, or raise `InputError`.
+
+        The scenario's own tasks were judged when it was loaded, where a stored world keeps those that a later release
+        refuses. They only have to fit into the log.
+        """
+        spec = content if isinstance(content, TaskSpec) else self.spec(content, path)
+        if id(spec) in self._filed:
+            with suppress(Exception):  # the rules then say what is wrong with it
+                task = self._task(spec, path, lambda _: None)
+                if len(data := pack_task(task)) <= self.largest and read_task(data) is not None:
+                    return task
+        return self.checked(spec, path)
+
+    def checked(self, spec: TaskSpec, path: str = "task") -> StoredTask:
+        """Return a task that meets all rules for new input, or raise `InputError`."""
+        return self._task(spec, path, _refuse)
+
+    @cached_property
+    def _filed(self) -> set[int]:
+        return set(map(id, self._scenario.tasks))
+
+    def _task(self, content: TaskSpec, path: str, refuse: Callable[[Iterator[str]], None]) -> StoredTask:
+        refuse(self.form_problems(content, path))
         task, survey = task_of(content), content.survey or content.search
         models = [each.model for each in self._eligible(task)]
         if task.area is not None and survey is not None and survey.angle_rad is None and not survey.axis_m:
-            _refuse(outline_problems(task.area, f"{path}.{task.kind}"))
+            refuse(outline_problems(task.area, f"{path}.{task.kind}"))
             braking = max([each.stopping(each.speed) for each in models], default=0.0)
             task = task_of(content, best_angle(task.area.shape, spacing(survey)[1], 2.0 * braking))
-        _refuse(iter(self.problems(task, path)))
+        refuse(iter(self.problems(task, path)))
         if survey is not None:
-            _refuse(speed_problems(survey, self.fastest(task), f"{path}.{task.kind}"))
+            refuse(speed_problems(survey, self.fastest(task), f"{path}.{task.kind}"))
             task = self._from_nearest_end(task) if survey.camera is not None and not survey.axis_m else task
-        _refuse(self._altitudes_of_rovers(content, task, path))
+        refuse(self._altitudes_of_rovers(content, task, path))
         return task
 
     def fastest(self, task: StoredTask) -> float:
@@ -174,7 +195,7 @@ class TaskValidator:
         return min(tasks, key=way) if len(pack_task(tasks[-1])) <= self.largest else task
 
     def _altitudes_of_rovers(self, spec: TaskSpec, task: StoredTask, path: str) -> Iterator[str]:
-        """A third number is probably a heading, or a decimal comma. Stored tasks that have one stay valid."""
+        """A third number is probably a heading, or a decimal comma."""
         if all(each.model.dims == 2 for each in self._eligible(task)):
             repair = "give [x, y] with decimal points; for a heading, name an entry of places that has heading_rad"
             for index, stop in enumerate(spec.stops):
