@@ -46,6 +46,7 @@ _STEPS = 1.0  # s, bounds the travel of a robot that has a neighbour, before it 
 _RULE = "a robot moves only in radio contact with a majority"
 _NOTICED = 0.01  # m, by which a point must lack clearance
 _TIE = 1e-6  # m
+_LARGEST_FLEET = 128  # robots with tasks; their updates take half of what the log commits with the default budget
 
 
 class Standstill(NamedTuple):
@@ -242,10 +243,18 @@ def progress_warnings(scenario: Scenario, source: str, simulated: bool = False) 
         stopped.append(Standstill("armed is false and commands has no arm order: no robot moves until you arm it"))
     found = chain([each.sentence for each in stopped], link_warnings(scenario), target_warnings(scenario))
     found = chain(found, speed_warnings(scenario), open_space_warnings(scenario), dead_spot_warnings(scenario))
-    warnings = [*islice(found, PROBLEMS + 1)]
+    warnings = [*islice(chain(_size_warnings(scenario), found), PROBLEMS + 1)]
     if len(warnings) > PROBLEMS:
         warnings[-1] = f"there are more warnings than the limit of {PROBLEMS} listed"
     return [f"{source}: {warning}" for warning in warnings]
+
+
+def _size_warnings(scenario: Scenario) -> Iterator[str]:
+    if scenario.mission.behaviour == "tasks" and (count := len(robot_names(scenario))) > _LARGEST_FLEET:
+        yield (
+            f"robots has {count} robots, and one log serves the tasks of at most {_LARGEST_FLEET} without delays; "
+            "divide them into fleets, each with its own world file and area"
+        )
 
 
 def _may_be_intended(scenario: Scenario, standstill: Standstill) -> bool:

@@ -12,8 +12,8 @@ from simulator.lone import LoneFacts
 
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.raft.messages import AppendReply
-from swarm_consensus.errors import InputError
 from swarm_consensus.network.frame import Parcels
+from swarm_consensus.scenario.checks.progress import progress_warnings
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.shared_log.checks import notes
 from swarm_consensus.systems.shared_log.configuration import log_config_of
@@ -125,7 +125,8 @@ def test_check_names_the_log_as_the_bottleneck_and_its_repair_helps():
     assert not warnings(report_s=3, budget_bytes_s=int(warning.split()[-1]))
 
 
-def test_a_fleet_that_is_too_large_for_one_log_is_refused():
-    scenario_of(128)
-    with pytest.raises(InputError, match="has 129 robots, must have at most 128 for the tasks of one log; divide them"):
-        scenario_of(129)
+def test_a_fleet_that_is_too_large_for_one_log_gets_a_warning():
+    assert not any("one log serves" in each for each in progress_warnings(scenario_of(128), "hall"))
+    assert (
+        "has 129 robots, and one log serves the tasks of at most 128" in progress_warnings(scenario_of(129), "hall")[0]
+    )
