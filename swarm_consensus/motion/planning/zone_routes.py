@@ -60,7 +60,7 @@ class ZoneGraph:
         self._layout = layout
         self._corners = walls.corners
         self.is_clear = is_clear
-        self._bends: Array = _on_outlines(layout, free) if before is None else before._bends
+        self._bends: Array = on_outlines(layout, free) if before is None else before._bends
         self._at = np.concatenate((self._bends, walls.corners.at))
         self._points: list[list[float]] = self._at.tolist()
         self._edges: Places = np.zeros((0, 2), dtype=np.intp)  # (m, 2), from and to
@@ -231,7 +231,7 @@ class ZoneRoutes:
         return KeptRoute(ZoneRoute(points, cost), origin) if is_open and cost < math.inf else None
 
 
-def _on_outlines(layout: ZoneLayout, free: shapely.Geometry) -> Array:
+def on_outlines(layout: ZoneLayout, free: shapely.Geometry) -> Array:
     """Return points on the outlines of the zones, (n, 2) m, including those where an outline meets a wall."""
     spacing = max(_SPACING, float(shapely.length(layout.outlines).sum()) / _SAMPLES)
     lines = shapely.intersection(shapely.segmentize(layout.outlines, spacing), free)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from functools import lru_cache
 
 import numpy as np
 import shapely
@@ -130,13 +131,32 @@ class ObstacleIndex:
     """
 
     def __init__(self, scenario: Scenario) -> None:
-        self._obstacles = [*sure(lambda: scenario.obstacles)]
-        self._tree = shapely.STRtree([next(sure(_shape, obstacle), None) for obstacle in self._obstacles])
+        self._obstacles = _Obstacles(next(sure(lambda: [scenario.obstacles]), ()))
+        self._tree = _tree_of(self._obstacles)
 
     def near(self, x: float, y: float, distance: float) -> list[tuple[int, Obstacle]]:
         """Return the obstacles within a distance of a point, m, each with its index, in the order of the file."""
         found = self._tree.query(shapely.Point(x, y), predicate="dwithin", distance=distance)
         return [(index, self._obstacles[index]) for index in sorted(found.tolist())]
+
+    def shapes_near(self, shape: shapely.Geometry, distance: float) -> list[shapely.Polygon]:
+        """Return the polygons of the known obstacles within a distance of a shape, m."""
+        found = self._tree.query(shape, predicate="dwithin", distance=distance).tolist()
+        return [self._tree.geometries[index] for index in found if self._obstacles[index].known]
+
+
+class _Obstacles(tuple[Obstacle, ...]):
+    """A key for a cache. Obstacles contain lists, so they can be compared but not hashed."""
+
+    __slots__ = ()
+
+    def __hash__(self) -> int:
+        return len(self)
+
+
+@lru_cache(maxsize=1)
+def _tree_of(obstacles: _Obstacles) -> shapely.STRtree:
+    return shapely.STRtree([next(sure(_shape, obstacle), None) for obstacle in obstacles])
 
 
 def _shape(obstacle: Obstacle) -> Iterator[shapely.Polygon]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
+from functools import partial
 
 import shapely
 
@@ -59,8 +60,9 @@ def _field_problems(zone: ZoneSpec, path: str) -> Iterator[str]:
 
 def relation_problems(scenario: Scenario) -> Iterator[str]:
     yield from each_sure((_log_problems, _door_problems), scenario)
+    lanes = shapely.STRtree([next(sure(_lane, zone), None) for zone in scenario.zones])
+    finds = _outside_problems, _drone_problems, partial(_contradictions, lanes)
     for index, zone in enumerate(scenario.zones):
-        finds = _outside_problems, _drone_problems, _contradictions
         yield from sure(_named, zone, each_sure(finds, scenario, index))
 
 
@@ -97,16 +99,21 @@ def _drone_problems(scenario: Scenario, index: int) -> Iterator[str]:
             yield f"zones[{index}].{key} is given, but only rovers obey it; remove it, or the multirotors"
 
 
-def _contradictions(scenario: Scenario, index: int) -> Iterator[str]:
-    zone = scenario.zones[index]
-    for other in scenario.zones[:index]:
-        if zone.direction_rad is None or other.direction_rad is None:
+def _lane(zone: ZoneSpec) -> Iterator[shapely.Polygon]:
+    if zone.direction_rad is not None:
+        yield shapely.Polygon(zone.polygon_m)
+
+
+def _contradictions(lanes: shapely.STRtree, scenario: Scenario, index: int) -> Iterator[str]:
+    zone, one = scenario.zones[index], lanes.geometries[index]
+    for near in sorted(lanes.query(one).tolist()):
+        other, two = scenario.zones[near], lanes.geometries[near]
+        if near >= index or zone.direction_rad is None or other.direction_rad is None:
             continue
-        if abs(math.remainder(zone.direction_rad - other.direction_rad, math.tau)) > _OPPOSED:
-            one, two = shapely.Polygon(zone.polygon_m), shapely.Polygon(other.polygon_m)
-            if one.intersection(two).area > _SHARED * min(one.area, two.area):
-                against = f"against the {other.direction_rad:g} of zone {spell(other.name)}, which it overlaps"
-                yield f"zones[{index}].direction_rad is {zone.direction_rad:g}, {against}; turn or separate them"
+        is_opposed = abs(math.remainder(zone.direction_rad - other.direction_rad, math.tau)) > _OPPOSED
+        if is_opposed and one.intersection(two).area > _SHARED * min(one.area, two.area):
+            against = f"against the {other.direction_rad:g} of zone {spell(other.name)}, which it overlaps"
+            yield f"zones[{index}].direction_rad is {zone.direction_rad:g}, {against}; turn or separate them"
 
 
 def occupant_problems(scenario: Scenario) -> Iterator[str]:

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from functools import cached_property
 
 import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.planning.circuit import Circuit
 from swarm_consensus.motion.planning.passage import planning_walls
-from swarm_consensus.motion.planning.path_planner import planner_for
+from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
 from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
@@ -31,13 +33,24 @@ class LaneMap:
         walls = [wall.polygon for wall in planning_walls(config)]
         self._layout = layout_of(zones_of(scenario, model.speed), model.speed, zone_clearance(model))
         self._plain = planner_for(walls, fence_corners(scenario.bounds_m), wall_clearance(config))
-        self._directed = self._plain.among_zones(ZoneTraffic(self._layout))
+        self._circuit = Circuit(self._plain.free, self._layout)
+        self._held: dict[tuple[float, ...], bool] = {}
+
+    @cached_property
+    def _directed(self) -> ShortestPaths:
+        return self._plain.among_zones(ZoneTraffic(self._layout))
+
+    def _is_on_circuit(self, point: Sequence[float]) -> bool:
+        if (key := tuple(point)) not in self._held:
+            self._held[key] = self._circuit.holds(self._free(point))
+        return self._held[key]
 
     def _free(self, point: Sequence[float]) -> Array:
         return self._plain.nearest_free_point(np.array(point[:2], dtype=float))
 
     def leads(self, start: Sequence[float], goal: Sequence[float]) -> bool:
-        return self._directed.leads(self._free(start), self._free(goal))
+        is_proven = self._is_on_circuit(start) and self._is_on_circuit(goal)
+        return is_proven or self._directed.leads(self._free(start), self._free(goal))
 
     def obstacle(self, start: Sequence[float], goal: Sequence[float]) -> str:
         """Return the end of a sentence on the lanes that close the way between two points; '' if none do."""
