@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import copy
 import gc
+import pickle
 from enum import Enum
 from functools import partial
 from types import FunctionType, MethodType, ModuleType
@@ -122,6 +124,28 @@ def test_system_reaches_no_writable_part_of_the_shield(agent):
 def test_search_for_writable_parts_finds_one_that_is_handed_out(agent):
     GIVEN["leak"] = partial(print, agent.parts.shield.territories)
     assert "['leak'].args[0]" in leaks(agent)
+
+
+def test_copies_are_writable_and_give_no_access_to_the_shield(agent):
+    context = GIVEN["context"]
+    for read in (lambda: context.velocity, lambda: context.reference, lambda: context.neighbours.positions([1])):
+        before, own = read().tolist(), read()
+        own += 1.0
+        assert read().tolist() == before != own.tolist()
+    own = GIVEN["copy"] = copy.copy(context)
+    own.tick += 5
+    own.reference[0] = 9.0
+    assert (own.tick - context.tick, own.reference[0]) == (5, 9.0)
+    assert own.neighbours.positions([1])[0, 0] == pytest.approx(2, abs=0.2)
+    assert isinstance(GIVEN["robot"].situation(own), sc.Situation)
+    assert leaks(agent) == []
+
+
+def test_deep_copy_of_a_view_keeps_the_state_of_its_time(agent):
+    fleet = GIVEN["robot"].fleet
+    views = [fleet, copy.deepcopy(fleet), pickle.loads(pickle.dumps(fleet))]
+    agent.parts.admission.fleet.retire(1)
+    assert [each.is_retired(1) for each in views] == [True, False, False]
 
 
 def test_system_reads_the_state(agent):

@@ -7,6 +7,7 @@ on which a guarantee rests. It guards against mistakes. Code that shares the pro
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from copy import deepcopy
 from dataclasses import fields, is_dataclass, replace
 from enum import Enum
@@ -44,56 +45,77 @@ _PLAIN: Final = (type(None), int, float, complex, str, bytes, Enum, np.generic, 
 
 
 class ReadOnly:
-    """The view of one object."""
+    """The view of one object. A copy of a view has attributes of its own, to which a system may assign."""
 
-    __slots__ = ("_target",)
+    __slots__ = ("_own", "_target")
     _target: Any
+    _own: dict[str, Any] | None  # None unless this is a copy
 
-    def __init__(self, target: Any) -> None:
+    def __init__(self, target: Any, own: dict[str, Any] | None = None) -> None:
         object.__setattr__(self, "_target", target)
+        object.__setattr__(self, "_own", own)
+
+    def __copy__(self) -> ReadOnly:
+        """Keep the attributes as they are now. The object itself may be compiled, and then cannot be copied."""
+        own = dict(self._own or {})
+        for name in dir(self):
+            with suppress(Exception):  # a method that is not offered, or a property without a value
+                own[name] = getattr(self, name)
+        return ReadOnly(self._target, own)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Serve `deepcopy` and `pickle`. The result stays a view, since its methods could write to the robot's disk."""
+        return ReadOnly, (self._target, {name: each for name, each in (self._own or {}).items() if not callable(each)})
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
             raise AttributeError(name)
+        if self._own is not None and name in self._own:
+            return self._own[name]
         kind, value = type(self._target).__name__, getattr(self._target, name)
         if not callable(value):
-            return read_only(value)
+            return read_only(value) if self._own is None else self._own.setdefault(name, read_only(value))
         if name not in (*_METHODS.get(kind, "").split(), *_PATH_QUERIES):
             raise AttributeError(f"{kind}.{name} is not available to a system, which may only read the robot's state")
         return lambda *values, **named: read_only(value(*values, **named))
 
     def __setattr__(self, name: str, value: Any) -> None:
-        raise AttributeError(f"{type(self._target).__name__}.{name} is read-only for a system")
+        if self._own is None:
+            raise AttributeError(f"{type(self._target).__name__}.{name} is read-only for a system")
+        self._own[name] = value
 
     def __dir__(self) -> list[str]:
         return [name for name in dir(self._target) if not name.startswith("_")]
 
 
 def read_only(value: Any) -> Any:
-    """Return a value, a copy of it or a view of it, through which the robot's state cannot be changed."""
+    """Return a value, a writable copy of it or a view of it, through which the robot's state cannot be changed."""
     if isinstance(value, (*_PLAIN, Excursion)):  # an excursion holds requests, which the shield checks
         return value
     if isinstance(value, np.ndarray):
-        return frozen(value.copy())
+        return value.copy()
     if is_dataclass(value) or isinstance(value, msgspec.Struct):
-        return freeze(deepcopy(value))
+        return deepcopy(value)
+    return _collection(value) if hasattr(value, "__len__") else ReadOnly(value)
+
+
+def _collection(value: Any) -> Any:
     if isinstance(value, Mapping):
         return {key: read_only(each) for key, each in value.items()}
     if isinstance(value, (set, frozenset)):
-        return frozenset(value)
-    return tuple(map(read_only, value)) if hasattr(value, "__len__") else ReadOnly(value)
-
-
-def frozen(array: np.ndarray) -> np.ndarray:
-    array.flags.writeable = False
-    return array
+        return set(value) if isinstance(value, set) else value
+    if isinstance(value, list):
+        return [*map(read_only, value)]
+    if isinstance(value, tuple) and hasattr(value, "_make"):  # a named tuple
+        return value._make(map(read_only, value))
+    return tuple(map(read_only, value))
 
 
 def freeze(holder: Any) -> Any:
     """Make the arrays of a dataclass read-only, so that a write raises an error. Return the dataclass."""
     for field in fields(holder) if is_dataclass(holder) else ():
         if isinstance(array := getattr(holder, field.name), np.ndarray):
-            frozen(array)
+            array.flags.writeable = False
     return holder
 
 
