@@ -10,12 +10,11 @@ from contextvars import ContextVar
 from importlib import import_module
 from pathlib import Path
 from types import ModuleType
-from typing import Any, TypeVar
+from typing import Any
 
 from swarm_consensus.errors import SwarmError, nearest
 
 _OURS = str(Path(__file__).parent)
-_Part = TypeVar("_Part")
 _restriction: ContextVar[tuple[Collection[str], list[str]] | None] = ContextVar("restriction", default=None)
 
 
@@ -93,12 +92,3 @@ def guarded(who: str, method: Callable[..., Any]) -> Callable[..., Any]:
             raise PluginError(f"{who} failed: {where(error)}") from error
 
     return ask
-
-
-def guard(who: str, part: _Part) -> _Part:
-    """Apply `guarded` to every public method of a user's object, and return the object."""
-    for name in dir(type(part)):
-        method = getattr(part, name)
-        if not name.startswith("_") and callable(method):
-            setattr(part, name, guarded(who, method))
-    return part

@@ -79,7 +79,7 @@ def _preflight(args: argparse.Namespace) -> int:
         f"no reply within {args.wait:g} s: start its node in ROS_DOMAIN_ID {domain}; if the node has exited, its"
         " log says why ('journalctl -u swarm.service' on it)"
     )
-    settings = settings_digest(load(path, judged=False))
+    settings = settings_digest(load(path, judged=False, moves=False))
     found = swarm_problems(reports, configs, digest(path.read_bytes()), silent, settings, statuses.values())
     refused = "its reports have an invalid signature: check --keys, --swarm and --seal, or copy its folder again"
     found |= {

@@ -36,7 +36,7 @@ from swarm_consensus.cli.play import add_play
 from swarm_consensus.cli.preflight import add_preflight
 from swarm_consensus.cli.replay import add_replay
 from swarm_consensus.cli.report import add_report
-from swarm_consensus.cli.system_commands import SystemCommands
+from swarm_consensus.cli.system_commands import ORIGINAL_COMMANDS, SystemCommands
 from swarm_consensus.cli.tasks import add_task
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.run.options import Physics
@@ -81,7 +81,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def build_parser(arguments: Sequence[str] = ()) -> argparse.ArgumentParser:
-    """Return the parser with all subcommands. Users' systems are loaded only if the `arguments` name no other."""
+    """Return the parser with all subcommands. Users' systems are not loaded for one that they cannot replace."""
     parser = Parser(prog="swarm", description="Swarm motion control and consensus over an unreliable radio.")
     version = f"swarm_consensus {__version__} ({compiled.BUILD})"
     parser.add_argument("--version", action="version", version=version, help="show the version and the build in use")
@@ -113,7 +113,7 @@ def build_parser(arguments: Sequence[str] = ()) -> argparse.ArgumentParser:
     bench = subcommands.add_parser("bench", help="run the benchmarks of a source checkout")
     bench.add_argument("names", nargs="*", metavar="NAME", help="benchmarks to run (default: all)")
     bench.set_defaults(command=_bench)
-    if arguments and arguments[0] not in (*subcommands.choices, "--version"):
+    if arguments and arguments[0] not in (*ORIGINAL_COMMANDS, "--version"):
         systems.add_installed()
     return parser
 
@@ -331,6 +331,7 @@ def _check(args: argparse.Namespace) -> int:
     from swarm_consensus.scenario.partly import sure  # noqa: PLC0415
     from swarm_consensus.scenario.reading.find import find_world, folder_of, is_deployed_earlier  # noqa: PLC0415
     from swarm_consensus.scenario.reading.loading import examine  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.stored import purpose_of  # noqa: PLC0415
     from swarm_consensus.scenario.systems import systems_of  # noqa: PLC0415
 
     if args.draw and (len(args.files) > 1 or args.draw.suffix.lower() != ".png"):
@@ -340,7 +341,8 @@ def _check(args: argparse.Namespace) -> int:
         scenario = None
         try:
             path = find_world(name)
-            scenario, found = examine(read_text(path), str(path), True, folder_of(path), is_deployed_earlier(path))
+            earlier, purpose = is_deployed_earlier(path), purpose_of(path, moves=True)
+            scenario, found = examine(read_text(path), str(path), True, folder_of(path), earlier, purpose)
             for note in sure(lambda world: world.included_map.notes if world.included_map else (), scenario):
                 sys.stdout.write(f"{name}: note: map: {note}\n")
             if found:

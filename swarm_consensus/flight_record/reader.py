@@ -15,6 +15,7 @@ from swarm_consensus.plugins import restricted
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.scenario.reading.stored import Purpose
 from swarm_consensus.scenario.systems import read_reports
 
 _HEADER, _EVENTS, _STATUS = decoder(SessionHeader), decoder(list[AnyEvent]), decoder(Status | None)
@@ -43,7 +44,9 @@ class FlightSession:
         """Return the robot's world, or raise `SwarmError`. `plugins` are the modules that it may import; None: any."""
         earlier = self.header.software.get("swarm_consensus", "").startswith(("0.2.", "0.3."))
         with restricted(plugins):
-            scenario = parse(self.header.world, f"the world in {self.segments[0]}", judged, earlier=earlier)
+            scenario = parse(
+                self.header.world, f"the world in {self.segments[0]}", judged, earlier=earlier, purpose=Purpose.READ
+            )
         return structs.replace(scenario, security=Security()) if self.header.signed else scenario
 
     def events(self) -> Iterator[AnyEvent | RecordGap]:

@@ -32,7 +32,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.progress import progress_warnings
 from swarm_consensus.scenario.placement import PlacedRobot, place, require_starts
 from swarm_consensus.scenario.reading.find import find_world, load
-from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.scenario.reading.loading import parse, with_built_in_keys
 from swarm_consensus.scenario.reading.refit import with_duration, with_robots, with_vehicle
 from swarm_consensus.scenario.syntax.text import write
 from swarm_consensus.simulation.engine import Engine
@@ -169,7 +169,7 @@ def _read(world: WorldSource, folder: Path) -> tuple[Scenario, str]:
     """Return the validated world, and what messages call it."""
     if isinstance(world, Mapping | Scenario):
         return parse_values(world, folder), SOURCE
-    return load(find_world(world)), str(world)
+    return load(find_world(world), moves=True), str(world)
 
 
 def _run(options: Options, simulation: Engine, folder: Path, console: Console, drive: Drive, record: RunRecord) -> Run:
@@ -226,7 +226,8 @@ def parse_values(world: Mapping[str, Any] | Scenario, folder: Path = Path()) -> 
 def plain(value: Any, path: str) -> Any:
     """Return a deep copy that holds only the types of YAML. `path` names the value in an `InputError`."""
     if isinstance(value, msgspec.Struct):
-        value = msgspec.to_builtins(value, enc_hook=lambda each: plain(each, path))
+        content = msgspec.to_builtins(value, enc_hook=lambda each: plain(each, path))
+        value = with_built_in_keys(content) if isinstance(value, Scenario) else content
     elif isinstance(value, np.ndarray | np.generic):
         value = value.tolist()
     if isinstance(value, Mapping):

@@ -23,6 +23,12 @@ class Unread(Exception):  # noqa: N818 - control flow, not an error
     """A check has read a field that is invalid in the file."""
 
 
+class Harmless(str):
+    """A problem that concerns no guarantee, although its key does. Robots start in a stored world that has it."""
+
+    __slots__ = ()
+
+
 class Partly:
     """A stand-in for a section of which some fields are invalid."""
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 import msgspec
 from numpy import bool_
@@ -12,13 +12,22 @@ from numpy.typing import NDArray
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviours import SHIPPED as SHIPPED_BEHAVIOURS
 from swarm_consensus.plugins import PluginError, load, missing, offered, where
-from swarm_consensus.robot.plugins.system import System
+from swarm_consensus.robot.plugins.system import System, UserSystem
 from swarm_consensus.scenario import Plugin, Radio, Scenario
 from swarm_consensus.scenario.partly import Unread, sure
 from swarm_consensus.scenario.registry import GROUP, SHIPPED, shipped
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.messages import StatusReport
+
+# The keys of release 0.3.0, the first in which a system could declare its own. This list never grows: a user's key may
+# be older than any other of ours, and wins over it.
+ORIGINAL_KEYS = frozenset(
+    """file_version name bounds_m radio robots duration_s description altitude_m origin floor_plan obstacles parking_m
+    people pedestrians vehicles shared_map armed mission external faults notices gusts sortie quantities lies choices
+    agreement squads decisions bundle security operators commands attackers battery docks claims systems control
+    expect""".split()  # noqa: SIM905
+)
 
 
 def _is_given(scenario: Any, path: str) -> bool:
@@ -111,7 +120,7 @@ def system_of(entry: Plugin) -> System:
     except Exception as error:
         raise PluginError(f"cannot be constructed from its options: {where(error)}") from error
     system.name = entry.name or kind.__name__.lower()
-    return system
+    return cast("System", UserSystem(system, System))
 
 
 def system_type(path: str) -> type[System]:
@@ -124,6 +133,6 @@ def system_type(path: str) -> type[System]:
     module, name, kind = load(path)
     if not (isinstance(kind, type) and issubclass(kind, System)):
         raise missing(module, name) if kind is None else PluginError(f"{path} is not a subclass of System")
-    if taken := sorted({*kind.world_keys} & {*Scenario.__struct_fields__}):
+    if taken := sorted({*kind.world_keys} & ORIGINAL_KEYS):
         raise PluginError(f"{path} declares the world-file key {taken[0]}, which is built in: rename it")
     return kind

@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
+from operator import methodcaller
 from typing import Any
 
 import msgspec
@@ -21,6 +22,7 @@ from swarm_consensus.network.frame import LinkClaims, Message, Note, Sightings, 
 from swarm_consensus.plugins import PluginError, where
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.plugins.component import Override, SystemComponent, VelocityConstraint
+from swarm_consensus.robot.plugins.hooks import Hooks
 from swarm_consensus.robot.plugins.read_only import ReadOnly, context_for_user
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -40,7 +42,7 @@ class PartAdapter(SystemComponent):
         self._topic = topic_of(f"{name}.system")
 
     def grow(self) -> None:
-        getattr(self._part, "grow", tuple)()  # a part need not derive from `RobotPart`
+        self._part.grow()
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         if isinstance(message, Note) and message.topic == self._topic:
@@ -122,12 +124,12 @@ class GuardedComponent(SystemComponent):
 
     def __init__(self, name: str, inner: SystemComponent) -> None:
         self._name = name
-        self._inner = inner
+        self._inner = Hooks(inner, SystemComponent)
         self._fault = ""
         self._closed: Sequence[Closed] = ()
         self._constraints: Sequence[VelocityConstraint] = ()
         for hook, convert in _CONVERSIONS.items():
-            if getattr(type(inner), hook) is not getattr(SystemComponent, hook):
+            if getattr(type(inner), hook, None) is not getattr(SystemComponent, hook):
                 setattr(self, hook, partial(self._call, hook, convert))
 
     def packet_handlers(self) -> Any:
@@ -189,7 +191,7 @@ class GuardedComponent(SystemComponent):
 
     def _call(self, hook: str, convert: Callable[[Any], Any], *arguments: Any) -> Any:
         default = getattr(SystemComponent, hook)(self, *arguments)
-        return self._try(getattr(self._inner, hook), convert, default, *arguments)
+        return self._try(methodcaller(hook, *arguments), convert, default, self._inner)
 
     def _try(self, function: Callable[..., Any], convert: Callable[[Any], Any], default: Any, *arguments: Any) -> Any:
         try:

@@ -15,8 +15,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from swarm_consensus.plugins import guard, guarded
+from swarm_consensus.plugins import guarded
 from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.plugins.hooks import Hooks
 
 if TYPE_CHECKING:  # reading a world file must not load the robot
     from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
@@ -70,7 +71,7 @@ class System:
     world_keys
         Top-level keys that the system adds to the world file, each with its type (msgspec structs, lists, numbers).
         They are validated like the built-in keys and passed to the constructor by name. A shipped system finds
-        them as attributes of the `Scenario` instead.
+        them as attributes of the `Scenario` instead. A key wins over a built-in one that is younger than release 0.3.0.
     plots_every_tick
         Whether `pictures` needs the whole series of a long run. If not, it gets evenly spaced samples.
     """
@@ -119,7 +120,7 @@ class System:
         from swarm_consensus.robot.plugins.guarded_component import PartAdapter  # noqa: PLC0415 - see the imports above
 
         part = self.part(robot.config)
-        return None if part is None else PartAdapter(self.name, part, robot)
+        return None if part is None else PartAdapter(self.name, Hooks(part, RobotPart), robot)
 
     def part(self, config: AgentConfig) -> RobotPart | None:
         """Return a `RobotPart` for one robot, or None. Override this or `component`."""
@@ -187,10 +188,24 @@ class System:
         """Return the system's devices in a simulated world."""
         label = f"the device of system {self.name}"
         device = guarded(label, self.device)(site)
-        return () if device is None else [guard(label, device)]
+        return () if device is None else [Hooks(device, label=label)]
 
     def judges(self, scenario: Any, robots: Sequence[Any], tell: Callable[[float, str], None]) -> Iterable[Any]:
         """Return the system's evaluators. They may report events through ``tell(time_s, text)``."""
         label = f"the evaluator of system {self.name}"
         judge = guarded(label, self.judge)(scenario, tuple([robot.name for robot in robots]))
-        return () if judge is None else [guard(label, judge)]
+        return () if judge is None else [Hooks(judge, label=label)]
+
+
+class UserSystem(Hooks):
+    """Stands for a user's `System`. One that overrides `devices` or `judges` returns them without their `Hooks`."""
+
+    def devices(self, site: Any) -> Iterable[Any]:
+        return _with_hooks(self.__getattr__("devices")(site))
+
+    def judges(self, scenario: Any, robots: Sequence[Any], tell: Callable[[float, str], None]) -> Iterable[Any]:
+        return _with_hooks(self.__getattr__("judges")(scenario, robots, tell))
+
+
+def _with_hooks(parts: Iterable[Any]) -> list[Any]:
+    return [each if isinstance(each, Hooks) else Hooks(each) for each in parts]

@@ -6,7 +6,7 @@ inside the invariant set of docs/specification/guarantees.md, so the guarantees 
 
 from collections.abc import Callable, Iterator
 from functools import partial
-from itertools import islice
+from itertools import filterfalse, islice
 
 from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.checks import (
@@ -95,14 +95,18 @@ def check(scenario: Scenario) -> list[str]:
     return staged(scenario)[0]
 
 
-def staged(scenario: Scenario) -> tuple[list[str], Scenario]:
-    """Return the problems as `check` does, and the part of the scenario that is well-formed, though maybe misplaced."""
+def staged(scenario: Scenario, is_excused: Callable[[str], bool] | None = None) -> tuple[list[str], Scenario]:
+    """Return the problems as `check` does, and the part of the scenario that is well-formed, though maybe misplaced.
+
+    An excused problem is left out. Its field stays valid, so that it hides no problem of a later stage.
+    """
     problems: list[str] = []
     sound = formed = scenario
     for number, stage in enumerate(_STAGES):
         broken: list[str] = []
         for find, invalidates in stage.items():
-            found = [*islice(sure(find, sound), PROBLEMS + 1 - len(problems))]
+            counted = sure(find, sound) if is_excused is None else filterfalse(is_excused, sure(find, sound))
+            found = [*islice(counted, PROBLEMS + 1 - len(problems))]
             problems += [in_map_terms(scenario, problem) for problem in found]
             if len(problems) > PROBLEMS:
                 return problems, without(formed, ["obstacles"])

@@ -24,7 +24,7 @@ from swarm_consensus.scenario.checks.fields import (
 from swarm_consensus.scenario.checks.missions import gathers, mission_summary
 from swarm_consensus.scenario.checks.vehicles import speed_warnings
 from swarm_consensus.scenario.models import model_of, models_of
-from swarm_consensus.scenario.partly import each_sure
+from swarm_consensus.scenario.partly import Harmless, each_sure
 from swarm_consensus.scenario.placement import start_gap
 from swarm_consensus.scenario.roster import is_listed, names_of, robot_names
 from swarm_consensus.scenario.systems import systems_of
@@ -169,7 +169,7 @@ def _parking_problems(scenario: Scenario) -> Iterator[str]:
         if not fence.intersection(shapely.Polygon(corners)).area:
             yield f"parking_m[{index}] is outside the geofence, where no robot can start; move it inside bounds_m"
         elif shapely.Polygon(corners).within(too_near):
-            yield (
+            yield Harmless(  # a robot without that clearance stands
                 f"parking_m[{index}] has no place that is {least:.2f} m from all obstacles, as a robot needs to start "
                 "with its tracking and position errors; enlarge or move it"
             )

@@ -14,6 +14,7 @@ from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.scenario.reading.stored import purpose_of
 
 DERIVED_SINCE = 3  # version of a fleet folder from which a vehicle's omitted values follow from its size and speed
 
@@ -53,16 +54,21 @@ def find_world(name: str | Path) -> Path:
     raise InputError([f"there is no world {str(name)!r}{nearest(str(name), known)}"])
 
 
-def load(path: str | Path, judged: bool = True) -> Scenario:
+def load(path: str | Path, judged: bool = True, moves: bool | None = None) -> Scenario:
     """Read a world file as `swarm_consensus.scenario.reading.loading.parse` does, or raise `InputError`.
 
     A relative ``floor_plan`` is made absolute, so that a run folder's copy of the world still finds it.
+
+    The world of a run folder or a fleet folder opens with warnings where new input would be refused. A caller that
+    `moves` robots in it gets an error if a problem may concern a guarantee. That is the default on board, where
+    the world is not `judged`.
     """
     path = Path(path)
     if not _is_file(path):
         raise InputError([_unreadable(path)])
     folder = folder_of(path)
-    scenario = parse(read_text(path), str(path), judged, folder, is_deployed_earlier(path))
+    purpose = purpose_of(path, not judged if moves is None else moves)
+    scenario = parse(read_text(path), str(path), judged, folder, is_deployed_earlier(path), purpose)
     if not scenario.floor_plan:
         return scenario
     return structs.replace(scenario, floor_plan=os.path.normpath(os.path.join(folder, scenario.floor_plan)))

@@ -20,17 +20,19 @@ from swarm_consensus.scenario.maps.usable_places import of_places, with_usable_p
 from swarm_consensus.scenario.partly import path_of, without
 from swarm_consensus.scenario.places import locate, unlocate
 from swarm_consensus.scenario.reading.inclusion import with_map
+from swarm_consensus.scenario.reading.stored import Purpose, review, warn
 from swarm_consensus.scenario.reading.terrain_file import include_terrain
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
 from swarm_consensus.scenario.syntax.text import line_of, read, write
-from swarm_consensus.scenario.systems import system_type
+from swarm_consensus.scenario.systems import ORIGINAL_KEYS, system_type
 
 VERSION = 1
+BUILT_IN = "swarm/"  # before a key, it names the built-in one although a user's system declares that key too
 
 
 def take_system_keys(content: Any) -> tuple[Any, list[str]]:
-    """Validate these keys and move them into the options of their systems. Return the new content and the problems.
+    """Validate the keys of users' systems and move them into their options. Return the new content and the problems.
 
     A `Scenario` thus has the same fields whatever systems it uses. A system with an invalid key is left out, so that
     the fault is reported once.
@@ -52,6 +54,22 @@ def take_system_keys(content: Any) -> tuple[Any, list[str]]:
     return rest | {"systems": kept}, found
 
 
+def _take_built_in_keys(content: Any) -> list[str]:
+    """Remove the prefix `BUILT_IN` from the keys that are left after `take_system_keys`. Return the problems."""
+    found = []
+    for key in Scenario.__struct_fields__ if isinstance(content, dict) else ():
+        if key not in ORIGINAL_KEYS and BUILT_IN + key in content:
+            found += [f"{BUILT_IN}{key} is given, and so is {key}; remove one of them"] * (key in content)
+            content[key] = content.pop(BUILT_IN + key)
+    return found
+
+
+def with_built_in_keys(content: dict[str, Any]) -> dict[str, Any]:
+    """Return the plain values of a `Scenario` with the prefix `BUILT_IN` before the keys that a system would take."""
+    taken = {key for entry in content.get("systems", ()) for key in _declared_keys(entry)}
+    return {BUILT_IN * (key in taken) + key: value for key, value in content.items()}
+
+
 def _declared_keys(entry: Any) -> dict[str, Any]:
     """Return the keys of an entry's system with their types. An invalid entry has none; later checks report it."""
     use = entry.get("use") if isinstance(entry, dict) else None
@@ -61,7 +79,14 @@ def _declared_keys(entry: Any) -> dict[str, Any]:
         return {}
 
 
-def parse(text: str, source: str, judged: bool = True, folder: Path = Path(), earlier: bool = False) -> Scenario:
+def parse(
+    text: str,
+    source: str,
+    judged: bool = True,
+    folder: Path = Path(),
+    earlier: bool = False,
+    purpose: Purpose = Purpose.NEW,
+) -> Scenario:
     """Parse and validate a world file.
 
     Parameters
@@ -76,6 +101,8 @@ def parse(text: str, source: str, judged: bool = True, folder: Path = Path(), ea
         Where the paths in ``map`` and ``terrain`` start.
     earlier
         A release before 0.4.0 stored the text. A vehicle without ``like`` then has the cautious preset of its kind.
+    purpose
+        For a stored world, which of its semantic problems are only logged as warnings.
 
     Raises
     ------
@@ -84,14 +111,19 @@ def parse(text: str, source: str, judged: bool = True, folder: Path = Path(), ea
         problems (geometry, names, relations) that do not depend on an invalid field. Their number and length are
         bounded by `limits`.
     """
-    scenario, problems = examine(text, source, judged, folder, earlier)
+    scenario, problems = examine(text, source, judged, folder, earlier, purpose)
     if problems:
         raise InputError(problems)
     return scenario
 
 
 def examine(
-    text: str, source: str, judged: bool = True, folder: Path = Path(), earlier: bool = False
+    text: str,
+    source: str,
+    judged: bool = True,
+    folder: Path = Path(),
+    earlier: bool = False,
+    purpose: Purpose = Purpose.NEW,
 ) -> tuple[Scenario, list[str]]:
     """Return the valid part of a world file (see `partly`), and its problems. The arguments are those of `parse`."""
     content, node = read(text, source)
@@ -100,6 +132,7 @@ def examine(
     if _other_version(content):
         raise InputError(_located([_version_problem(content)], source, node))
     content, problems = take_system_keys(content)
+    problems += _take_built_in_keys(content)
     unread, map_places = [], range(0)
     if isinstance(content, dict) and (given := content.pop("map", None)) is not None:
         try:
@@ -131,6 +164,10 @@ def examine(
         found = [each for each in found if not of_places([each], map_places.start)]
     if found and not (problems or metres.unread) and cautious != scenario and not staged(cautious)[0]:
         return cautious, []  # a file that earlier releases accepted still opens, and `speed_warnings` names the risk
+    if found and not (problems or metres.unread) and purpose is not Purpose.NEW:
+        found, warnings = review(scenario, purpose, found)
+        warn(_located(warnings, source, node))
+        formed = formed if found else scenario
     return formed, _located([*problems, *map(metres.worded, found)], source, node)
 
 
@@ -152,7 +189,7 @@ def _located(problems: list[str], source: str, node: yaml.Node | None) -> list[s
 def dump(scenario: Scenario) -> str:
     """Return a scenario as YAML, which `parse` reads back exactly."""
     unlocate(content := msgspec.to_builtins(scenario))
-    return write(content)
+    return write(with_built_in_keys(content))
 
 
 def _other_version(content: Any) -> bool:

@@ -14,9 +14,10 @@ from swarm_consensus.robot.presets import presets
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
 from swarm_consensus.scenario.limits import read_text
+from swarm_consensus.scenario.reading.find import DERIVED_SINCE
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.scenario.syntax.text import read
-from swarm_consensus.station.fleet.folders import Made, with_robot, write_fleet
+from swarm_consensus.station.fleet.folders import Made, extended, with_robot, write_fleet
 from swarm_consensus.station.fleet.record import GROUND, KEYS, RECORD, WORLD, Record, read_record, write_record
 
 
@@ -54,8 +55,9 @@ def add(fleet: Path, name: str, vehicle: str, known: Path | None = None) -> Made
             raise InputError([f"{fleet}: has no {robot}/{KEYS}/{robot}{PUBLIC}; restore the folders of all robots"])
     vehicle, defined = _vehicle(vehicle, name, scenario, record.world)
     text = with_robot(record.world, {"name": name, "vehicle": vehicle, "added": True}, defined)
+    larger = extended(record.world, text, f"with {name} added", record.version < DERIVED_SINCE)
     record = structs.replace(record, world=text)
-    warnings = {*deployment_warnings(record.scenario(f"with {name} added"))} - {*deployment_warnings(scenario)}
+    warnings = {*deployment_warnings(larger)} - {*deployment_warnings(scenario)}
     if (fleet / name / WORLD).exists():
         raise InputError([f"{fleet / name}: exists; move it away, or choose another name"])
     return replace(write_fleet(fleet, record, known), warnings=tuple(sorted(warnings)))

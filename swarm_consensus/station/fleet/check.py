@@ -21,6 +21,7 @@ from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import is_deployed_earlier
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.scenario.reading.stored import Purpose
 from swarm_consensus.station.fleet.additions import load_additions
 from swarm_consensus.station.fleet.folders import operators_of
 from swarm_consensus.station.fleet.record import GROUND, KEYS, WORLD, read_record, version_of
@@ -56,7 +57,7 @@ def retired_in(fleet: Path) -> tuple[str, ...]:
 @lru_cache(maxsize=8)
 def _members(text: str, earlier: bool) -> tuple[Scenario, list[str], tuple[str, ...], list[str]]:
     """Return a world file with its robots, operators and devices, or raise `InputError`."""
-    scenario = parse(text, WORLD, earlier=earlier)
+    scenario = parse(text, WORLD, earlier=earlier, purpose=Purpose.MOVE)
     robots = [robot.name for robot in place(scenario, np.random.default_rng(0))]
     return scenario, robots, operators_of(scenario), devices_of(scenario)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import stat
 import sys
 from collections.abc import Mapping
@@ -26,7 +27,8 @@ from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.find import find_world, is_deployed_earlier, load
 from swarm_consensus.scenario.reading.inclusion import with_floor_plan
-from swarm_consensus.scenario.reading.loading import dump, parse
+from swarm_consensus.scenario.reading.loading import dump, examine, parse
+from swarm_consensus.scenario.reading.stored import Purpose
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.scenario.syntax.text import read, write
 from swarm_consensus.station.fleet.additions import added_names, additions_of
@@ -47,6 +49,7 @@ from swarm_consensus.systems.operators.public import ACTIONS, ROLES, includes
 from swarm_consensus.whole_file import write_durably
 
 __all__ = ["GROUND", "KEYS", "WORLD", "Made", "make", "operators_of", "write_fleet"]
+_LINE = re.compile(r" \(line \d+\)$")
 _REDERIVED = (
     "vehicles.{} may get other margins than the deployed robots have: stop all robots, copy their folders, and only "
     "then start them; 'like: {}' keeps the earlier margins"
@@ -70,6 +73,16 @@ def with_robot(text: str, entry: Mapping[str, Any], vehicles: Mapping[str, Any])
         if read(edited, "")[0] == wanted:
             return edited
     return write(wanted)
+
+
+def extended(before: str, text: str, source: str, earlier: bool = False) -> Scenario:
+    """Return a fleet's world with further robots, or raise `InputError`. They are new input, and may add no problem."""
+    with suppress(InputError):
+        return parse(text, source, earlier=earlier)
+    known = {_LINE.sub("", problem) for problem in examine(before, source, earlier=earlier)[1]}
+    if added := [each for each in examine(text, source, earlier=earlier)[1] if _LINE.sub("", each) not in known]:
+        raise InputError(added)
+    return parse(text, source, earlier=earlier, purpose=Purpose.MOVE)
 
 
 def _inline(content: Any) -> str:
@@ -146,7 +159,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
         If the world file is invalid, or a key is unusable.
     """
     path = find_world(world)
-    scenario, floor_plan = with_floor_plan(load(path))
+    scenario, floor_plan = with_floor_plan(load(path, moves=True))
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])
     whole = all(entry.group is None for entry in scenario.robots)
     is_complete = whole and not (scenario.included_map or scenario.terrain) and not is_deployed_earlier(path)
@@ -166,8 +179,8 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
 
 def _continued(text: str, source: str, before: Record, notes: list[str]) -> str:
     """Return a world file with the added robots that it lacks, and describe the changes of the roster in `notes`."""
-    old = read(before.world, WORLD)[0]
-    was, names = [entry["name"] for entry in old["robots"]], robot_names(parse(text, source))
+    old, given = read(before.world, WORLD)[0], text
+    was, names = [entry["name"] for entry in old["robots"]], robot_names(parse(text, source, purpose=Purpose.READ))
     back = [name for name in names if name in before.retired and name not in was]
     if back:
         raise InputError(f"{source}: {name} is retired and cannot return; remove it, or rename it" for name in back)
@@ -182,7 +195,7 @@ def _continued(text: str, source: str, before: Record, notes: list[str]) -> str:
         names.append(name)
         if name not in before.retired:
             notes.append(f"lacks {name}, which was added and is kept; 'swarm fleet retire {name}' removes it")
-    included = parse(text, f"{source} with the fleet's added robots").included_map
+    included = extended(given, text, f"{source} with the fleet's added robots").included_map
     if included is not None and included.digest != old.get("included_map", {}).get("digest"):
         notes.append(f"the map {included.file} has changed: stop all robots, copy their folders, and then start them")
     if names != was:

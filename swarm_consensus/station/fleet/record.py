@@ -14,6 +14,7 @@ from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings, la
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.find import DERIVED_SINCE
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.scenario.reading.stored import Purpose
 from swarm_consensus.station.fleet.starter import Starting
 
 GROUND = "ground-station"  # the operators' folder; cannot clash with a robot, whose name has no '-'
@@ -36,7 +37,7 @@ class Record(Version, frozen=True):
 
     def scenario(self, source: str = WORLD) -> Scenario:
         """Return the world with the vehicle values that the fleet was made with, or raise `InputError`."""
-        return parse(self.world, source, earlier=self.version < DERIVED_SINCE)
+        return parse(self.world, source, earlier=self.version < DERIVED_SINCE, purpose=Purpose.READ)
 
 
 def version_of(folder: Path) -> int:
