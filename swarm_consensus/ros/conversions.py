@@ -11,16 +11,18 @@ import json
 import math
 from array import array
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import Annotated, Any
 
 import msgspec
 import numpy as np
 from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
+from rclpy.serialization import deserialize_message
 from sensor_msgs.msg import BatteryState
 from std_msgs.msg import Float64MultiArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.cdr import ODOMETRY, TWIST, pack_stamp, write_numbers
+from swarm_consensus.cdr import HEADER, ODOMETRY, SIZE, STAMP, TWIST, pack_stamp, write_numbers
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.network.frame import FARTHEST, FASTEST, Count, Index, Metres
 from swarm_consensus.robot.messages import (
@@ -51,6 +53,14 @@ _DETAILS = msgspec.json.Decoder(list[tuple[bool, tuple[_Point, ...], tuple[float
 _CLAIMS = msgspec.json.Decoder(tuple[tuple[Index, Count, ClaimStage], ...])
 _TERRITORIES = msgspec.json.Decoder(tuple[Territory, ...])
 UNIT_TOLERANCE = 1e-2  # of a quaternion's squared length
+
+
+def deserialised(data: bytes, kind: type) -> Any:
+    """Return the message of a type that a raw subscription has received, or None if it is malformed."""
+    with suppress(RuntimeError, ValueError, MemoryError):
+        if len(data) >= len(HEADER):  # rmw_cyclonedds reads past the end of a shorter message
+            return deserialize_message(data, kind)
+    return None
 
 
 def odometry_to_ros(odometry: Odometry | None, tick: int, rate: int, frames: bytes) -> bytes:
@@ -86,6 +96,16 @@ def odometry_from_ros(data: bytes, rate: int) -> tuple[int, Odometry | None]:
         velocity=np.array(numbers[7:10]),
         angular_velocity=np.array(numbers[10:]),
     )
+
+
+def odometry_frames(data: bytes) -> tuple[str, str]:
+    """Return `frame_id` and `child_frame_id` of a serialised nav_msgs/Odometry that `odometry_from_ros` accepts."""
+    names, end = [], len(HEADER) + STAMP.size
+    for _ in range(ODOMETRY.texts):
+        start = end + -end % 4 + SIZE.size
+        end = start + int.from_bytes(data[start - SIZE.size : start], "little" if data[1] % 2 else "big")
+        names.append(data[start : end - 1].decode(errors="replace"))
+    return names[0], names[1]
 
 
 def command_to_ros(command: VelocityCommand, head: bytes) -> bytes:

@@ -24,9 +24,10 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import FARTHEST
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import ExternalInput
+from swarm_consensus.ros.robot.frames import RobotFrames
 from swarm_consensus.ros.robot.goal_input import GoalInput
 from swarm_consensus.ros.robot.navigate_action import ACTION, NavigateServer, action_type, other_navigator
-from swarm_consensus.ros.robot.transforms import WorldFrames
+from swarm_consensus.ros.robot.transforms import IDENTITY
 from swarm_consensus.ros.robot.velocity_input import LOG_S, VelocityInput
 from swarm_consensus.ros.ticks import tick_nanoseconds
 from swarm_consensus.systems.external.public import ExternalControl, GoalState
@@ -41,15 +42,14 @@ _HEAD, _STAMP, _POSE = 4, 8, 56  # bytes
 class ExternalInputs:
     """Collects the user's inputs between ticks.
 
-    `frame` is the `frame_id` of ``cmd_vel``. Without `goals`, the node never serves goals.
+    Without `goals`, the node never serves goals.
     """
 
-    def __init__(
-        self, node: Node, agent: Agent, control: ExternalControl, frames: WorldFrames, frame: str, goals: bool
-    ) -> None:
+    def __init__(self, node: Node, agent: Agent, control: ExternalControl, frames: RobotFrames, goals: bool) -> None:
         self._node, self._agent, self._takes_goals = node, agent, goals
-        config = agent.config
-        self._velocity = VelocityInput(node, config.roster[config.index].name, frame, frames.worlds)
+        if frames.names.world:  # the first command in ``map`` needs to know whether tf has that frame
+            frames.listen()
+        self._velocity = VelocityInput(node, frames)
         self._plan = PlanInput(node, frames)
         self._goals = GoalInput(node, control, frames)
         self._action = action_type() if goals else None
@@ -130,7 +130,7 @@ def path_from_ros(data: bytes) -> tuple[str, Array] | str:
 class PlanInput:
     """Keeps the latest message on ``plan`` for the next tick."""
 
-    def __init__(self, node: Node, frames: WorldFrames) -> None:
+    def __init__(self, node: Node, frames: RobotFrames) -> None:
         self._logger, self._frames = node.get_logger(), frames
         self._data: bytes | None = None
         self.fault = ""  # why the last message was refused
@@ -159,7 +159,8 @@ class PlanInput:
         if isinstance(found, str):
             return found
         frame, points = found
-        pose = self._frames.place(frame) if len(points) else None
+        pose = self._frames.place(frame) if len(points) else IDENTITY
         if isinstance(pose, str):
             return pose
-        return (points if pose is None else pose.points(points))[:, :2]
+        points = pose.points(points)[:, :2]
+        return points if (np.abs(points) <= FARTHEST).all() else f"tf puts it over {FARTHEST:g} m from the origin"

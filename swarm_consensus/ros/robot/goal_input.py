@@ -12,7 +12,9 @@ from rclpy.node import Node
 from swarm_consensus.network.frame import FARTHEST
 from swarm_consensus.robot.messages import Goal
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.ros.robot.transforms import Pose, WorldFrames
+from swarm_consensus.ros.conversions import deserialised
+from swarm_consensus.ros.robot.frames import RobotFrames
+from swarm_consensus.ros.robot.transforms import Pose
 from swarm_consensus.systems.external.public import REPLACED, ExternalControl, GoalState
 
 TOPIC = "goal_pose"
@@ -28,7 +30,7 @@ class GoalClient(Protocol):
         """Receive the outcome. This is the last call."""
 
 
-def goal_from_ros(message: PoseStamped, frames: WorldFrames) -> Goal | str:
+def goal_from_ros(message: PoseStamped, frames: RobotFrames) -> Goal | str:
     """Return a goal in the world frame, or why the message is unusable.
 
     A z of 0, as RViz sends, keeps the present altitude. A quaternion of 0, 0, 0, 0 allows any final heading.
@@ -41,31 +43,35 @@ def goal_from_ros(message: PoseStamped, frames: WorldFrames) -> Goal | str:
     if isinstance(frame, str):
         return frame
     length = math.hypot(*orientation)  # scripts often set only z and w, and do not normalise
-    pose = Pose(np.array(position), np.array(orientation) / (length or 1.0))
-    pose = pose if frame is None else frame.of(pose)
+    pose = frame.of(Pose(np.array(position), np.array(orientation) / (length or 1.0)))
     x, y, z = pose.position.tolist()
+    if max(abs(x), abs(y), abs(z)) > FARTHEST:
+        return f"tf puts it at {[x, y, z]}, must be within {FARTHEST:g} m of the origin"
     return Goal(x, y, z if place.z else None, heading_of(pose.orientation) if length else None)
 
 
 class GoalInput:
     """Hands one goal at a time to the robot's next tick, and tells its sender what becomes of it."""
 
-    def __init__(self, node: Node, control: ExternalControl, frames: WorldFrames) -> None:
-        self._node, self._control, self._frames = node, control, frames
+    def __init__(self, node: Node, control: ExternalControl, frames: RobotFrames) -> None:
+        self._node = node
+        self._control = control
+        self._frames = frames
+        self.world = frames.worlds[0]  # the name of the world frame
         self._goal: Goal | None = None  # the accepted goal, until it ends
         self._client: GoalClient | None = None
         self._cancels = False
         self.navigator = ""  # another node that serves this robot's goals
         self.fault = ""  # why the last goal was refused
-        node.create_subscription(PoseStamped, TOPIC, self._on_goal, 1)
+        node.create_subscription(PoseStamped, TOPIC, self._on_goal, 1, raw=True)
 
-    def _on_goal(self, message: PoseStamped) -> None:
-        if not self.navigator and (goal := self.check(message)) is not None:
+    def _on_goal(self, data: bytes) -> None:
+        if not self.navigator and (goal := self.check(deserialised(data, PoseStamped))) is not None:
             self.begin(goal)
 
-    def check(self, message: PoseStamped) -> Goal | None:
+    def check(self, message: PoseStamped | None) -> Goal | None:
         """Return the goal if the robot accepts it. Otherwise log why not; the robot keeps its present goal."""
-        goal = goal_from_ros(message, self._frames)
+        goal = "it cannot be deserialised" if message is None else goal_from_ros(message, self._frames)
         self.fault = goal if isinstance(goal, str) else self._control.refusal(goal)
         if isinstance(goal, str) or self.fault:
             self._node.get_logger().warning(f"goal refused: {self.fault}")

@@ -6,25 +6,27 @@ import math
 import time
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Protocol
 
+import numpy as np
 from diagnostic_msgs.msg import DiagnosticStatus
 from nav_msgs.msg import Odometry as OdometryMessage
 from rclpy.node import Node
-from rclpy.serialization import deserialize_message
 from sensor_msgs.msg import BatteryState
 from std_msgs.msg import Float64MultiArray, UInt8MultiArray
 
 from swarm_consensus.cdr import ODOMETRY
-from swarm_consensus.network.frame import FARTHEST, FrameError
+from swarm_consensus.network.frame import FARTHEST, FASTEST, FrameError
 from swarm_consensus.network.tick_batch import is_bundle, unbundle
 from swarm_consensus.robot.messages import Odometry, TickInput, VehicleState
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.conversions import (
     UNIT_TOLERANCE,
     charge_from_ros,
+    deserialised,
+    odometry_frames,
     odometry_from_ros,
     readings_from_ros,
     vehicle_state_from_ros,
@@ -32,10 +34,11 @@ from swarm_consensus.ros.conversions import (
 from swarm_consensus.ros.link.radio_link import OWN_TOPICS, RadioLink
 from swarm_consensus.ros.qos import QosProfiles
 from swarm_consensus.ros.robot.battery import BatteryReader
+from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
 from swarm_consensus.ros.robot.tf import listen
-from swarm_consensus.ros.robot.transforms import Pose, Transforms, WorldFrames
 from swarm_consensus.ros.ticks import read_stamp, tick_at
-from swarm_consensus.ros.wire import WORLDS, first_text, frame_from_ros, read_numbers
+from swarm_consensus.ros.wire import frame_from_ros, read_numbers
+from swarm_consensus.station.preflight.checks import assumed_body
 
 if TYPE_CHECKING:
     from swarm_consensus.ros.robot.scan_input import ScanInput
@@ -45,6 +48,7 @@ OLD_CHARGE_S = 5.0  # s, age at which a battery state is stale; battery drivers 
 POLLS = 4  # clock polls per period, so that a tick starts at most a quarter of a period late
 COVARIANCE_S = 5.0  # s, between two checks of the odometry covariance
 _BACKLOG = 1024  # frames buffered per tick
+_WARNINGS = 64  # kinds of warning that are logged
 _DIGITS = str.maketrans("", "", "0123456789")
 
 
@@ -58,22 +62,16 @@ class OdometryReader:
     ----------
     rate
         Tick rate, Hz.
-    steady, listen, world
-        As for `WorldFrames`.
+    frames
+        Moves the odometry to the body and into the world frame.
     bound
         Assumed bound on the distance between the body and its odometry, m.
     """
 
-    def __init__(
-        self,
-        rate: int,
-        steady: Callable[[], float],
-        listen: Callable[[Transforms, Callable[[], float]], None],
-        world: str = "",
-        bound: float = math.inf,
-    ) -> None:
-        self._rate, self._bound = rate, bound
-        self.frames = WorldFrames(steady, listen, world)
+    def __init__(self, rate: int, frames: RobotFrames, bound: float = math.inf) -> None:
+        self._rate = rate
+        self._frames = frames
+        self._bound = bound
         self.stamped = False  # whether the last message had a stamp
         self.needs_frame = False  # whether an empty ``frame_id`` is refused, instead of read as the world frame
 
@@ -90,24 +88,29 @@ class OdometryReader:
         side = "behind" if behind > 0.0 else "ahead of"
         return f"its stamp is {abs(behind):.1f} s {side} this computer's ROS time"
 
-    def read(self, data: bytes) -> Odometry | str:
-        """Return the odometry in a serialised message, or an error text. The text is '' if the sensor has no data."""
-        odometry = odometry_from_ros(data, self._rate)[1]
+    def read(self, data: bytes, now: int) -> Odometry | str:
+        """Return the body's odometry from a message that arrives at the robot's time `now` in ns, or an error text.
+
+        The text is '' if the sensor has no data.
+        """
+        tick, odometry = odometry_from_ros(data, self._rate)
+        stamp, numbers = read_numbers(data, ODOMETRY)
         if odometry is None:
-            return _fault(read_numbers(data, ODOMETRY)[1])
-        frame = first_text(data)
+            return _fault(numbers)
+        if (fastest := max(map(abs, numbers[7:]))) > FASTEST:
+            return f"its twist has a component of {fastest:g}, must be at most {FASTEST:g}"
+        frame, child = odometry_frames(data)
         if self.needs_frame and not frame.lstrip("/"):
-            return f"its frame_id is empty, must be '{WORLDS[0]}' or a frame that tf connects to it"
-        pose = self.frames.place(frame)
-        if not isinstance(pose, Pose):
-            return odometry if pose is None else pose
-        moved = pose.of(Pose(odometry.position, odometry.orientation))
-        return replace(odometry, position=moved.position, orientation=moved.orientation)
+            return f"its frame_id is empty, must be '{self._frames.worlds[0]}' or a frame that tf connects to it"
+        found = self._frames.locate(odometry, frame, child, 1e-9 * (stamp if tick > 0 else now))
+        if isinstance(found, str) or found is odometry or np.abs(found.position).max() <= FARTHEST:
+            return found
+        return _fault((*found.position.tolist(), *numbers[3:]))
 
     def doubt(self, data: bytes) -> str:
         """Return a warning if the reported covariance exceeds the error that the safety margins allow for, or ''."""
-        covariance = deserialize_message(data, OdometryMessage).pose.covariance
-        widest = max(float(covariance[0]), float(covariance[7]))
+        message = deserialised(data, OdometryMessage)
+        widest = 0.0 if message is None else max(float(message.pose.covariance[0]), float(message.pose.covariance[7]))
         if not math.isfinite(widest) or widest <= self._bound**2:
             return ""
         return (
@@ -129,7 +132,7 @@ def _fault(numbers: tuple[float, ...]) -> str:
         return f"its quaternion has the length {math.hypot(*turn):.2f}, must be 1"
     farthest = max(map(abs, place))
     return (
-        f"its position is {farthest:.0f} m from the origin, must be at most {FARTHEST:g}."
+        f"its position is {farthest:.9g} m from the origin, must be at most {FARTHEST:g}."
         " If these are map grid coordinates, subtract the world's origin"
     )
 
@@ -138,12 +141,13 @@ def _fault(numbers: tuple[float, ...]) -> str:
 class DriverSettings:
     """Settings that describe a robot's drivers."""
 
-    world_frame: str = ""  # an additional name of the world frame in odometry messages
+    world_frame: str = ""  # the name of the world frame, instead of the usual ones
     battery_full: float = 0.0  # `percentage` of a full battery, 1 or 100; 0: detect it
     bound: float = math.inf  # m, assumed bound on the distance between the body and its odometry
     simulated: bool = False  # a lockstep simulation provides a simulated driver
     scan_frames: tuple[str, ...] = ()  # by scanner: a frame that is at the world file's mounting pose
     needs_frame: bool = False  # odometry must name its frame, since no start position reveals a wrong one
+    body_frame: str = ""  # the name of the frame at the robot's centre, instead of the usual ones
 
 
 DEFAULT_DRIVERS = DriverSettings()
@@ -284,6 +288,8 @@ class FromClock:
         Subscribe to ``battery``.
     link
         The source of frames; by default the topic ``rx``.
+    frames
+        The robot's coordinate frames; by default those that `drivers` names.
     """
 
     def __init__(
@@ -297,15 +303,17 @@ class FromClock:
         battery: bool = False,
         drivers: DriverSettings = DEFAULT_DRIVERS,
         link: RadioLink | None = None,
+        frames: RobotFrames | None = None,
     ) -> None:
         self.tick = 0
         self._rate = rate
         self._deliver = tick
         self._steady = steady
         self._clock, self._logger = node.get_clock(), node.get_logger()
-        self._reader = OdometryReader(rate, steady, partial(listen, node), drivers.world_frame, drivers.bound)
+        names = FrameNames(world=drivers.world_frame, body=drivers.body_frame)
+        self.frames = frames or RobotFrames(steady, partial(listen, node), names)
+        self._reader = OdometryReader(rate, self.frames, drivers.bound)
         self._reader.needs_frame = drivers.needs_frame
-        self.frames = self._reader.frames
         self.scans: ScanInput | None = None  # set by the node if the vehicle has a scanner
         self._batteries = BatteryReader(drivers.battery_full)
         self._odometry: Odometry | None = None
@@ -334,12 +342,12 @@ class FromClock:
         node.create_timer(1.0 / (POLLS * rate), self._look)
 
     def _on_odometry(self, data: bytes) -> None:
-        now = self._steady()
-        late = self._reader.untimely(data, self._clock.now().nanoseconds)
+        now, arrived = self._steady(), self._clock.now().nanoseconds
+        late = self._reader.untimely(data, arrived)
         if late:
             self._fault, self._faulty = late, now
             return
-        found = self._reader.read(data)
+        found = self._reader.read(data, arrived)
         self._odometry = None if isinstance(found, str) else found
         if isinstance(found, str):
             self._fault, self._faulty = found, now
@@ -351,11 +359,12 @@ class FromClock:
         if now - self._doubts >= COVARIANCE_S:
             self._doubts = now
             self._warn(self._reader.doubt(data))
+            self._warn(assumed_body(self.frames.body) if self.frames.is_body_assumed else "")
 
     def _warn(self, text: str) -> None:
         """Log a warning once, treating messages that differ only in their numbers as the same."""
         kind = without_numbers(text)
-        if text and kind not in self._warned:
+        if text and kind not in self._warned and len(self._warned) < _WARNINGS:
             self._warned.add(kind)
             self._logger.warning(text)
 

@@ -12,7 +12,6 @@ from rclpy.duration import Duration
 from rclpy.node import Node
 from rclpy.task import Future
 
-from swarm_consensus.cdr import WORLD_FRAME
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import Goal
 from swarm_consensus.ros.robot.goal_input import GoalInput
@@ -42,10 +41,16 @@ def other_navigator(node: Node) -> str:
 
 
 class ActionGoal:
-    """One accepted goal of the action: a `GoalClient` that sends feedback and the result through rclpy's handle."""
+    """One accepted goal of the action: a `GoalClient` that sends feedback and the result through rclpy's handle.
 
-    def __init__(self, kind: Any, handle: Any, agent: Agent) -> None:
-        self._kind, self._handle, self._agent = kind, handle, agent
+    `world` is the name of the world frame.
+    """
+
+    def __init__(self, kind: Any, handle: Any, agent: Agent, world: str) -> None:
+        self._kind = kind
+        self._handle = handle
+        self._agent = agent
+        self._world = world
         self._ticks = 0
         self.outcome = Future()
 
@@ -58,7 +63,7 @@ class ActionGoal:
         feedback.navigation_time = Duration(seconds=ticks / config.rate).to_msg()
         feedback.estimated_time_remaining = Duration(seconds=remaining / config.roster[config.index].speed).to_msg()
         header, pose = feedback.current_pose.header, feedback.current_pose.pose
-        header.frame_id = WORLD_FRAME
+        header.frame_id = self._world
         write_stamp(header.stamp, sensed.tick, config.rate)
         pose.position.x, pose.position.y, pose.position.z = sensed.position.tolist()
         pose.orientation.x, pose.orientation.y, pose.orientation.z, pose.orientation.w = sensed.orientation.tolist()
@@ -110,7 +115,8 @@ class NavigateServer:
 
     def _on_accepted(self, handle: Any) -> None:
         assert self._checked is not None
-        client = self._running[bytes(handle.goal_id.uuid)] = ActionGoal(self._kind, handle, self._agent)
+        client = ActionGoal(self._kind, handle, self._agent, self._goals.world)
+        self._running[bytes(handle.goal_id.uuid)] = client
         self._goals.begin(self._checked, client)
         handle.execute()
 

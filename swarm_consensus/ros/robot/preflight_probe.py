@@ -24,6 +24,7 @@ from sensor_msgs.msg import BatteryState
 
 from swarm_consensus import __version__, compiled
 from swarm_consensus.agreement.folder_disk import FOLDER
+from swarm_consensus.cdr import ODOMETRY
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.robot.tracking.following import heading_of
@@ -33,7 +34,9 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.reports import compress
 from swarm_consensus.ros.robot.battery import BatteryReader
 from swarm_consensus.ros.robot.commands import driver_types
+from swarm_consensus.ros.robot.frames import RobotFrames
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
+from swarm_consensus.ros.wire import read_numbers
 from swarm_consensus.station.preflight.checks import CHECKS, digest, problems, reason_to_wait
 from swarm_consensus.station.preflight.computer import free_bytes, store_time, synchronised
 from swarm_consensus.station.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
@@ -59,6 +62,7 @@ class PreflightProbe:
     `scans` is the node's scan input, if the vehicle has a scanner. `settings` is the world's `settings_digest`.
     `longest_tick` returns the duration of the node's longest recent tick, s. `link` supplies the frames.
     It also measures while a station asks `reports` for it, and sends the measurements there.
+    `frames` supplies the transforms that the odometry uses.
     """
 
     def __init__(
@@ -74,9 +78,11 @@ class PreflightProbe:
         longest_tick: Callable[[], float | None] = lambda: None,
         link: RadioLink | None = None,
         reports: ReportForwarder | None = None,
+        frames: RobotFrames | None = None,
     ) -> None:
         self._node, self._agent, self._steady, self._simulated = node, agent, steady, simulated
         self._name, self._scans, self._longest_tick, self._reports = params.robot, scans, longest_tick, reports
+        self._frames = frames
         self._folder = params.storage or params.scenario.parent / FOLDER
         self._store = store_time(self._folder)
         self._text, self._settings = digest(params.scenario.read_bytes()), settings
@@ -108,7 +114,7 @@ class PreflightProbe:
         if self._scans is not None:
             self._scans.measure(True)
         self._subscriptions = [
-            node.create_subscription(Odometry, "odom", self._on_odometry, CLOCK.control),
+            node.create_subscription(Odometry, "odom", self._on_odometry, CLOCK.control, raw=True),
             node.create_subscription(DiagnosticStatus, "vehicle", self._on_vehicle, CLOCK.control),
         ]
 
@@ -150,7 +156,7 @@ class PreflightProbe:
         mine = [each.topic_type for each in publishers if (each.node_name, each.node_namespace) == own]
         others = [each for each in publishers if (each.node_name, each.node_namespace) != own]
         sensed, heard = agent.sensed, agent.neighbours.heard
-        fingerprint = agent.config.fingerprint
+        fingerprint, frames = agent.config.fingerprint, self._frames
         return Readiness(
             robot=self._name,
             version=__version__,
@@ -180,6 +186,8 @@ class PreflightProbe:
             scanners=() if self._scans is None else self._scans.measured(),
             longest_tick=self._longest_tick(),
             uncompiled="" if compiled.RUNS else compiled.BUILD,
+            transforms=() if frames is None else frames.measured(),
+            assumed_body=frames.body if frames is not None and frames.is_body_assumed else "",
         )
 
     def _publish(self, measured: Readiness) -> None:
@@ -206,9 +214,9 @@ class PreflightProbe:
         """Return the robot's Unix time in s."""
         return float(self._node.get_clock().now().nanoseconds) * 1e-9
 
-    def _on_odometry(self, message: Odometry) -> None:
-        stamp, place = message.header.stamp, message.pose.pose.position
-        self._odometry.take(self._now(), stamp.sec + 1e-9 * stamp.nanosec, (place.x, place.y, place.z))
+    def _on_odometry(self, data: bytes) -> None:
+        stamp, numbers = read_numbers(data, ODOMETRY)
+        self._odometry.take(self._now(), 1e-9 * stamp, numbers[:3])
 
     def _on_frame(self, data: bytes) -> None:
         if self._subscriptions:

@@ -83,6 +83,7 @@ from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QUERIES, QosProfiles
 from swarm_consensus.ros.reports import status_to_report
 from swarm_consensus.ros.robot.commands import CommandPublisher
+from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
 from swarm_consensus.ros.robot.inputs import (
     DEFAULT_DRIVERS,
     DriverSettings,
@@ -109,7 +110,6 @@ from swarm_consensus.ros.robot.robot_parameters import (
 )
 from swarm_consensus.ros.robot.staggered_sender import StaggeredSender
 from swarm_consensus.ros.robot.tf import listen
-from swarm_consensus.ros.robot.transforms import WorldFrames
 from swarm_consensus.ros.stopwatch import Stopwatch
 from swarm_consensus.ros.switches import offer_switch
 from swarm_consensus.ros.text_topics import TextTopics
@@ -197,11 +197,7 @@ class RobotNode(Node):
         self._neighbours = self.create_publisher(MarkerArray, "neighbours", 1)
         self._all_markers = self.create_publisher(MarkerArray, "/swarm/markers", CLOCK.report)
         self._diagnostics = self.create_publisher(DiagnosticArray, "/diagnostics", CLOCK.report)
-        self.create_service(Trigger, "halt", self._halt)
-        for order in _ANSWERS:
-            self.create_service(Trigger, order, partial(self._order, order))
-        for name, switch in agent.switches().items():
-            offer_switch(self, name, switch)
+        self._offer_services()
         self._texts = TextTopics(self, agent)
         if agent.answers:
             self._pages = self.create_publisher(UInt8MultiArray, "told", QUERIES)
@@ -212,9 +208,11 @@ class RobotNode(Node):
         self._sender: StaggeredSender | None = None
         if self.link is not None and network is not None and not self.stopwatch.is_simulated:
             self._sender = StaggeredSender(self, self.link.send, agent.config.index, self._rate)
+        names = FrameNames(self._name, drivers.world_frame, drivers.body_frame, frame)
+        self.frames = RobotFrames(self.stopwatch, partial(listen, self), names)
         self._inputs = self._source(qualities)
         self.scans = self._scan_input()
-        self._external = self._external_inputs(frame, goals)
+        self._external = self._external_inputs(goals)
         self._map = self._map_output()
         self._durations: deque[float] = deque(maxlen=RECENT_S * self._rate)  # s, of recent ticks
         self._last_status: Status | None = None
@@ -234,6 +232,13 @@ class RobotNode(Node):
             self.create_timer(DEADMAN_S, self._watch, clock=steady)
             self.create_timer(1.0 / self._rate, self._watch_clock, clock=steady)
 
+    def _offer_services(self) -> None:
+        self.create_service(Trigger, "halt", self._halt)
+        for order in _ANSWERS:
+            self.create_service(Trigger, order, partial(self._order, order))
+        for name, switch in self._agent.switches().items():
+            offer_switch(self, name, switch)
+
     def _source(self, qualities: QosProfiles) -> Source:
         """Create the source of tick inputs, with its subscriptions."""
         config = self._agent.config
@@ -242,7 +247,7 @@ class RobotNode(Node):
             needs["scans"] = bool(config.vehicle.scanners)
             return FromWorld(self, self._rate, qualities, self._tick, driver=self._drivers.simulated, **needs)
         needs["battery"] = needs["battery"] or config.vehicle.dims == 3  # a drone returns home on low battery
-        needs |= {"drivers": self._drivers, "link": self.link}
+        needs |= {"drivers": self._drivers, "link": self.link, "frames": self.frames}
         return FromClock(self, self._rate, qualities, self._tick, self.stopwatch, **needs)
 
     def _scan_input(self) -> ScanInput | None:
@@ -263,8 +268,8 @@ class RobotNode(Node):
 
         return MapOutput(self, self._agent)
 
-    def _external_inputs(self, frame: str, goals: bool) -> ExternalInputs | None:
-        """Subscribe to the user's inputs if the world file enables them. `frame` is that of ``cmd_vel``."""
+    def _external_inputs(self, goals: bool) -> ExternalInputs | None:
+        """Subscribe to the user's inputs if the world file enables them."""
         if not self._agent.takes_commands:
             return None
         from swarm_consensus.ros.robot.external_inputs import ExternalInputs  # noqa: PLC0415 - few robots have them
@@ -273,11 +278,7 @@ class RobotNode(Node):
         control = self._agent.part(ExternalControl)
         if control is None:  # the commands come from a behaviour or a user's system
             return None
-        if isinstance(self._inputs, FromClock):  # odometry may have filled a tf buffer already
-            frames = self._inputs.frames
-        else:
-            frames = WorldFrames(self.stopwatch, partial(listen, self), self._drivers.world_frame)
-        return ExternalInputs(self, self._agent, control, frames, frame, goals)
+        return ExternalInputs(self, self._agent, control, self.frames, goals)
 
     def _wants(self, publisher: Any) -> bool:
         """Return whether to publish on a topic. A subclass may skip topics that have no subscriber."""
@@ -416,7 +417,7 @@ class RobotNode(Node):
         return self._agent.gated(command, now)
 
     def _send_command(self, command: VelocityCommand, tick: int) -> None:
-        self._commands.send(command, tick, self._heading)
+        self._commands.send(command, tick, self._heading - self.frames.command_heading)
 
     def _report(self, status: Status, tick: int) -> None:
         self._due, status.longest_tick = next_report(tick, self._rate), self.longest_tick()
@@ -575,8 +576,15 @@ def _serve(params: RobotParameters) -> None:
     agent, recorder = _recorded_agent(params, scenario) if is_recorded(params) else (load_agent(params, scenario), None)
     model = agent.config.vehicle
     simulated = params.pace == "lockstep" and has_autopilot(model) and scenario.sortie is not None
-    bound, frames = model.tracking + model.localisation[0], scan_frames(params)
-    drivers = DriverSettings(params.world_frame, params.battery_full, bound, simulated, frames, agent.config.anywhere)
+    drivers = DriverSettings(
+        world_frame=params.world_frame,
+        body_frame=params.body_frame,
+        battery_full=params.battery_full,
+        bound=model.tracking + model.localisation[0],
+        simulated=simulated,
+        scan_frames=scan_frames(params),
+        needs_frame=agent.config.anywhere,
+    )
     options = params.stamped, params.cmd_vel_frame, drivers, params.goals, params.network if params.is_real else None
     node = RobotNode(agent, params.pace, *options, namespace=params.robot)
     node.recorder = recorder
@@ -593,6 +601,7 @@ def _serve(params: RobotParameters) -> None:
             clock,
             simulated=clock.is_simulated,
             scans=node.scans,
+            frames=node.frames,
             settings=settings,
             longest_tick=node.longest_tick,
             link=node.link,

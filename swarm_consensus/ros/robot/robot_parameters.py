@@ -47,6 +47,7 @@ class RobotParameters:
     stamped: bool | None = None
     cmd_vel_frame: str = ""
     world_frame: str = ""
+    body_frame: str = ""
     battery_full: float = 0.0
     rejoin: bool = False
     storage: Path | None = None
@@ -74,7 +75,8 @@ PARAMETERS = {
     "pace": (str, "clock (ROS time), or lockstep (a simulation that waits for every robot)"),
     "stamped": (bool, "Whether cmd_vel is a TwistStamped, not a Twist; default: match the subscriber"),
     "cmd_vel_frame": (str, "frame_id of cmd_vel; with map, velocities are east, north, up; default: ROBOT/base_link"),
-    "world_frame": (str, "frame_id of odom, if it is the world frame but not named map or world"),
+    "world_frame": (str, "The frame of the world file's coordinates; default: map or world"),
+    "body_frame": (str, "The frame at the robot's centre; default: base_link, base_footprint, or odom's child frame"),
     "battery_full": (float, "The field percentage of a full battery, 1.0 or 100.0; 0.0: detected"),
     "rejoin": (bool, "Whether this is a restart during a mission, so that links are not derived from start positions"),
     "storage": (str, "Folder of the persistent state and the replicated log; default: facts beside the world file"),
@@ -133,6 +135,7 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
         stamped=stamped,
         cmd_vel_frame=given.get("cmd_vel_frame", ""),
         world_frame=given.get("world_frame", ""),
+        body_frame=given.get("body_frame", ""),
         battery_full=full,
         rejoin=given.get("rejoin", False),
         storage=Path(given["storage"]) if given.get("storage") else None,

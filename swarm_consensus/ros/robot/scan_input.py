@@ -2,24 +2,21 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
 import numpy as np
-from nav_msgs.msg import Odometry as OdometryMessage
 from rclpy.node import Node
 from rclpy.qos import qos_profile_sensor_data
-from rclpy.serialization import deserialize_message
 from sensor_msgs.msg import LaserScan, PointCloud2
 
 from swarm_consensus.cdr import ODOMETRY
 from swarm_consensus.robot.messages import Odometry
-from swarm_consensus.ros.conversions import UNIT_TOLERANCE
-from swarm_consensus.ros.robot.transforms import WorldFrames
+from swarm_consensus.ros.conversions import deserialised
+from swarm_consensus.ros.robot.frames import RobotFrames
+from swarm_consensus.ros.robot.transforms import frame_name
 from swarm_consensus.ros.wire import read_numbers
 from swarm_consensus.safety.sensing.scan import Scan, ScanError
 from swarm_consensus.safety.vehicle import VehicleModel
@@ -30,8 +27,6 @@ from swarm_consensus.vehicles.scanners.beams import MOST_BYTES
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
 from swarm_consensus.vehicles.scanners.reader import ScanReader, stamp_of
 
-_HEADER = 4  # bytes; rmw_cyclonedds reads past the end of a shorter message
-
 
 class ScanInput:
     """Collects a robot's scans between ticks.
@@ -40,11 +35,10 @@ class ScanInput:
     """
 
     def __init__(
-        self, node: Node, robot: str, vehicle: VehicleModel, frames: WorldFrames, fixed: Sequence[str] = ()
+        self, node: Node, robot: str, vehicle: VehicleModel, frames: RobotFrames, fixed: Sequence[str] = ()
     ) -> None:
         self._clock, self._frames, self._robot, self._fixed = node.get_clock(), frames, robot, fixed
         self._models, self._poses = vehicle.scanners, PoseHistory()
-        self._body = ""  # the frame that odometry describes; "" until the first message
         self._radius = vehicle.radius
         self._footprint = vehicle.footprint
         self._meters: list[ScanMeter] = []  # empty unless preflight is measuring
@@ -59,7 +53,6 @@ class ScanInput:
         """Record valid odometry in the world frame, with the serialised message that it came from."""
         stamp = read_numbers(data, ODOMETRY)[0]
         self._poses.add(stamp * 1e-9 if stamp > 0 else self._now(), odometry)
-        self._body = self._body or _child_frame(data) or f"{self._robot}/base_link"
 
     def take(self, time: float) -> tuple[Scan, ...]:
         """Return the newest scan of each scanner that has one, for the tick that started at a time, s."""
@@ -88,8 +81,8 @@ class ScanInput:
             self._meters[index].arrived(now, now if isinstance(message, ScanError) else stamp_of(message))
 
     def _locate(self, index: int, frame: str) -> RigidPose:
-        """Return the pose of a scan's frame in the body frame, which is the frame that odometry describes."""
-        frame, model, base = frame.lstrip("/"), self._models[index], f"{self._robot}/base_link"
+        """Return the pose of a scan's frame in the body frame."""
+        frame, model = frame_name(frame), self._models[index]
         if not frame:
             raise ScanError("it has no frame_id: set one in the scanner's driver")
         heights = model.cloud_heights  # the world file has neither the height nor the pitch of a real camera
@@ -97,17 +90,16 @@ class ScanInput:
         if frame in (f"{self._robot}/{scan_topic(index)}", *fixed):
             height = 0.0 if heights is None else 0.5 * sum(heights)
             return replace(RigidPose.level(0.0, 0.0, model.heading), position=np.array([*model.position, height]))
-        body = self._body or base
+        base = self._frames.names.body or f"{self._robot}/base_link"
+        body = self._frames.body or base
         if frame in (body, base):
             return RigidPose.level(0.0, 0.0, 0.0)
-        pose = self._frames.within(frame, body)
-        if isinstance(pose, str) and not isinstance(other := self._frames.within(frame, base), str):
+        pose = self._frames.on_body(frame, body)
+        if isinstance(pose, str) and not isinstance(other := self._frames.on_body(frame, base), str):
             pose = other
         if isinstance(pose, str):
             repair = "" if heights else ", or list the frame in scan_frames to use position_m and heading_rad"
             raise ScanError(f"it is in frame '{frame}', not in '{body}', and {pose}. Publish that transform{repair}")
-        if not (np.isfinite(pose.position).all() and abs(math.hypot(*pose.orientation) - 1.0) < UNIT_TOLERANCE):
-            raise ScanError(f"tf from '{body}' to '{frame}' is invalid: publish finite numbers and a unit quaternion")
         return RigidPose.from_quaternion(pose.position, pose.orientation)
 
 
@@ -115,14 +107,4 @@ def _deserialised(data: bytes, kind: type) -> Any:
     """Return a scanner's message, or the `ScanError` that says why it is not read."""
     if len(data) > MOST_BYTES:
         return ScanError(f"it has {len(data)} bytes, must have at most {MOST_BYTES}: lower the sensor's resolution")
-    with suppress(RuntimeError, ValueError, MemoryError):
-        if len(data) >= _HEADER:
-            return deserialize_message(data, kind)
-    return ScanError("the message cannot be deserialised: check the scanner's driver")
-
-
-def _child_frame(data: bytes) -> str:
-    try:
-        return str(deserialize_message(data, OdometryMessage).child_frame_id).lstrip("/")
-    except (RuntimeError, ValueError):
-        return ""
+    return deserialised(data, kind) or ScanError("the message cannot be deserialised: check the scanner's driver")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Collection
+from functools import partial
 from typing import Any
 
 import numpy as np
@@ -13,14 +13,18 @@ from rclpy.node import Node
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.network.frame import FASTEST
 from swarm_consensus.robot.messages import STOP, VelocityCommand
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
+from swarm_consensus.ros.conversions import deserialised
 from swarm_consensus.ros.drivers import deadman
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot import commands
+from swarm_consensus.ros.robot.frames import BODIES, RobotFrames
+from swarm_consensus.ros.robot.transforms import frame_name
+from swarm_consensus.ros.wire import WORLDS
 
 TOPIC = "cmd_vel_in"
 LOG_S = 5.0  # s, between two warnings about a stream of unusable messages
-_BODIES = ("base_link", "base_footprint")
 _UNNAMED = "_NODE_NAME_UNKNOWN_"  # an endpoint can be discovered before its node
 _JOYSTICK = "teleop_twist_joy"  # the default `frame_id` of that package, which means the body frame
 
@@ -35,33 +39,26 @@ def other_publishers(node: Node, topic: str) -> list[str]:
 class VelocityInput:
     """Keeps the latest message on ``cmd_vel_in`` for the next tick.
 
-    Parameters
-    ----------
-    robot
-        The robot's name, which may prefix its body frame.
-    frame
-        The `frame_id` of ``cmd_vel``. Unless it is a world frame, it is another name of the body frame.
-    worlds
-        The names of the world frame.
-
     Raises
     ------
     SwarmError
         If ``cmd_vel_in`` and ``cmd_vel`` are remapped to the same topic.
     """
 
-    def __init__(self, node: Node, robot: str, frame: str, worlds: Collection[str]) -> None:
-        self._node, self._worlds = node, set(worlds) - {""}
+    def __init__(self, node: Node, frames: RobotFrames) -> None:
+        self._node = node
+        self._frames = frames
         self._topic, self._output = node.resolve_topic_name(TOPIC), node.resolve_topic_name(commands.TOPIC)
         if self._topic == self._output:
             raise SwarmError(
                 f"{TOPIC} and {commands.TOPIC} are both {self._topic}, so the robot would follow its own commands:"
                 " remap one of them"
             )
-        self._bodies = {"", _JOYSTICK, frame, *_BODIES, *(f"{robot}/{name}" for name in _BODIES)} - self._worlds
+        names = frames.names
+        self._bodies = {"", _JOYSTICK, names.command, names.body, *BODIES, *(f"{names.robot}/{one}" for one in BODIES)}
         self._stamped = False
         self._subscription: Any = None  # None while the message type changes
-        self._message: Any = None
+        self._message: tuple[bytes, type] | None = None
         self._warned: set[str] = set()
         self.fault = ""  # why the last message was refused
         self.look()
@@ -88,7 +85,8 @@ class VelocityInput:
     def _subscribe(self) -> None:
         kind = commands.TYPES[self._stamped]
         try:  # best effort, which matches reliable publishers too
-            self._subscription = self._node.create_subscription(kind, TOPIC, self._on_message, CLOCK.control)
+            receive = partial(self._on_message, kind)
+            self._subscription = self._node.create_subscription(kind, TOPIC, receive, CLOCK.control, raw=True)
         except RuntimeError:  # Fast DDS: another node of this process uses the topic with the other type
             self._subscription = None
 
@@ -97,8 +95,8 @@ class VelocityInput:
             self._warned.add(text)
             self._node.get_logger().warning(text)
 
-    def _on_message(self, message: Any) -> None:
-        self._message = message
+    def _on_message(self, kind: type, data: bytes) -> None:
+        self._message = data, kind
 
     def discard(self) -> None:
         """Forget a message that no tick has taken."""
@@ -113,7 +111,8 @@ class VelocityInput:
         message, self._message = self._message, None
         if message is None:
             return None
-        command, self.fault = self._read(message, now, heading)
+        read = deserialised(*message)
+        command, self.fault = (STOP, "it cannot be deserialised") if read is None else self._read(read, now, heading)
         if self.fault:
             self._node.get_logger().warning(f"{TOPIC} refused: {self.fault}", throttle_duration_sec=LOG_S)
         return command
@@ -121,15 +120,18 @@ class VelocityInput:
     def _read(self, message: Any, now: int, heading: float) -> tuple[VelocityCommand | None, str]:
         frame, twist = "", message
         if isinstance(message, TwistStamped):
-            frame, twist, stamp = message.header.frame_id.lstrip("/"), message.twist, message.header.stamp
+            frame, twist, stamp = frame_name(message.header.frame_id), message.twist, message.header.stamp
             if late := _untimely(stamp.sec + 1e-9 * stamp.nanosec, 1e-9 * now):
                 return None, late
         numbers = (twist.linear.x, twist.linear.y, twist.linear.z, twist.angular.z)
         if not all(abs(number) <= FASTEST for number in numbers):
             return STOP, f"its linear x, y, z and angular z are {list(numbers)}, must be finite and at most {FASTEST:g}"
         command = VelocityCommand(np.array(numbers[:3]), numbers[3])
-        if frame in self._worlds:
-            return commands.turned(command, -heading), ""
+        if frame in (*WORLDS, *self._frames.worlds):
+            pose = self._frames.place(frame)
+            if isinstance(pose, str):
+                return STOP, pose
+            return commands.turned(command, heading_of(pose.orientation) - heading), ""
         if frame in self._bodies:
             return command, ""
         return STOP, (

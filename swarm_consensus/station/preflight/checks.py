@@ -55,6 +55,14 @@ def reason_to_wait(measured: Readiness, config: AgentConfig) -> str:
     return next((problem.text for problem in found), "")
 
 
+def assumed_body(frame: str) -> str:
+    """Return the warning that the odometry's child frame counts as the body frame without evidence."""
+    return (
+        f"odometry describes '{frame}', which is assumed to be the robot's centre: if it is, set body_frame:={frame};"
+        " if it is a sensor, publish its transform from base_link"
+    )
+
+
 def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     odometry, vehicle = measured.odometer, config.vehicle
     if measured.blind and not measured.stale:
@@ -63,6 +71,8 @@ def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     if odometry is None:
         yield Problem("odometry", "no odometry received: start the vehicle's driver, or set the topic (odom:=...)")
         return
+    if measured.assumed_body:
+        yield Problem("odometry", assumed_body(measured.assumed_body), red=False)
     oldest = max(odometry.age or 0.0, 0.0) + 1.0 / max(odometry.rate, 1e-3)
     bound = vehicle.reach / config.roster[config.index].speed  # s
     if odometry.rate < SLOWEST_HZ:

@@ -12,7 +12,7 @@ import msgspec
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.network.frame import FrameError, decode
+from swarm_consensus.network.frame import FARTHEST, FrameError, decode
 from swarm_consensus.network.seal import inside
 from swarm_consensus.network.stagger import phase
 from swarm_consensus.safety.sensing.scan import Scan, ScanError, cleaned, masked_beams
@@ -20,6 +20,7 @@ from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.station.preflight.readiness import LinkStats, OdometryStats, ScanStats
 
 WINDOW_S = 3.0  # length of the sliding window
+_SAMPLES = 4096  # in a window, which does not slide while the clock stands still or is set back
 
 
 class ScanMeter:
@@ -28,7 +29,7 @@ class ScanMeter:
     def __init__(self, model: ScannerModel, radius: float, footprint: tuple[float, float] | None = None) -> None:
         self._footprint = footprint or (math.inf, math.inf)
         self._model, self._radius = model, radius
-        self._arrivals: deque[tuple[float, float]] = deque()  # time of arrival, stamp
+        self._arrivals: deque[tuple[float, float]] = deque(maxlen=_SAMPLES)  # time of arrival, stamp
         self._scans: deque[tuple[float, float, Array]] = deque()  # time, share of invalid beams, angles of body returns
         self._last: Scan | None = None
         self._fault, self._position = "", model.position
@@ -103,7 +104,7 @@ class OdometryMeter:
 
     def __init__(self, speed: float) -> None:
         self._speed = speed
-        self._fixes: deque[_Fix] = deque()
+        self._fixes: deque[_Fix] = deque(maxlen=_SAMPLES)
 
     def take(self, arrived: float, stamp: float, place: Sequence[float]) -> None:
         """Add a message. Both times are in s on the same clock, and the position is in m in the driver's frame."""
@@ -126,7 +127,7 @@ class OdometryMeter:
         return OdometryStats(
             rate=(len(fixes) - 1) / max(length, 1e-3),
             age=median(ages) if ages else None,
-            jump=max([0.0, *steps]),
+            jump=min(max([0.0, *steps]), FARTHEST),  # JSON has no infinity
         )
 
 
@@ -145,11 +146,11 @@ class RadioMeter:
     def __init__(self, own: int, names: Sequence[str], rate: int, staggered: bool = False) -> None:
         self._own, self._names, self._rate, self._staggered = own, names, rate, staggered
         # arrival, sequence, start of the sender's tick, latency
-        self._received: list[deque[tuple[float, int, float, float]]] = [deque() for _ in names]
+        self._received: list[deque[tuple[float, int, float, float]]] = [deque(maxlen=_SAMPLES) for _ in names]
 
     def grow(self, names: Sequence[str]) -> None:
         """Adopt a roster that may have grown at its end."""
-        self._received += [deque() for _ in names[len(self._names) :]]
+        self._received += [deque(maxlen=_SAMPLES) for _ in names[len(self._names) :]]
         self._names = names
 
     def take(self, data: bytes, arrived: float) -> None:

@@ -37,6 +37,14 @@ class ScanStats(msgspec.Struct, frozen=True):
     like: str = ""  # the preset whose driver publishes such messages
 
 
+class TransformStats(msgspec.Struct, frozen=True):
+    """A transform from tf that the odometry needs."""
+
+    parent: str
+    child: str
+    age: float | None = None  # s, since its stamp advanced, or behind the odometry's if that is more; None: static
+
+
 class Readiness(msgspec.Struct, frozen=True):
     """All preflight measurements of one robot."""
 
@@ -68,6 +76,8 @@ class Readiness(msgspec.Struct, frozen=True):
     settings: str = ""  # `checks.settings_digest` of the world file
     longest_tick: float | None = None  # s, of the last 10 s
     uncompiled: str = ""  # why the node runs from source; '' if it runs compiled
+    transforms: tuple[TransformStats, ...] = ()  # from the world frame to the odometry's, then from body to sensor
+    assumed_body: str = ""  # the odometry's child frame, if it counts as the body frame for lack of a transform
 
 
 encode = msgspec.json.Encoder().encode

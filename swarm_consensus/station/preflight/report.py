@@ -118,7 +118,8 @@ def page(
         values = _values(reports[name], offsets.get(name)) if name in reports else {}
         cells = [_cell(values.get(check, "-"), [each for each in wrong if each.check == check]) for check in checks]
         table.add_row(_cell(name, wrong), *cells)
-    return table, [*_sentences(found), *_links(reports), *_modes(modes)]
+    chains = [Text(f"{name}: {_chain(each)}") for name, each in reports.items() if each.transforms]
+    return table, [*_sentences(found), *chains, *_links(reports), *_modes(modes)]
 
 
 def check_list(report: Readiness, offset: float | None, found: Sequence[Problem]) -> list[tuple[bool, str]]:
@@ -126,7 +127,16 @@ def check_list(report: Readiness, offset: float | None, found: Sequence[Problem]
     wrong = sorted(found, key=lambda each: not each.red)
     lines = [(not each.red, f"{each.check}{'' if each.red else ' (warning)'}: {each.text}") for each in wrong]
     values, failed = _values(report, offset), {each.check for each in found}
-    return lines + [(True, f"{check}: {values[check]}") for check in CHECKS if check in values.keys() - failed]
+    lines += [(True, f"{check}: {values[check]}") for check in CHECKS if check in values.keys() - failed]
+    return [*lines, (not report.blind, _chain(report))] if report.transforms else lines
+
+
+def _chain(report: Readiness) -> str:
+    """Return the transforms that a robot's odometry uses, with their ages."""
+    ages = ("static" if each.age is None else f"{each.age:.1f} s old" for each in report.transforms)
+    return "tf " + ", ".join(
+        f"{each.parent} -> {each.child} ({age})" for each, age in zip(report.transforms, ages, strict=True)
+    )
 
 
 def _cell(value: str, wrong: Sequence[Problem]) -> Text:

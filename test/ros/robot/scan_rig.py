@@ -17,9 +17,10 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
 from swarm_consensus.ros.robot.inputs import FromClock
 from swarm_consensus.ros.robot.scan_input import ScanInput
-from swarm_consensus.ros.robot.transforms import Pose, Transforms, WorldFrames
+from swarm_consensus.ros.robot.transforms import Pose
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
 
@@ -57,13 +58,14 @@ class ScanRig:
     """The robot ``r0``, which starts at the origin and moves at a constant velocity in the world frame."""
 
     def __init__(self, *scanners: ScannerModel, fixed: tuple[str, ...] = ()) -> None:
-        self.node, self.transforms = FakeNode(), Transforms()
+        self.node = FakeNode()
         self.node.clock.nanoseconds = round(START * 1e9) - 500_000_000
         self.velocity, self.yaw_rate, self.pitch = np.zeros(2), 0.0, 0.0
         self.inputs: list[TickInput] = []
         self.vehicle = replace(VEHICLES["rover"], scanners=scanners or (ScannerModel(),))
-        self.source = FromClock(cast("Any", self.node), RATE, CLOCK, self.inputs.append, self.node.clock)
-        frames = WorldFrames(self.node.clock, lambda buffer, _: setattr(buffer, "_latest", self.transforms._latest))
+        frames = RobotFrames(self.node.clock, lambda _: None, FrameNames("r0"))
+        self.transforms = frames.listen()
+        self.source = FromClock(cast("Any", self.node), RATE, CLOCK, self.inputs.append, self.node.clock, frames=frames)
         self.source.scans = ScanInput(cast("Any", self.node), "r0", self.vehicle, frames, fixed)
 
     @property
@@ -73,7 +75,7 @@ class ScanRig:
     def mount(self, position: Any, angles: Any, parent: str = "r0/base_link", child: str = "laser") -> None:
         """Publish a static transform with roll, pitch and yaw in rad."""
         pose = Pose(np.array(position, dtype=float), Rotation.from_euler("xyz", angles).as_quat())
-        self.transforms.learn(parent, child, pose, math.inf)
+        self.transforms.learn(parent, child, pose)
 
     def run(self, seconds: float, odometry: bool = True, child: str = "r0/base_link") -> ScanRig:
         """Tick, with odometry before each tick."""

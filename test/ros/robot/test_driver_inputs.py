@@ -3,11 +3,7 @@
 from __future__ import annotations
 
 import math
-import sys
-from collections.abc import Callable
-from functools import partial
 from types import SimpleNamespace
-from typing import Any
 
 import numpy as np
 import pytest
@@ -19,14 +15,10 @@ from sensor_msgs.msg import BatteryState
 
 from swarm_consensus.robot.messages import TickInput, VelocityCommand
 from swarm_consensus.ros.qos import CLOCK
-from swarm_consensus.ros.robot import tf
 from swarm_consensus.ros.robot.battery import BatteryReader
 from swarm_consensus.ros.robot.commands import CommandPublisher
+from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
 from swarm_consensus.ros.robot.inputs import COVARIANCE_S, DriverSettings, FromClock, OdometryReader
-from swarm_consensus.ros.robot.transforms import OLD_S, Pose, Transforms
-
-LEVEL = np.array([0.0, 0.0, 0.0, 1.0])
-WEST = np.array([0.0, 0.0, 1.0, 0.0])  # rotated by 180 degrees
 
 
 def message(frame: str = "map", x: float = 1.0, w: float = 1.0, deviation: float = 0.0) -> bytes:
@@ -37,71 +29,22 @@ def message(frame: str = "map", x: float = 1.0, w: float = 1.0, deviation: float
     return serialize_message(told)
 
 
-def reader(transforms: Callable[[Transforms], None] = lambda _: None, **given: Any) -> tuple[OdometryReader, FakeClock]:
-    steady = FakeClock()
-    return OdometryReader(RATE, steady, lambda learnt, _: transforms(learnt), **given), steady
+def reader() -> OdometryReader:
+    return OdometryReader(RATE, RobotFrames(FakeClock(), lambda _: None, FrameNames()))
 
 
-@pytest.mark.parametrize("frame", ["map", "/map", "world", "", "site"])
+@pytest.mark.parametrize("frame", ["map", "/map", "world", ""])
 def test_world_frame_aliases_are_accepted(frame: str) -> None:
-    found = reader(world="site")[0].read(message(frame))
+    found = reader().read(message(frame), 0)
     assert not isinstance(found, str)
     assert found.position.tolist() == [1.0, 0.0, 0.0]
 
 
 def test_without_a_start_position_odometry_must_name_its_frame() -> None:
-    odometry, _ = reader()
+    odometry = reader()
     odometry.needs_frame = True
-    assert "its frame_id is empty, must be 'map'" in odometry.read(message(""))
-    assert not isinstance(odometry.read(message("map")), str)
-
-
-def test_odometry_in_another_frame_needs_a_transform() -> None:
-    learnt: list[Transforms] = []
-    read, steady = reader(learnt.append)
-    assert read.read(message("odom")) == (
-        "it is in frame 'odom', not in 'map', and tf has no transform for 'odom'."
-        " If that frame has the world's origin, set world_frame:=odom"
-    )
-    (transforms,) = learnt
-    transforms.learn("map", "site", Pose(np.array([10.0, 0.0, 0.0]), LEVEL), math.inf)
-    transforms.learn("site", "odom", Pose(np.array([0.0, 5.0, 0.0]), WEST), OLD_S)
-    found = read.read(message("odom"))
-    assert not isinstance(found, str)
-    assert found.position == pytest.approx([9.0, 5.0, 0.0])
-    assert found.orientation == pytest.approx(WEST)
-    steady.pass_s(OLD_S + 3.0)
-    assert "tf from 'site' to 'odom' is 5 s old" in str(read.read(message("odom")))
-
-
-def test_tf_cycle_is_reported() -> None:
-    transforms = Transforms()
-    for parent, child in (("a", "b"), ("b", "a")):
-        transforms.learn(parent, child, Pose(np.zeros(3), LEVEL), math.inf)
-    assert str(transforms.place("a", {"map"}, 0.0)).startswith("tf has a cycle through")
-
-
-def test_missing_tf2_msgs_is_named_instead_of_a_missing_transform(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setitem(sys.modules, "tf2_msgs.msg", None)
-    read = OdometryReader(RATE, FakeClock(), partial(tf.listen, FakeNode()))
-    assert "not in 'map', and tf cannot be read: install the ROS package tf2_msgs" in str(read.read(message("odom")))
-    assert not isinstance(read.read(message("map")), str)
-
-
-def test_tf_is_subscribed_if_tf2_msgs_is_installed(monkeypatch: pytest.MonkeyPatch) -> None:
-    node, transforms, steady = FakeNode(), Transforms(), FakeClock()
-    monkeypatch.setattr(tf, "import_module", lambda _: SimpleNamespace(TFMessage=object))
-    tf.listen(node, transforms, steady)
-    where = SimpleNamespace(
-        translation=SimpleNamespace(x=1.0, y=2.0, z=0.0), rotation=SimpleNamespace(x=0, y=0, z=0, w=1)
-    )
-    told = SimpleNamespace(header=SimpleNamespace(frame_id="map"), child_frame_id="odom", transform=where)
-    node.hear("/tf", SimpleNamespace(transforms=[told]))
-    pose = transforms.place("odom", {"map"}, OLD_S)
-    assert not isinstance(pose, str)
-    assert pose.position.tolist() == [1.0, 2.0, 0.0]
-    node.hear("/tf_static", SimpleNamespace(transforms=[told]))
-    assert not isinstance(transforms.place("odom", {"map"}, 1e9), str)
+    assert "its frame_id is empty, must be 'map'" in odometry.read(message(""), 0)
+    assert not isinstance(odometry.read(message("map"), 0), str)
 
 
 @pytest.mark.parametrize(
@@ -114,13 +57,13 @@ def test_tf_is_subscribed_if_tf2_msgs_is_installed(monkeypatch: pytest.MonkeyPat
     ],
 )
 def test_invalid_odometry_is_explained(sent: bytes, words: str) -> None:
-    assert str(reader()[0].read(sent)).startswith(words)
+    assert str(reader().read(sent, 0)).startswith(words)
 
 
 def test_odometry_stamped_in_the_future_is_rejected() -> None:
     told = deserialize_message(message(), OdometryMessage)
     told.header.stamp.sec = 100
-    read = reader()[0]
+    read = reader()
     assert read.untimely(serialize_message(told), 40 * 10**9) == "its stamp is 60.0 s ahead of this computer's ROS time"
     assert read.untimely(serialize_message(told), 100 * 10**9) == ""
 

@@ -117,20 +117,43 @@ def test_tf_leads_to_the_frame_that_odometry_describes() -> None:
     rig = ScanRig().run(0.5, child="base_footprint")
     rig.mount([0.0, 0.0, 0.01], [0.0] * 3, "base_footprint", "base_link")  # as on a TurtleBot 3
     rig.mount([-0.03, 0.0, 0.17], [0.0] * 3, "base_link", "base_scan")
-    assert rig.read(laser(frame="base_scan")).position == pytest.approx((-0.03, 0.0, 0.18))
+    assert rig.read(laser(frame="base_scan"), child="base_footprint").position == pytest.approx((-0.03, 0.0, 0.18))
+
+
+def test_a_scanner_may_be_a_sibling_of_the_body_frame() -> None:
+    rig = ScanRig().run(0.5, child="base_footprint")
+    rig.mount([0.1, 0.0, -0.05], [0.0] * 3, "chassis", "base_footprint")
+    rig.mount([0.3, 0.0, 0.1], [0.0] * 3, "chassis", "laser")
+    assert rig.read(laser(frame="laser"), child="base_footprint").position == pytest.approx((0.2, 0.0, 0.15))
+
+
+def test_a_scan_of_the_sensor_that_odometry_describes_starts_at_that_sensor() -> None:
+    rig = ScanRig()
+    rig.mount([-0.1, 0.0, 0.0], [0.0] * 3)
+    scan = rig.run(0.5, child="laser").read(laser(frame="laser"), child="laser")
+    assert rig.inputs[-1].odometry.position == pytest.approx((0.1, 0.0, 0.0))
+    assert scan.position == pytest.approx((0.0, 0.0, 0.0))
+
+
+@pytest.mark.parametrize("frame", ["map", "r0/odom", "r1/laser"])
+def test_a_scan_in_a_frame_of_the_site_or_of_another_robot_is_refused(frame: str) -> None:
+    rig = ScanRig().run(0.5)
+    for parent, child in (("map", "r0/odom"), ("r0/odom", "r0/base_link"), ("map", "r1/laser")):
+        rig.mount([0.0] * 3, [0.0] * 3, parent, child)
+    assert "which is not on the robot" in rig.read(laser(frame=frame)).fault
 
 
 def test_invalid_stale_or_moving_transform_is_refused() -> None:
     rig = ScanRig().run(0.5)
 
-    def fault(pose: Pose, until: float = math.inf) -> str:
-        rig.transforms.learn("r0/base_link", "laser", pose, until)
+    def fault(pose: Pose, stamp: float | None = None) -> str:
+        rig.transforms.learn("r0/base_link", "laser", pose, stamp)
         return rig.read(laser(time=rig.now, frame="laser")).fault
 
     level = Pose(np.zeros(3), np.array([0.0, 0.0, 0.0, 1.0]))
     assert "is invalid" in fault(Pose(np.zeros(3), np.zeros(4)))
     assert "is invalid" in fault(replace(level, position=np.full(3, math.nan)))
-    assert "tf from 'r0/base_link' to 'laser' is 3 s old" in fault(level, rig.now - 1.0)
+    assert "tf from 'r0/base_link' to 'laser' is stamped 3.0 s behind" in fault(level, rig.now - 2.95)
     assert fault(level, rig.now + 1.0) == ""
     assert "moves on the robot" in fault(Pose(np.zeros(3), Rotation.from_euler("z", 0.1).as_quat()))
 

@@ -66,6 +66,7 @@ class Yard:
         self.statuses: dict[str, dict[str, str]] = {name: {} for name in self.names}
         self.places = {name: complex(-7 + 2 * (at // 4), -3 + 2 * (at % 4)) for at, name in enumerate(self.names)}
         self.odom_origin: complex | None = None  # m; with one, odometry is in the frame `odom`, which begins there
+        self.sensor = ("", 0.0)  # the frame that odometry describes, and how far it is ahead of the body, m
         self.headings = dict.fromkeys(self.names, 0.0)
         self._commands = dict.fromkeys(self.names, (0.0, 0.0, -math.inf))  # m/s, rad/s, and when it came
         self._steps, self._rng = 0, np.random.default_rng(0)
@@ -137,11 +138,12 @@ class Yard:
             place = self.places[name] = self.places[name] + cmath.rect(forward / RATE, heading)
             message = publisher.msg_type()
             message.header.stamp, message.header.frame_id = stamp, "map" if self.odom_origin is None else "odom"
-            place -= self.odom_origin or 0
+            message.child_frame_id, ahead = self.sensor
+            place += cmath.rect(ahead, heading) - (self.odom_origin or 0)
             pose, twist = message.pose.pose, message.twist.twist
             pose.position.x, pose.position.y = place.real, place.imag
             pose.orientation.z, pose.orientation.w = math.sin(heading / 2.0), math.cos(heading / 2.0)
-            twist.linear.x, twist.angular.z = forward, turn
+            twist.linear.x, twist.linear.y, twist.angular.z = forward, ahead * turn, turn
             publisher.publish(message)
             if name in self._scan and self._steps % 2:
                 self._send_scan(name, stamp)
