@@ -5,6 +5,7 @@ from __future__ import annotations
 import configparser
 import os
 import re
+import shlex
 import signal
 import subprocess
 from collections.abc import Callable, Iterator
@@ -12,6 +13,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
+from packaging.requirements import Requirement
 
 ROOT = Path(__file__).parents[1]
 LEFT_OUT = ("matplotlib", "rosbags", "backports.zstd", "pillow")
@@ -83,6 +85,17 @@ def test_requirements_file_follows_setup_cfg() -> None:
     on_board = [line for line in lines if not line.startswith("#")]
     assert on_board == [line for line in full if not line.startswith(LEFT_OUT)]
     assert len(full) - len(on_board) == len(LEFT_OUT)
+
+
+def test_the_manual_installs_the_other_dependencies_on_the_same_python_versions() -> None:
+    setup = configparser.ConfigParser()
+    setup.read(ROOT / "setup.cfg")
+    left_out = [
+        Requirement(line) for line in setup["options"]["install_requires"].splitlines() if line.startswith(LEFT_OUT)
+    ]
+    (command,) = re.findall(r"pip install ('matplotlib.*)", (ROOT / "docs/ros.md").read_text(encoding="utf-8"))
+    documented = map(Requirement, shlex.split(command))
+    assert {each.name: each.marker for each in documented} == {each.name: each.marker for each in left_out}
 
 
 def test_venv_has_the_compiled_package_without_the_optional_dependencies(start: Start) -> None:
