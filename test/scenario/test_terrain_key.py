@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 import warnings
 
@@ -159,6 +160,7 @@ def with_hole(row, column, value):
         {"crs": "EPSG:4326", "pixel": 3e-5},
         {"crs": "EPSG:2056+5728"},  # the Swiss grid, with its heights
         {"crs": "EPSG:3857", "pixel": 3.0},
+        {"crs": "EPSG:3067"},  # the databases of rasterio and pyproj may give its datum different names
         {"edit": lambda z: z / FOOT, "units": "ft"},
         {"edit": lambda z: z / FOOT, "crs": "EPSG:32632+8228"},
         {"edit": with_hole(0, 0, -9999), "nodata": -9999},  # outside the geofence
@@ -172,6 +174,23 @@ def test_file_becomes_a_grid_that_needs_no_file(tmp_path, options):
         assert terrain.height(x, y) == pytest.approx(slope(x, y), abs=0.02)
     assert terrain.error <= 0.02
     assert parse(dump(scenario), "copy") == scenario
+
+
+@pytest.mark.slow
+def test_cliff_coast_is_accepted_after_the_repairs_that_its_refusal_names(tmp_path):
+    path = write(tmp_path, size=(9, 7), pixel=30.0, edit=with_hole(slice(None), slice(6, None), 0))
+    with pytest.raises(InputError) as caught:
+        load(path)
+    with pytest.importorskip("rasterio").open(tmp_path / "hill.tif", "r+") as file:
+        file.update_tags(**dict(re.findall(r"rio edit-info --tag (\w+)=(\w+) FILE", str(caught.value))))
+    robots = [{"name": "drone", "vehicle": "copter", "position_m": [0, 0, 30]}]
+    assert min(map(min, load(saved(tmp_path, robots=robots)).terrain.heights_m)) == -ZERO.altitude
+
+
+@pytest.mark.slow
+def test_inexact_conversion_gets_a_warning(tmp_path, caplog):
+    load(write(tmp_path, size=(9, 7), pixel=30.0, crs="EPSG:31467"))  # DHDN
+    assert "is converted to WGS 84 with an error of about" in caplog.text
 
 
 @pytest.mark.slow
@@ -199,6 +218,9 @@ def test_reduction_hides_no_peak(tmp_path):
         ({"edit": lambda z: z + 48}, "is 468.0 m, but origin.altitude_m is 420, must be within 5 m"),
         ({"edit": lambda z: z / FOOT}, "if it is in feet"),
         ({"crs": "+proj=utm +zone=32 +datum=WGS84 +units=ft", "pixel": 6.0}, "and whose heights have no unit"),
+        ({"crs": "+proj=utm +zone=32 +ellps=intl"}, "no known conversion to WGS 84, and a guessed datum can be off"),
+        ({"edit": with_hole(slice(None), slice(70, None), 0)}, "is level at exactly 0 m in"),
+        ({"edit": with_hole(40, 50, 350)}, "--tag REAL_DROP_M=75 FILE"),  # its neighbours are at up to 424.9 m
         ({"units": "K"}, "have the unit 'k', must be metres or feet"),
         ({"count": 3, "dtype": "uint8"}, "an image with 3 bands of uint8, must have one band of heights"),
     ],

@@ -10,6 +10,7 @@ from typing import Any, Literal, NamedTuple
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.maps.limits import CORNERS, SHAPES, at_most
+from swarm_consensus.scenario.maps.reference_systems import Conversion
 from swarm_consensus.scenario.maps.tags import Tags
 from swarm_consensus.scenario.syntax.degrees import FARTHEST
 from swarm_consensus.scenario.syntax.form import spell
@@ -47,6 +48,7 @@ class Features:
         self.band = (-math.inf, math.inf)  # m above the launch site, between which the geofence lets a vehicle fly
         self.home: Origin | None = None
         self.is_metric = False  # corners are y and x in the world frame, m, instead of latitude and longitude
+        self.conversion: Conversion | None = None  # of the corners that are added next, which are its y and x
         self.graph: dict[str, Any] | None = None  # the whole GeoJSON object, if it is a route graph
         self.is_outline = False  # its only polygon is a geofence, or a field if the user asks for a survey
         self.ignored: Counter[str] = Counter()  # what the import does not use, by its name in the plural
@@ -106,6 +108,8 @@ class Features:
         """Return the latitude and longitude at the start of a list, or raise `InputError` if they are invalid."""
         try:
             latitude, longitude = map(float, corner[:2] if isinstance(corner, list) else ())
+            if self.conversion is not None:
+                latitude, longitude = self.conversion.to_degrees(longitude, latitude)
             most = (1000.0 * FARTHEST,) * 2 if self.is_metric else (90.0, 180.0)
             if abs(latitude) <= most[0] and abs(longitude) <= most[1]:
                 return latitude, longitude

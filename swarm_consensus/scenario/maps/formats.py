@@ -6,6 +6,8 @@ import json
 import re
 from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Mapping
+from dataclasses import dataclass
+from functools import cache, partial
 from pathlib import Path
 from typing import Any, NoReturn
 from xml.parsers import expat
@@ -18,6 +20,7 @@ from swarm_consensus.scenario.maps.features import Features
 from swarm_consensus.scenario.maps.fences import POINT_LIST, read_plan, read_points, read_waypoints
 from swarm_consensus.scenario.maps.limits import CONTAINERS, CORNERS, DEPTH, SHAPES, at_most, read_bounded
 from swarm_consensus.scenario.maps.missions import listed, mapping
+from swarm_consensus.scenario.maps.reference_systems import Conversion, other_system
 from swarm_consensus.scenario.maps.tags import NAMING, ZONE_LAYER
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.syntax.text import read
@@ -35,9 +38,6 @@ _UNREAD = {  # elements that may be obstacles or zones, with the repair
 }
 _MEMBERS = ("Placemark", "featureMember", "member")  # elements that hold one shape with its properties
 _LEVELS = re.compile(r"""^["']?levels["']?[ \t]*:""", re.MULTILINE)  # identifies a building of Open-RMF
-_EPSG = re.compile(r"EPSG(?:\W|xml|\d+\.[\d.]*|0/)*(4\d{3})\b", re.IGNORECASE)  # a geographic reference system
-# WGS 84, and the systems of Europe, the Americas, Asia, Oceania and Africa that are within about 2 m of it
-_LIKE_WGS_84 = (4326, 4979, 4258, 4937, 4171, 4619, 4269, 4617, 4674, 4490, 4612, 4283, 4167, 4148)
 _GML = "http://www.opengis.net/gml"
 _AFTER_COMMA = re.compile(r",\s+")
 _HEAD = 65_536  # characters that identify a format; the YAML file of a Nav2 map has about 150
@@ -55,7 +55,7 @@ def read_geojson(content: dict[str, Any], path: Path) -> Features:
     # Nav2's route graphs name Web Mercator, but have the coordinates of the map frame. Real ones are far from zero.
     features.is_metric = bool(re.search(r"EPSG\W+3857", str(content.get("crs"))))
     features.graph = content if features.is_metric and _has_edges(content) else None
-    _check_datum(str(content.get("crs")), path)
+    features.conversion = None if features.is_metric else _conversion(str(content.get("crs")), features)
     _collect(content, _of_layer(content.get("name")), features, 0)
     return features
 
@@ -66,10 +66,10 @@ def _has_edges(content: Any) -> bool:
     )
 
 
-def _check_datum(system: str, path: Path) -> None:
-    """Raise `InputError` for degrees on another datum, which can put a wall hundreds of metres from its place."""
-    if (code := _EPSG.search(system)) and int(code[1]) not in _LIKE_WGS_84:
-        raise InputError([f"{path}: has coordinates in EPSG:{code[1]}, must be WGS 84; export the map in EPSG:4326"])
+def _conversion(system: str, into: Features) -> Conversion | None:
+    """Return the conversion from the coordinate system that a file names; None if it needs none."""
+    code, repair = other_system(system), "correct its name, or export the map in EPSG:4326"
+    return Conversion(code, f"{into.path}: the coordinate system", repair, into.notes) if code else None
 
 
 def _of_layer(name: Any) -> dict[str, str]:
@@ -153,10 +153,18 @@ read_kmz = read_zip  # a released name
 def read_shapefiles(files: Mapping[str, bytes], path: Path) -> Features:
     """Return the shapes of all shapefiles among some files, which are given by name; else raise `InputError`."""
     features = Features(path)
-    for name, members in shapefiles.layers(files, path, features.notes):
+    for name, conversion, members in shapefiles.layers(files, path, features.notes):
+        features.conversion = conversion
         for member in members:
             _collect(member, _of_layer(name), features, 0)
     return features
+
+
+@dataclass(slots=True)
+class _Geometry:
+    tag: str
+    rings: list[list[list[str]]]
+    conversion: Conversion | None = None
 
 
 class _Reader:
@@ -168,7 +176,8 @@ class _Reader:
         self._open: list[tuple[str, str]] = []  # tags, without prefix, and their attributes `name`
         self._properties: dict[str, str] = {}
         self._layers: dict[int, dict[str, str]] = {}  # properties that the open folders give, by their depth
-        self._shapes: list[tuple[str, list[list[list[str]]]]] = []  # tags of geometries, with their rings
+        self._shapes: list[_Geometry] = []
+        self._conversion_from = cache(partial(_conversion, into=self.features))
         self._corners = 0
         self._is_gml = False
         self._system, self._dimensions = "", "2"  # GML's latest srsName and srsDimension
@@ -185,7 +194,6 @@ class _Reader:
                 raise InputError([f"{path}: is XML that begins with <{name[:40]}>, must be KML or GML"])
         if tag in _UNREAD and (tag != "pos" or self._within("LinearRing", "LineString")):
             raise InputError([f"{path}: has a <{tag}>, which is not supported and may be an obstacle; {_UNREAD[tag]}"])
-        _check_datum(attributes.get("srsName", ""), path)
         self._system = attributes.get("srsName", self._system)
         self._dimensions = attributes.get("srsDimension", self._dimensions)
         if tag in _MEMBERS:
@@ -193,7 +201,7 @@ class _Reader:
         elif tag in _UNUSED:
             self.features.ignored[_UNUSED[tag]] += 1
         elif tag in _SHAPES or (tag == "LinearRing" and not self._within("Polygon")):
-            self._shapes.append((tag, []))
+            self._shapes.append(_Geometry(tag, []))
             at_most(len(self._shapes), SHAPES, "shapes", path)
         self._open.append((tag, attributes.get("name", "")))
         at_most(len(self._open), DEPTH, "levels of nesting", path, "flatten the folders")
@@ -210,13 +218,15 @@ class _Reader:
             corners = _AFTER_COMMA.sub(",", "".join(self.text)).split(maxsplit=CORNERS)
             self._corners += len(corners)
             at_most(self._corners, CORNERS, "corners", self.features.path)
-            rings = self._shapes[-1][1]
+            rings = self._shapes[-1].rings
+            conversion = self._shapes[-1].conversion = self._conversion_from(self._system)
             position = 0 if self._within("outerBoundaryIs", "exterior") else len(rings)
             step = 3 if self._dimensions == "3" else 2
             listed = [corners[at : at + 2] for at in range(0, len(corners), step)]
             pairs = listed if tag != "coordinates" else [corner.split(",", 2)[:2] for corner in corners]
-            # only an EPSG code in a URN or a URL puts the latitude first
+            # only an EPSG code in a URN or a URL has the authority's order of axes
             is_swapped = self._is_gml and "def" in self._system and "EPSG" in self._system
+            is_swapped = is_swapped and (conversion is None or conversion.is_north_first)
             rings.insert(position, pairs if is_swapped else [pair[::-1] for pair in pairs])
         elif tag == "SimpleData" or (parent, tag) in (("Data", "value"), ("Placemark", "name")):
             self._properties[name or parent_name or tag] = "".join(self.text)
@@ -235,7 +245,9 @@ class _Reader:
         """Add the shapes of a placemark, whose properties may follow its geometry."""
         for layer in self._layers.values():
             self._properties |= layer
-        for tag, rings in self._shapes:
+        for shape in self._shapes:
+            tag, rings = shape.tag, shape.rings
+            self.features.conversion = shape.conversion
             if tag == "Point":
                 self.features.add_point(rings[0][0] if rings and rings[0] else None, self._properties)
             elif tag == "LineString" and self._is_gml:

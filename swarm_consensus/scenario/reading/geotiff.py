@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import math
 import re
 import warnings
@@ -11,7 +12,8 @@ from typing import Any
 import numpy as np
 import rasterio
 import shapely
-from rasterio import features, warp
+from numpy.typing import NDArray
+from rasterio import features
 from rasterio._err import CPLE_BaseError
 from rasterio.enums import ColorInterp
 from rasterio.errors import CRSError, NotGeoreferencedWarning, RasterioError
@@ -23,7 +25,10 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.geodesy import GeoPlace, to_degrees
 from swarm_consensus.scenario import TerrainGrid
 from swarm_consensus.scenario.limits import TERRAIN_PIXELS, TERRAIN_POINTS
+from swarm_consensus.scenario.maps.reference_systems import Conversion
+from swarm_consensus.scenario.reading.terrain_fill import CONTEXT, fill_problems
 
+_LOG = logging.getLogger(__name__)
 MISMATCH = 5.0  # m, largest difference between origin.altitude_m and the file's height at the origin
 _FOOT, _US_FOOT = 0.3048, 1200.0 / 3937.0  # m
 _UNITS = {  # of a band, by GDAL's and PROJ's names in lower case
@@ -35,6 +40,7 @@ _LAND = (-500.0, 9000.0)  # m; other values mark holes, also where the file does
 _SAMPLES = 7  # points along each axis, to which the map between the world frame and the pixels is fitted
 _RIM = 2.0  # pixels that are read around an area
 _BATCH = 500_000  # pixels that are compared with the grid at once
+_ASSIGN = "check origin, and give the file the EPSG code of its source: rio edit-info --crs EPSG:CODE FILE"
 _TO_SEA_LEVEL = "convert it to heights above mean sea level, as with gdalwarp -t_srs EPSG:4326+3855"
 
 
@@ -47,6 +53,8 @@ def reduced(path: Path, origin: GeoPlace, fence: Array) -> TerrainGrid:
                 source = _ElevationFile(file, origin)
                 grid = _grid(source, fence, origin.altitude)
                 _check_origin(source, origin)
+                for note in source.notes:
+                    _LOG.warning("warning: terrain %s: %s", path.name, note)
                 return grid
     except (RasterioError, CRSError, CPLE_BaseError, OSError) as error:
         cause = str(error.__cause__ or error).partition("\n")[0].rstrip(".")
@@ -57,7 +65,10 @@ class _ElevationFile:
     """An open file with one band of heights. Pixel coordinates are column and row, and 0 is the file's edge."""
 
     def __init__(self, file: Any, origin: GeoPlace) -> None:
-        self._file, self._origin = file, origin
+        self._file = file
+        self._origin = origin
+        self.tags: dict[str, str] = file.tags()
+        self.notes: list[str] = []
         bands = [each for each in file.colorinterp if each is not ColorInterp.alpha]
         if len(bands) != 1 or file.dtypes[0] in ("uint8", "int8") or "complex" in file.dtypes[0]:
             found = f"{file.count} band{'s' * (file.count > 1)} of {file.dtypes[0]}"
@@ -66,22 +77,23 @@ class _ElevationFile:
             repair = "export it with one, or assign it with gdal_edit -a_srs"
             raise InputError([f"which has no coordinate system, so its position is unknown; {repair}"])
         self._unit = _unit_of(file)
+        system = file.crs.to_wkt(version="WKT2_2019")
+        self._conversion = Conversion(system, "which has a coordinate system that", _ASSIGN, self.notes)
 
     def pixels(self, points: Array) -> Array:
         """Convert points of the world frame, (n, 2) m, to pixel coordinates."""
-        latitudes, longitudes = zip(*[to_degrees(self._origin, x, y) for x, y in points.tolist()], strict=True)
-        x, y = np.array(warp.transform("EPSG:4326", self._file.crs, longitudes, latitudes))
+        x, y = np.array([self._conversion.from_degrees(*to_degrees(self._origin, *each)) for each in points.tolist()]).T
         a, b, c, d, e, f = (~self._file.transform)[:6]
         return np.column_stack((a * x + b * y + c, d * x + e * y + f))
 
     def contains(self, pixels: Array) -> bool:
         return bool(((pixels >= 0.0) & (pixels <= (self._file.width, self._file.height))).all())
 
-    def read(self, pixels: Array) -> tuple[Array, Array]:
+    def read(self, pixels: Array, rim: float = _RIM) -> tuple[Array, Array]:
         """Return the heights above sea level around some pixels, m, with NaN in holes; and the corner of that part."""
         file = self._file
-        low = np.maximum(np.floor(pixels.min(axis=0)) - _RIM, 0.0)
-        columns, rows = map(int, np.minimum(np.ceil(pixels.max(axis=0)) + _RIM, (file.width, file.height)) - low)
+        low = np.maximum(np.floor(pixels.min(axis=0)) - rim, 0.0)
+        columns, rows = map(int, np.minimum(np.ceil(pixels.max(axis=0)) + rim, (file.width, file.height)) - low)
         if (count := max(columns * rows, math.prod(file.block_shapes[0]))) > TERRAIN_PIXELS:
             found = f"of which {count:,} pixels must be read for the geofence, must be at most {TERRAIN_PIXELS:,}"
             raise InputError([f"{found}; make it coarser with gdalwarp -r max -tr, which keeps its peaks"])
@@ -148,6 +160,29 @@ def _filled(heights: Array) -> Array:
     return np.asarray(heights[tuple(nearest)])
 
 
+def _touched(outline: Array, heights: Array) -> NDArray[np.bool_]:
+    """Return which pixels a polygon touches. Its corners are (m, 2) pixel coordinates."""
+    area, same = shapely.Polygon(outline), rasterio.Affine.identity()
+    return np.asarray(features.geometry_mask([area], heights.shape, same, all_touched=True, invert=True))
+
+
+def _check_heights(source: _ElevationFile, outline: Array, pixel: float, to_world: _Quadratic) -> None:
+    """Refuse holes within the geofence's `outline`, and what may be undeclared holes."""
+    heights, low = source.read(outline, CONTEXT)
+    holes, inside = np.isnan(heights), _touched(outline - low, heights)
+
+    def where(mask: NDArray[np.bool_]) -> str:
+        row, column = divmod(int(mask.argmax()), mask.shape[1])
+        x, y = to_world(np.array([[column, row]]) + low + 0.5)[0]
+        return f"[{x:.0f}, {y:.0f}]"
+
+    if (missing := holes & inside).any():
+        found = f"which has no height in {missing.sum():,} pixels within the geofence, as at {where(missing)}"
+        raise InputError([f"{found}; fill them from another source or with gdal_fillnodata, or change bounds_m"])
+    if problems := list(fill_problems(_filled(heights), holes, inside, pixel, source.tags, where)):
+        raise InputError(problems)
+
+
 def _grid(source: _ElevationFile, fence: Array, elevation: float) -> TerrainGrid:
     corner, far = np.floor(fence.min(axis=0)), np.ceil(fence.max(axis=0))
     hull = shapely.get_coordinates(shapely.MultiPoint(fence).convex_hull)
@@ -159,16 +194,11 @@ def _grid(source: _ElevationFile, fence: Array, elevation: float) -> TerrainGrid
     pixels = source.pixels(samples)
     to_pixels, to_world = _Quadratic(samples, pixels), _Quadratic(pixels, samples)
     outline = to_pixels(fence)
+    pixel = math.sqrt(shapely.Polygon(fence).area / shapely.Polygon(outline).area)  # m
+    _check_heights(source, outline, pixel, to_world)
     heights, low = source.read(outline)
-    area = shapely.Polygon(outline - low)
-    inside = features.geometry_mask([area], heights.shape, rasterio.Affine.identity(), all_touched=True, invert=True)
-    if (holes := np.isnan(heights) & inside).any():
-        x, y = to_world(np.argwhere(holes)[:1, ::-1] + low + 0.5)[0]
-        found = f"which has no height in {holes.sum():,} pixels within the geofence, as at [{x:.0f}, {y:.0f}]"
-        raise InputError([f"{found}; fill them from another source or with gdal_fillnodata, or change bounds_m"])
-    heights = _filled(heights) - elevation
+    heights, inside = _filled(heights) - elevation, _touched(outline - low, heights)
 
-    pixel = math.sqrt(shapely.Polygon(fence).area / area.area)  # m
     corner, far = corner - math.ceil(pixel), far + math.ceil(pixel)  # includes the centres of the pixels on the fence
     cell = math.ceil(10.0 * max((far - corner).max() / (TERRAIN_POINTS - 1), 0.5 * pixel)) / 10.0
     columns, rows = (min(math.ceil(side / cell) + 1, TERRAIN_POINTS) for side in far - corner)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import sys
 import zipfile
 from pathlib import Path
@@ -82,7 +83,50 @@ def test_a_shapefile_is_converted_with_its_holes(tmp_path: Path, system: int) ->
 def test_an_inexact_conversion_gets_a_note(tmp_path: Path) -> None:
     kansas = [(x - 104, y - 12) for x, y in FIELD]
     notes = imported(layer(tmp_path / "nad27", ([kansas], ""), system=4267), 0.1)[1]
-    assert "nad27.shp is converted to WGS 84 with an error of about" in notes[0]
+    assert "'NAD27' is converted to WGS 84 with an error of about" in notes[0]
+
+
+def drawing(path: Path, system: str, corners: list[Any]) -> Path:
+    """Write a polygon as GML or as GeoJSON, by the file's suffix."""
+    ring = f"<LinearRing><posList>{' '.join(f'{u} {v}' for u, v in corners)}</posList></LinearRing>"
+    gml = f'<Polygon xmlns="http://www.opengis.net/gml" srsName="{system}"><exterior>{ring}</exterior></Polygon>'
+    geojson = {"type": "Polygon", "coordinates": [corners], "crs": {"type": "name", "properties": {"name": system}}}
+    path.write_text(gml if path.suffix == ".gml" else json.dumps(geojson))
+    return path
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "system", "code", "is_x_first"),
+    [
+        ("field.json", "urn:ogc:def:crs:EPSG:6.6:4230", 4230, True),  # ED50, which is 130 m off here
+        ("field.json", "EPSG:32631", UTM, True),
+        ("field.gml", "http://www.opengis.net/def/crs/EPSG/0/4230", 4230, False),
+        ("field.gml", "urn:ogc:def:crs:EPSG::25831", 25831, False),  # east first
+        ("field.gml", "urn:ogc:def:crs:EPSG::3035", 3035, False),  # north first
+        ("field.gml", "EPSG:3035", 3035, True),
+    ],
+)
+def test_geojson_and_gml_are_converted(tmp_path: Path, name: str, system: str, code: int, is_x_first: bool) -> None:
+    convert = pyproj.Transformer.from_crs(4326, code, always_xy=is_x_first).transform
+    corners = [convert(*(corner if is_x_first else corner[::-1])) for corner in FIELD]
+    assert_surveys_the_field(world(drawing(tmp_path / name, system, corners))[0])
+
+
+@pytest.mark.parametrize("name", ["field.json", "field.gml"])
+@pytest.mark.parametrize(
+    ("system", "problem"),
+    [
+        ("EPSG:4004", "no known conversion to WGS 84"),
+        ("EPSG:99999", "which is no known coordinate system"),
+        ("EPSG:32631", r"a projection, but the corner \[4.0, 52.0\] seems to be in degrees"),
+    ],
+)
+def test_a_drawing_in_an_unknown_or_wrong_system_is_refused(
+    tmp_path: Path, name: str, system: str, problem: str
+) -> None:
+    with pytest.raises(InputError, match=problem):
+        world(drawing(tmp_path / name, system, FIELD))
 
 
 def test_any_part_in_upper_case_names_a_shapefile_and_the_index_is_optional(tmp_path: Path) -> None:

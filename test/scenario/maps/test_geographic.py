@@ -362,8 +362,6 @@ def test_an_obstacle_is_kept_however_it_is_drawn(tmp_path: Path, content: Any, f
         ("<kml><NetworkLink/></kml>", "copy the linked placemarks"),
         (_gml(_polygon(FIELD), "<Curve/>"), "has a <Curve>"),
         (_gml(_polygon(FIELD, "<interior><LinearRing><pos>8 47</pos></LinearRing></interior>")), "has a <pos>"),
-        (_gml(_polygon(FIELD), system="http://www.opengis.net/def/crs/EPSG/0/4230"), "in EPSG:4230, must be WGS 84"),
-        (_feature(FIELD) | {"crs": {"properties": {"name": "urn:ogc:def:crs:EPSG:6.6:4267"}}}, "in EPSG:4267"),
         ("QGC WPL 110\n1 0 3 5005 50 0 0 0 0 0 0 1\n", "the fence command 5005 is not supported"),
     ],
     ids=lambda value: value if len(value) < 50 and isinstance(value, str) else "",
