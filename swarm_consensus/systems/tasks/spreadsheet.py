@@ -143,6 +143,8 @@ def _row_problems(header: list[str], rows: _Rows) -> Iterator[str]:
             yield f"row {number} has a value in a column without a name; name it, or quote commas"
         elif len(cells) < needed or len(cells) > len(header) >= shortest:
             yield f"row {number} has {len(cells)} cells, must have {len(header)}; give one per column, and quote commas"
+        elif empty := [column for column in _REQUIRED if not cells[header.index(column)]]:
+            yield f"row {number} has no value in the column {empty[0]}; give one, or remove the row if it is no order"
 
 
 def _encoding_problems(header: list[str], rows: _Rows) -> Iterator[str]:

@@ -30,6 +30,7 @@ def read(tmp_path):
         (HEADER + "a,in,out,\0\0", "line 2 has a NUL byte"),
         ((HEADER + "a,in,out,").encode("utf-16-le"), "NUL byte.*--encoding"),
         (b"\xef\xbb\xbf" + (HEADER + "a,in,out,Käse").encode("cp1252"), "not text in utf-8"),
+        (HEADER + "a,in,out,\nTotal,,,1", "row 3 has no value in the column from"),
         (HEADER + "a,in,out,\nb,in", "row 3 has 2 cells, must have 4"),
         ("name,from,to,data.a,data.b\na,in,out,x,y\nb,in,out,big, red,\n", "row 3 has 6 cells, must have 5"),
         ("name,from,to,data.a,data.a\na,in,out,x,y", "the same name, 'data.a'"),
