@@ -12,7 +12,6 @@ from rclpy.node import Node
 from swarm_consensus.network.frame import FARTHEST
 from swarm_consensus.robot.messages import Goal
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.ros.conversions import deserialised
 from swarm_consensus.ros.robot.frames import RobotFrames
 from swarm_consensus.ros.robot.transforms import Pose
 from swarm_consensus.systems.external.public import REPLACED, ExternalControl, GoalState
@@ -63,15 +62,15 @@ class GoalInput:
         self._cancels = False
         self.navigator = ""  # another node that serves this robot's goals
         self.fault = ""  # why the last goal was refused
-        node.create_subscription(PoseStamped, TOPIC, self._on_goal, 1, raw=True)
+        node.create_subscription(PoseStamped, TOPIC, self._on_goal, 1)
 
-    def _on_goal(self, data: bytes) -> None:
-        if not self.navigator and (goal := self.check(deserialised(data, PoseStamped))) is not None:
+    def _on_goal(self, message: PoseStamped) -> None:
+        if not self.navigator and (goal := self.check(message)) is not None:
             self.begin(goal)
 
-    def check(self, message: PoseStamped | None) -> Goal | None:
+    def check(self, message: PoseStamped) -> Goal | None:
         """Return the goal if the robot accepts it. Otherwise log why not; the robot keeps its present goal."""
-        goal = "it cannot be deserialised" if message is None else goal_from_ros(message, self._frames)
+        goal = goal_from_ros(message, self._frames)
         self.fault = goal if isinstance(goal, str) else self._control.refusal(goal)
         if isinstance(goal, str) or self.fault:
             self._node.get_logger().warning(f"goal refused: {self.fault}")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from functools import partial
 from typing import Any
 
 import numpy as np
@@ -15,7 +14,6 @@ from swarm_consensus.network.frame import FASTEST
 from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
-from swarm_consensus.ros.conversions import deserialised
 from swarm_consensus.ros.drivers import deadman
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot import commands
@@ -58,7 +56,7 @@ class VelocityInput:
         self._bodies = {"", _JOYSTICK, names.command, names.body, *BODIES, *(f"{names.robot}/{one}" for one in BODIES)}
         self._stamped = False
         self._subscription: Any = None  # None while the message type changes
-        self._message: tuple[bytes, type] | None = None
+        self._message: Any = None
         self._warned: set[str] = set()
         self.fault = ""  # why the last message was refused
         self.look()
@@ -85,8 +83,7 @@ class VelocityInput:
     def _subscribe(self) -> None:
         kind = commands.TYPES[self._stamped]
         try:  # best effort, which matches reliable publishers too
-            receive = partial(self._on_message, kind)
-            self._subscription = self._node.create_subscription(kind, TOPIC, receive, CLOCK.control, raw=True)
+            self._subscription = self._node.create_subscription(kind, TOPIC, self._on_message, CLOCK.control)
         except RuntimeError:  # Fast DDS: another node of this process uses the topic with the other type
             self._subscription = None
 
@@ -95,8 +92,8 @@ class VelocityInput:
             self._warned.add(text)
             self._node.get_logger().warning(text)
 
-    def _on_message(self, kind: type, data: bytes) -> None:
-        self._message = data, kind
+    def _on_message(self, message: Any) -> None:
+        self._message = message
 
     def discard(self) -> None:
         """Forget a message that no tick has taken."""
@@ -111,8 +108,7 @@ class VelocityInput:
         message, self._message = self._message, None
         if message is None:
             return None
-        read = deserialised(*message)
-        command, self.fault = (STOP, "it cannot be deserialised") if read is None else self._read(read, now, heading)
+        command, self.fault = self._read(message, now, heading)
         if self.fault:
             self._node.get_logger().warning(f"{TOPIC} refused: {self.fault}", throttle_duration_sec=LOG_S)
         return command

@@ -25,7 +25,6 @@ from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import STOP, Goal
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.ros.conversions import deserialised
 from swarm_consensus.ros.qos import LOCKSTEP
 from swarm_consensus.ros.robot.external_inputs import MOST_POSES, PlanInput, path_from_ros
 from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
@@ -76,7 +75,7 @@ def frames(world: str = "") -> RobotFrames:
 def send_velocity(rig: Rig, publisher: Any, message: Any) -> None:
     """Publish until the node holds the message: best effort may lose it while the two sides are being matched."""
     velocity = rig.robot._external._velocity
-    rig.until(lambda: (velocity._message and deserialised(*velocity._message) == message) or publisher.publish(message))
+    rig.until(lambda: velocity._message == message or publisher.publish(message))
 
 
 def test_a_robot_without_external_inputs_does_not_subscribe_to_them(ros: int) -> None:
@@ -119,7 +118,7 @@ def test_either_type_and_reliability_passes_with_the_next_tick_and_silence_stops
 )
 def test_stamps_frames_and_numbers_of_a_velocity(node: Node, message: Any, linear: Any, words: str) -> None:
     velocity = VelocityInput(node, frames())
-    velocity._on_message(type(message), serialize_message(message))
+    velocity._on_message(message)
     command = velocity.take(NOW_S * 10**9, math.pi / 2)
     assert command is None if linear is None else command.linear == pytest.approx(linear)
     assert words in velocity.fault
@@ -130,7 +129,7 @@ def test_stamps_frames_and_numbers_of_a_velocity(node: Node, message: Any, linea
 
 def test_commands_in_map_are_transformed_if_another_frame_is_the_world(node: Node) -> None:
     velocity = VelocityInput(node, frames("odom"))
-    velocity._on_message(TwistStamped, serialize_message(twist(1.0, frame="map")))
+    velocity._on_message(twist(1.0, frame="map"))
     assert velocity.take(NOW_S * 10**9, 0.0).linear == pytest.approx((0.0, -1.0, 0.0))
     goal = goal_from_ros(pose_at(10.0, 2.0), frames("odom"))
     assert (goal.x, goal.y) == pytest.approx((2.0, 0.0))
@@ -144,24 +143,10 @@ def test_a_command_that_tf_puts_out_of_range_is_refused(node: Node) -> None:
     assert "tf puts it" in goal_from_ros(pose_at(0.0, -1e7, frame="odom"), frames())
 
 
-def test_a_frame_that_is_not_utf_8_is_refused(rig: Rig) -> None:
-    external = rig.robot._external
-    garbled = [
-        serialize_message(each).replace(b"map", b"\xff\xfe\xfd")
-        for each in (twist(1.0, frame="map"), pose_at(2.0, 0.0))
-    ]
-    external._velocity._on_message(TwistStamped, garbled[0])
-    external._goals._on_goal(garbled[1])
-    taken = external.take(0, 0.0)
-    assert (taken.command, taken.goal) == (STOP, None)
-    assert "cmd_vel_in: " in external.faults()
-    assert "goal: " in external.faults()
-
-
 def test_a_stamp_of_the_system_clock_is_recent_in_simulated_time(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
     velocity = VelocityInput(node, frames())
     monkeypatch.setattr(time, "time", lambda: 1.7e9)
-    velocity._on_message(TwistStamped, serialize_message(twist(1.0, stamp=1.7e9 - 0.1)))
+    velocity._on_message(twist(1.0, stamp=1.7e9 - 0.1))
     assert velocity.take(NOW_S * 10**9, 0.0) is not None
 
 
@@ -310,17 +295,17 @@ def test_goals_are_left_to_another_server_of_the_action(rig: Rig) -> None:
     rival = Node("bt_navigator", namespace="r0", context=rig.context)
     rig.until(lambda: follower.ends)
     assert follower.ends == [(GoalState.ABORTED, "/r0/bt_navigator has taken over this robot's goals")]
-    goals._on_goal(serialize_message(pose_at(2.0, 0.0)))
+    goals._on_goal(pose_at(2.0, 0.0))
     assert rig.step(RATE) == pytest.approx((0.0, 0.0), abs=1e-3)
     rival.destroy_node()
     rig.until(lambda: not goals.navigator)
-    goals._on_goal(serialize_message(pose_at(2.0, 0.0)))
+    goals._on_goal(pose_at(2.0, 0.0))
     assert rig.step(5)[0] > 0.01
 
 
 def test_with_the_parameter_goals_off_a_goal_pose_is_ignored(ros: int) -> None:
     rig = Rig(goals=False)
-    rig.robot._external._goals._on_goal(serialize_message(pose_at(2.0, 0.0)))
+    rig.robot._external._goals._on_goal(pose_at(2.0, 0.0))
     rig.step(2)
     rig.close()
     assert rig.control.progress is None
