@@ -19,7 +19,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from importlib import import_module
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 import msgspec
@@ -358,6 +357,15 @@ Law: TypeAlias = Callable[[Situation], PreferredVelocity]
 Maker: TypeAlias = Callable[[Briefing], Law]
 MAKERS: dict[str, Maker] = {}  # registered behaviour factories, by name
 _SHIPPED_PACKAGE = "swarm_consensus.motion.behaviours"
+# The behaviours of release 0.5.0. This list never grows: a user's behaviour may be older than any other of ours, and
+# wins over it.
+ORIGINAL_BEHAVIOURS = {
+    *"coverage explore external flocking follow formation go_to patrol rendezvous seek tasks wait".split()  # noqa: SIM905
+}
+
+
+def is_built_in(maker: Maker) -> bool:
+    return str(maker.__module__).startswith(_SHIPPED_PACKAGE)
 
 
 def behaviour(name: str) -> Callable[[Maker], Maker]:
@@ -370,11 +378,13 @@ def behaviour(name: str) -> Callable[[Maker], Maker]:
     """
 
     def register(maker: Maker) -> Maker:
-        if not str(maker.__module__).startswith(_SHIPPED_PACKAGE):
-            import_module(_SHIPPED_PACKAGE)  # register the built-in names first, so that a plugin cannot take one
-        if name in MAKERS and MAKERS[name].__module__ != maker.__module__:
-            raise ValueError(f"behaviour '{name}' is registered already, by {MAKERS[name].__module__}")
-        MAKERS[name] = maker
+        other = MAKERS.get(name, maker)
+        if name not in ORIGINAL_BEHAVIOURS and is_built_in(other) != is_built_in(maker):
+            MAKERS[name] = other if is_built_in(maker) else maker
+        elif other.__module__ != maker.__module__:
+            raise ValueError(f"behaviour '{name}' is registered already, by {other.__module__}")
+        else:
+            MAKERS[name] = maker
         return maker
 
     return register

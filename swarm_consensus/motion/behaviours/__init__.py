@@ -2,13 +2,38 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Set
+from functools import cache
 from importlib import import_module
 from pkgutil import iter_modules
 from typing import Any
 
-from swarm_consensus.motion.behaviour import MAKERS, Maker
+from swarm_consensus.motion.behaviour import MAKERS, ORIGINAL_BEHAVIOURS, Maker, is_built_in
+from swarm_consensus.plugins import offered
 
-SHIPPED = frozenset(module.name for module in iter_modules(__path__) if not module.ispkg) - {"loading"}
+_MODULES = frozenset(module.name for module in iter_modules(__path__) if not module.ispkg) - {"loading"}
+_entry_points = cache(offered)
+
+
+class _Shipped(Set[str]):
+    """The names that stand for built-in behaviours. A user's registration or entry point takes a younger one away."""
+
+    _from_iterable = frozenset  # the type of a union or a difference
+
+    def __contains__(self, name: Any) -> bool:
+        if name in ORIGINAL_BEHAVIOURS or name not in _MODULES:
+            return name in _MODULES
+        is_registered = name in MAKERS and not is_built_in(MAKERS[name])
+        return not is_registered and name not in _entry_points("swarm_consensus.behaviours")
+
+    def __iter__(self) -> Iterator[str]:
+        return (name for name in sorted(_MODULES) if name in self)
+
+    def __len__(self) -> int:
+        return sum(1 for _ in self)
+
+
+SHIPPED = _Shipped()
 WITH_GOAL = ("rendezvous", "go_to", "formation", "flocking")  # those that move to a goal
 
 

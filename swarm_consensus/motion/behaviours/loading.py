@@ -18,7 +18,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import nearest
-from swarm_consensus.motion.behaviour import MAKERS, Briefing, Law, Maker, PreferredVelocity, Situation
+from swarm_consensus.motion.behaviour import MAKERS, Briefing, Law, Maker, PreferredVelocity, Situation, is_built_in
 from swarm_consensus.motion.behaviours import SHIPPED, shipped
 from swarm_consensus.network.decoded_frame import RESERVED
 from swarm_consensus.plugins import PluginError, load, missing, offered, where
@@ -33,7 +33,7 @@ def maker_of(name: str) -> Maker:
     """Return the factory of the named behaviour, or raise `PluginError` if it is unknown or cannot be imported."""
     if name in SHIPPED:
         return shipped(name)
-    if name in MAKERS:
+    if name in MAKERS and not is_built_in(MAKERS[name]):
         return MAKERS[name]
     if ":" in name:
         return _load_factory(name)

@@ -186,6 +186,8 @@ def _field_problems(scenario: Scenario) -> Iterator[str]:
         yield f"mission.sight_m is {mission.sight_m:g}, but robots with a scanner explore within its range_m; remove it"
     fields = {field.name: field.default for field in msgspec.structs.fields(Mission) if field.name != "behaviour"}
     given = {name for name in fields if getattr(mission, name) not in (None, [], {}, False)}
+    if mission.behaviour not in SHIPPED:
+        return
     for name, meaning in NEEDS.get(mission.behaviour, {}).items():
         if name not in given and not maps:
             yield f"mission.{name} is missing: {mission.behaviour} needs it ({meaning})"
