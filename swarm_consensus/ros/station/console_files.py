@@ -62,7 +62,7 @@ def read_files(options: ConsoleOptions) -> ConsoleFiles:
         side = OperatorStation(unused, b"", listener(scenario, names, *where), None, lambda *_: Order("look"))
     if options.seal == "simulated":
         return ConsoleFiles(scenario, robots, names, side, None)
-    texts = digest(path.read_bytes()), settings_digest(load(path, judged=False))
+    texts = digest(path.read_bytes()), settings_digest(load(path, judged=False, moves=False))
     return ConsoleFiles(scenario, robots, names, side, LocalWorld(agent_configs(scenario, robots), *texts))
 
 
