@@ -26,6 +26,7 @@ from hypothesis import HealthCheck, settings
 from source_marker import install_guard, may_need_source, patches_compiled_code
 
 from swarm_consensus.compiled import RUNS
+from swarm_consensus.robot.failures import InternalErrors
 
 ROS_FOLDERS = {"dds", "ros"}
 ROS_MISSING = importlib.util.find_spec("rclpy") is None
@@ -86,7 +87,21 @@ def unrendered_plots() -> Iterator[None]:
         yield
 
 
+_RECORD_ERROR = InternalErrors._record
+
+
+def _raise_error(errors: InternalErrors, text: str, error: Exception) -> None:
+    raise error
+
+
+@pytest.fixture
+def survived_errors(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let robots survive internal errors, as they do outside the tests. In any other test, each one is raised."""
+    monkeypatch.setattr(InternalErrors, "_record", _RECORD_ERROR)
+
+
 def pytest_configure() -> None:
+    InternalErrors._record = _raise_error
     # A shell's background job ignores Ctrl-C, and so would the programs that the tests interrupt.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     if CI and not RUNS and os.environ.get("SWARM_COMPILED") != "0":

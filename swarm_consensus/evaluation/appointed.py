@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from swarm_consensus.evaluation.airtime import AirtimeJudge
 from swarm_consensus.evaluation.assumptions import AssumptionJudge
 from swarm_consensus.evaluation.fleet import HandlingJudge, SidesJudge
-from swarm_consensus.evaluation.judge import Judge, Tell
+from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.evaluation.sorties import MotorJudge, SortieJudge
 from swarm_consensus.evaluation.terrain import TerrainJudge
 from swarm_consensus.scenario import Scenario
@@ -20,16 +20,23 @@ MOST = 3  # maximum number of failures reported
 
 
 class FaultJudge(Judge):
-    """Records each distinct behaviour failure, with the first robot and time."""
+    """Records each distinct behaviour failure, with the first robot and time. An internal error fails the run."""
 
     def __init__(self, robots: Sequence[PlacedRobot]) -> None:
         self._names = [robot.name for robot in robots]
         self._found: dict[str, tuple[str, float]] = {}
+        self._internal_error = ""  # the first
 
     def look(self, record: TickRecord) -> None:
         for name, status in zip(self._names, record.status, strict=True):
             if status is not None and status.faulty:
                 self._found.setdefault(status.mode, (name, record.time))
+            if status is not None and status.internal_error and not self._internal_error:
+                self._internal_error = f"{name} at {record.time:.2f} s: {status.internal_error}"
+
+    def findings(self) -> Iterator[Expectation]:
+        if self._internal_error:
+            yield Expectation("internal_errors", "none", "at least one", False, self._internal_error)
 
     def notes(self) -> Iterator[str]:
         for fault, (name, time) in list(self._found.items())[:MOST]:

@@ -174,7 +174,7 @@ class Status:
     armed: str = "armed"  # or "disarming" (coming to rest), or "disarmed"
     tail: Array | None = None  # (3,) m, where its body trails the setpoint; None without inertia
     strays: float = 0.0  # m, tracking error beyond the bound; it keeps this much more distance
-    faulty: bool = False  # a user's behaviour or system failed; `mode` has the error
+    faulty: bool = False  # a behaviour or a system has failed; `mode` has the error
     systems: Mapping[str, Mapping[str, float | str]] = field(default_factory=dict)  # status values of systems, by name
     state: LifeState = LifeState.IN_SWARM  # of the life cycle
     reason: Reason = Reason.NONE  # why it is not under way on its mission
@@ -197,6 +197,7 @@ class Status:
     heading: float | None = None  # rad, counter-clockwise from east, by its odometry
     home: tuple[float, float] | None = None  # m, where the order `home` takes it; None until it knows its start
     behaviour: str = ""  # the one that it runs: the mission's, unless an order has replaced it
+    internal_error: str = ""  # the exception in a shipped system that stops it, or else the latest that it has survived
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""

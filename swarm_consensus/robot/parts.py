@@ -52,7 +52,7 @@ class Parts:
         geofence.mind(self.shield.filter.ground)
         self.near_zone_store = NearZoneStore(config, self.shield.filter.perception, disk)
         self.tracking = VehicleTracking(config, self.shield)
-        self.sortie = SortieControl(config, self.shield, orders, geofence, planner, disk)
+        self.sortie = SortieControl(config, self.shield, orders, geofence, planner, disk, systems.errors)
         self.excursions = ExcursionControl(
             config, territories, self.neighbours, planner, self.sortie, orders, systems, self.admission
         )

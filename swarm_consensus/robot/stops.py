@@ -50,7 +50,15 @@ def _failed_check(robot: Parts) -> Hold | None:
 
 def _unpowered(robot: Parts) -> Hold | None:
     idle = robot.sortie.idle
-    return None if idle is None else _ordered(robot) or idle
+    return None if idle is None else _internal_error(robot) or _ordered(robot) or idle
+
+
+def _internal_error(robot: Parts) -> Hold | None:
+    """A drone still returns and lands, which needs no system."""
+    hold, sortie = robot.systems.errors.hold, robot.sortie
+    if hold is None or robot.config.vehicle.dims == 2:
+        return hold
+    return None if sortie.is_forced or sortie.has_goal or sortie.sinks else hold
 
 
 def _ordered(robot: Parts) -> Hold | None:
@@ -129,6 +137,7 @@ TABLE: Final[tuple[tuple[Callable[[Parts], Hold | None], bool], ...]] = (
     (_not_under_control, True),
     (_failed_check, True),
     (_unpowered, True),
+    (_internal_error, False),
     (_ordered, False),
     (_binding_system, False),
     (_off_setpoint, False),

@@ -1,9 +1,13 @@
-"""Dispatches each hook of `SystemComponent` to all components of one robot."""
+"""Dispatches each hook of `SystemComponent` to all components of one robot, and contains their exceptions.
+
+The hooks that supply the shield's constraints are not guarded: a failure there ends the node, which stops the vehicle.
+"""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
 from typing import Any, TypeVar
 
 import numpy as np
@@ -13,8 +17,10 @@ from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import Demultiplexer
+from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.failures import INTERNAL_ERROR, InternalErrors, described
 from swarm_consensus.robot.plugins.component import Override, Priority, Subscriber, Switch, SystemComponent
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.constraints import Constraints
@@ -29,6 +35,7 @@ class Components:
 
     def __init__(self) -> None:
         self._all: list[SystemComponent] = []
+        self.errors: InternalErrors = InternalErrors()
         # the hooks that run several times per tick, without the empty ones
         self._trip_goals: list[Callable[[], TripGoal | None]] = []
         self._greeters: list[Callable[[int], None]] = []
@@ -46,8 +53,15 @@ class Components:
             part.complete()
         self._collect_hooks()
         self.take_commands = any(part.takes_commands for part in self._all)
-        packet_handlers = {kind: taker for part in self._all for kind, taker in part.packet_handlers().items()}
-        self._kinds = Demultiplexer(packet_handlers) if packet_handlers else None
+        handlers = {kind: taker for part in self._all for kind, taker in part.packet_handlers().items()}
+        guarded = {kind: partial(self._handle, f"a packet of type {kind!r}", taker) for kind, taker in handlers.items()}
+        self._kinds = Demultiplexer(guarded) if guarded else None
+
+    def _handle(self, what: str, handler: Callable[[Any], None], data: object) -> None:
+        try:
+            handler(data)
+        except Exception as error:
+            self.errors.drop(what, error)
 
     def _collect_hooks(self) -> None:
         self._trip_goals = self._overridden("trip_goal")
@@ -73,7 +87,10 @@ class Components:
     def begin(self, tick: int, packets: Sequence[bytes]) -> Sequence[bytes]:
         """Start a tick, dispatch the packets that are not frames, and return the frames."""
         for part in self._all:
-            part.begin(tick)
+            try:
+                part.begin(tick)
+            except Exception as error:
+                self.errors.stop(error)
         return packets if self._kinds is None else self._kinds.hand_over(packets)
 
     def meet(self, sender: int) -> None:
@@ -82,11 +99,17 @@ class Components:
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         for hear in self._listeners:
-            hear(sender, tick, message)
+            try:
+                hear(sender, tick, message)
+            except Exception as error:
+                self.errors.drop("a message in a frame", error)
 
     def act(self, position: Vector | None) -> None:
         for part in self._all:
-            part.act(None if position is None else np.array(position))
+            try:
+                part.act(None if position is None else np.array(position))
+            except Exception as error:
+                self.errors.stop(error)
 
     def trip_goal(self) -> TripGoal | None:
         for trip_goal in self._trip_goals:
@@ -97,7 +120,10 @@ class Components:
 
     def observe(self, context: TickContext) -> None:
         for part in self._all:
-            part.observe(context)
+            try:
+                part.observe(context)
+            except Exception as error:
+                self.errors.stop(error)
 
     def reason_to_hold(self, binding: bool) -> str | None:
         """Return the first reason to stop among the binding components, or among the others."""
@@ -106,16 +132,30 @@ class Components:
         return _first([part.reason_to_hold() for part in self._all if part.binding == binding])
 
     def prefer(self, situation: Situation) -> Override | None:
-        for part in self._all:
-            override = part.prefer(situation)
-            if override is not None:
-                return override
+        """Raises `PluginError` if a component fails, which stops the robot in this tick."""
+        try:
+            for part in self._all:
+                override = part.prefer(situation)
+                if override is not None:
+                    return override
+        except Exception as error:
+            raise self._stopped(error) from error
         return None
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
-        for part in self._all:
-            preferred = part.adjust(situation, preferred)
+        """Raises as `prefer` does."""
+        try:
+            for part in self._all:
+                preferred = part.adjust(situation, preferred)
+        except Exception as error:
+            raise self._stopped(error) from error
         return preferred
+
+    def _stopped(self, error: Exception) -> PluginError:
+        """A user's system fails only for this tick, and has described the error itself."""
+        if not isinstance(error, PluginError):
+            self.errors.stop(error)
+        return PluginError(str(error) if isinstance(error, PluginError) else self.errors.text)
 
     def aim(self) -> Array | None:
         return _first([part.aim() for part in self._all])
@@ -140,10 +180,17 @@ class Components:
             return found
         for part in reversed(self._all) if later_first else self._all:
             if part.priority == priority:
-                messages = part.say(room)
+                messages = self._said(part, room)
                 room -= sum(map(len, messages))
                 found.append(messages)
         return found
+
+    def _said(self, part: SystemComponent, room: int) -> tuple[Raw, ...]:
+        try:
+            return part.say(room)
+        except Exception as error:
+            self.errors.stop(error)
+            return ()
 
     def reserved_bytes(self) -> int:
         return sum([part.reserved_bytes() for part in self._all]) if self._all else 0
@@ -160,22 +207,41 @@ class Components:
         return bool(self._overridden("answer"))
 
     def answer(self, question: bytes, now: float) -> bytes | None:
-        return _first([part.answer(question, now) for part in self._all])
+        try:
+            return _first([part.answer(question, now) for part in self._all])
+        except Exception as error:
+            self.errors.drop("a query", error)
+            return None
 
     def switches(self) -> dict[str, Switch]:
-        return {name: switch for part in self._all for name, switch in part.switches().items()}
+        switches = {name: switch for part in self._all for name, switch in part.switches().items()}
+        return {name: partial(self._switch, name, switch) for name, switch in switches.items()}
+
+    def _switch(self, name: str, switch: Switch, on: object) -> tuple[bool, str]:
+        try:
+            return switch(bool(on))
+        except Exception as error:
+            self.errors.drop(f"a call of the service {name}", error)
+            return False, described(error)
 
     def subscriptions(self) -> dict[str, Subscriber]:
-        return {name: handler for part in self._all for name, handler in part.subscriptions().items()}
+        handlers = {name: handler for part in self._all for name, handler in part.subscriptions().items()}
+        return {name: partial(self._handle, f"a message on {name}", handler) for name, handler in handlers.items()}
 
     def publications(self) -> dict[str, Sequence[str]]:
-        return {name: texts for part in self._all for name, texts in part.publications().items()}
+        found: dict[str, Sequence[str]] = {}
+        for part in self._all:
+            try:
+                found.update(part.publications())
+            except Exception as error:
+                self.errors.drop("its own messages on topics", error)
+        return found
 
     def status(self) -> dict[str, Any]:
         """Return fields of `Status`. Values that several components report for one field are concatenated."""
         found: dict[str, Any] = {}
         for part in self._all:
-            for name, reported in part.status().items():
+            for name, reported in self._status_of(part).items():
                 if name not in found:
                     found[name] = reported
                 else:
@@ -184,8 +250,15 @@ class Components:
                     )
         return found
 
+    def _status_of(self, part: SystemComponent) -> Mapping[str, Any]:
+        try:
+            return part.status()
+        except Exception as error:
+            self.errors.drop("a part of its status", error)
+            return {}
+
     def refused(self) -> dict[str, int]:
-        found: dict[str, int] = {}
+        found: dict[str, int] = {INTERNAL_ERROR: self.errors.dropped} if self.errors.dropped else {}
         for part in self._all:
             for cause, count in part.refused().items():
                 found[cause] = found.get(cause, 0) + count

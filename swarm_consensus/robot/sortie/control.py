@@ -17,6 +17,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.failures import InternalErrors
 from swarm_consensus.robot.messages import NOT_ARMED, Descent, LifeState
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
@@ -46,6 +47,7 @@ class SortieControl:
     """Feeds one robot's `LifeCycle` in each tick, and provides the goal of its climb or landing.
 
     `disk` stores the robot's local orders across restarts. While it fails, the robot stops, and a drone lands in time.
+    So it does once `errors` has stopped it.
     """
 
     def __init__(
@@ -56,6 +58,7 @@ class SortieControl:
         geofence: Geofence,
         planner: PathPlanner,
         disk: Disk,
+        errors: InternalErrors,
     ) -> None:
         self._shield = shield
         self._control = VehicleControl()
@@ -74,7 +77,7 @@ class SortieControl:
         self._pad = Pad(config, self.orders.pad)
         if self._pad.was_left:
             self.life.note_interrupted()
-        self.faults = FaultTimers(config, disk)
+        self.faults = FaultTimers(config, disk, errors)
         self._landing: Landing | None = None
         self._climbing = 0  # ticks for which the robot has been climbing
         self._no_clearance: Hold | None = None
@@ -193,7 +196,7 @@ class SortieControl:
             self._watch_direct(context, unfit is None)
         elif vehicle in ON_GROUND:
             self._watch_ground(
-                context, self.faults.disk_fault or cut_off or unheard or self._shield.filter.perception.fault
+                context, self.faults.grounding or cut_off or unheard or self._shield.filter.perception.fault
             )
         else:
             self._watch_flight(context)

@@ -7,6 +7,7 @@ from typing import Final
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.failures import InternalErrors
 from swarm_consensus.safety.reasons import Hold, Reason
 
 _FAILSAFE_S: Final = 30.0  # for which a drone that does not follow commands may hover before its landing begins
@@ -15,10 +16,12 @@ _FAILSAFE_S: Final = 30.0  # for which a drone that does not follow commands may
 class FaultTimers:
     """Call `update` in each tick."""
 
-    def __init__(self, config: AgentConfig, disk: Disk) -> None:
+    def __init__(self, config: AgentConfig, disk: Disk, errors: InternalErrors) -> None:
+        self._errors = errors
         self._config = config
         self._disk = disk
         self._disk_fault_ticks = 0
+        self._error_ticks = 0
         self._failsafe_ticks = 0
         self.cut_off_ticks = 0
         self.disk_fault: Hold | None = None
@@ -33,6 +36,7 @@ class FaultTimers:
     def update(self, is_cut_off: bool, is_in_failsafe: bool) -> None:
         self.cut_off_ticks = self.cut_off_ticks + 1 if is_cut_off else 0
         self._failsafe_ticks = self._failsafe_ticks + 1 if is_in_failsafe else 0
+        self._error_ticks += self._errors.hold is not None
         try:
             self._disk.check()
             self.disk_fault = None
@@ -42,10 +46,17 @@ class FaultTimers:
             self._disk_fault_ticks += 1
 
     @property
+    def grounding(self) -> Hold | None:
+        """The fault for which a drone must not take off, or None."""
+        return self._errors.hold or self.disk_fault
+
+    @property
     def expired(self) -> Hold | None:
         """The fault for which a drone must land, or None."""
         if self._disk_fault_ticks >= self._config.land_after:
             return Hold(Reason.DISK, "its disk has failed")
+        if self._error_ticks >= self._config.land_after:
+            return Hold(Reason.FAULT, "an internal error has stopped it")
         if self.cut_off_ticks >= self._config.land_after:
             return Hold(Reason.NO_QUORUM, "cut off from the swarm")
         if self._failsafe_ticks > _FAILSAFE_S * self._config.rate:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import secrets
 from collections.abc import Callable, Generator
+from dataclasses import dataclass
 from functools import partial
 from typing import NamedTuple, TypeAlias, TypeVar
 
@@ -17,6 +18,7 @@ from swarm_consensus.station.client.errors import UnconfirmedError
 from swarm_consensus.systems.shared_log.public import (
     FIRST,
     RADIO_ROOM,
+    Currency,
     Known,
     LogPage,
     LogQuestion,
@@ -33,12 +35,21 @@ HEARD_S = 1.5  # for which a robot counts as in range after a frame
 PATIENCE_S = 5.0  # without a usable reply
 AT_ONCE = 3  # questions; a robot answers 40 per second
 _Result = TypeVar("_Result")
+_currency_decoder = msgspec.msgpack.Decoder(Currency)
 Steps: TypeAlias = Generator[None, None, _Result]  # an operation, which yields until the next poll
 
 
 class StationPacket(NamedTuple):
     packet: bytes
     robot: int | None = None  # to which a question is addressed; None: an order, for all
+
+
+@dataclass(slots=True)
+class _Barrier:
+    """One attempt to learn the commit index."""
+
+    is_over: bool = False
+    index: int | None = None  # None if it has failed
 
 
 class Questions:
@@ -57,6 +68,7 @@ class Questions:
         self._robot = -1  # that is asked next
         self._asking = 0  # operations
         self._answered = -math.inf  # s
+        self._barrier: _Barrier | None = None  # the latest that has begun
         self.is_led = False  # the robot that answered last knows a leader
 
     @property
@@ -105,8 +117,8 @@ class Questions:
             while True:
                 self._require(began)
                 due = self._clock() + AGAIN_S
-                page = yield from self._exchange(LogQuestion(0, 0, part, place, name, RADIO_ROOM), due)
-                found = try_decode(decoder, page.page.data) if page and isinstance(page.page, Section) else None
+                page = yield from self._exchange(LogQuestion(0, self._addressee(), part, place, name, RADIO_ROOM), due)
+                found = _section(decoder, page)
                 if page is not None and found is not None and suits(found, page.known):
                     self._answered = self._clock()
                     self._follow_leader(page.known)
@@ -117,14 +129,55 @@ class Questions:
         finally:
             self._asking -= 1
 
+    def commit_index(self) -> Steps[int]:
+        """Return an index that covers each entry committed before this call, as a current leader has confirmed.
+
+        Callers share the next confirmation. Raises `UnconfirmedError` if there is none in time.
+        """
+        began, earlier = self._clock(), self._barrier
+        while (barrier := self._barrier) is earlier or barrier is None or barrier.index is None:
+            self._require(began)
+            if barrier is None or barrier.is_over:
+                yield from self._confirm(began)
+            else:
+                yield
+        return barrier.index
+
+    def _confirm(self, began: float) -> Steps[None]:
+        """Ask the leader, or a robot that is in contact with it, until its replica is known to be current."""
+        barrier = self._barrier = _Barrier()
+        since: dict[int, int] = {}  # by robot, as in its first answer
+        try:
+            while True:
+                self._require(began)
+                due, robot = self._clock() + AGAIN_S, self._addressee()
+                page = yield from self._exchange(
+                    LogQuestion(0, robot, "read", since.get(robot, 0), "", RADIO_ROOM), due
+                )
+                if page is None or (found := _section(_currency_decoder, page)) is None:
+                    self._turn()
+                    continue
+                self._follow_leader(page.known)
+                if found.is_current:
+                    barrier.index = page.known.applied
+                    return
+                since[robot] = found.since
+                while self._clock() < due - 0.5 * AGAIN_S:
+                    yield
+        finally:
+            barrier.is_over = True
+
+    def _addressee(self) -> int:
+        """Return the robot to ask next; -1 if none is in range."""
+        if self._robot not in self.in_range:
+            self._turn()
+        return self._robot
+
     def _exchange(self, question: LogQuestion, due: float) -> Steps[LogPage | None]:
         """Send a question, and return its reply; None if there is none by the time `due`, s."""
         number = self._number = self._number + 1
-        if self._robot not in self.in_range:
-            self._turn()
-        if self._robot >= 0:
-            packet = pack_question(msgspec.structs.replace(question, number=number, robot=self._robot))
-            self._send(StationPacket(packet, self._robot))
+        if question.robot >= 0:
+            self._send(StationPacket(pack_question(msgspec.structs.replace(question, number=number)), question.robot))
         self._replies[number] = None
         while self._replies[number] is None and self._clock() < due:
             yield
@@ -132,10 +185,10 @@ class Questions:
             self.is_led = page.known.leader is not None
         return page
 
-    def read_board(self, needs_leader: bool) -> Steps[bytes]:
+    def read_board(self, index: int = 0) -> Steps[bytes]:
         """Return the task board's snapshot, which may take many pages. Raises `UnconfirmedError`.
 
-        If it `needs_leader`, the copy of a robot that knows none does not count, because it may be old.
+        A copy counts only if it includes the log entry `index`.
         """
         while self._is_reading:
             yield
@@ -143,17 +196,15 @@ class Questions:
         try:
             while True:
                 self._require(began)
-                if (state := (yield from self._read_from_one(needs_leader))) is not None:
+                if (state := (yield from self._read_from_one(index))) is not None:
                     return state
                 self._turn()
         finally:
             self._is_reading, self._reader = False, None
 
-    def _read_from_one(self, needs_leader: bool) -> Steps[bytes | None]:
+    def _read_from_one(self, index: int) -> Steps[bytes | None]:
         """Read the board of the robot that is asked next; return None if that fails."""
-        if self._robot not in self.in_range:
-            self._turn()
-        robot, rested = self._robot, self._clock() + AGAIN_S
+        robot, rested = self._addressee(), self._clock() + AGAIN_S
         if robot >= 0:
             accept, first = partial(self._is_signed, robot), secrets.randbelow(FIRST)
             reader = self._reader = QueryClient(robot, "tasks", first, accept, AGAIN_S, RADIO_ROOM)
@@ -162,7 +213,7 @@ class Questions:
                     self._send(StationPacket(question, robot))
                 yield
             self.is_led = self.is_led if reader.known is None else reader.known.leader is not None
-            if reader.done and (self.is_led or not needs_leader):
+            if reader.done and reader.saved.snapshot.index >= index:
                 return reader.state
         while self._clock() < rested:
             yield
@@ -189,3 +240,7 @@ class Questions:
         if not self.is_led:
             return UnconfirmedError("the log has no quorum; repeat this when a majority of its voters is in contact")
         return UnconfirmedError("the log has not confirmed this in time, and may have no quorum; repeat it")
+
+
+def _section(decoder: msgspec.msgpack.Decoder[_Result], page: LogPage | None) -> _Result | None:
+    return try_decode(decoder, page.page.data) if page is not None and isinstance(page.page, Section) else None

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 
-from swarm_consensus.errors import UNREADABLE, InputError, SwarmError, nearest
+from swarm_consensus.errors import UNREADABLE, InputError, nearest
 from swarm_consensus.network.frame import Frame
 from swarm_consensus.network.kinds import TOLD
 from swarm_consensus.robot.messages import Status
@@ -48,6 +48,7 @@ from swarm_consensus.systems.tasks.public import (
     cancellation,
     content_of,
     name_is_taken,
+    read_data,
     redirection,
     state_of,
     title_of,
@@ -57,6 +58,11 @@ PENDING = 1000  # requests that wait for the swarm
 SILENT_S = 5.0  # after which a status is too old
 _Result = TypeVar("_Result")
 _lookup_decoder = msgspec.msgpack.Decoder(Lookup)
+
+
+def _can_be_a_name(text: str) -> bool:
+    """A lone surrogate stands for a byte that is not UTF-8."""
+    return len(text) <= NAME and not any("\ud800" <= each <= "\udfff" for each in text)
 
 
 class Submitted(NamedTuple):
@@ -130,7 +136,7 @@ class SwarmClient:
                 except StopIteration as end:
                     del self._running[future]
                     future.set_result(end.value)
-                except SwarmError as error:
+                except Exception as error:  # the other requests go on, whatever this one contains
                     del self._running[future]
                     future.set_exception(error)
             outgoing, self._outbox[:] = list(self._outbox), []
@@ -157,21 +163,25 @@ class SwarmClient:
         if found.task is None or not found.is_certain:
             ruling = yield from self._batches.submit(task)
             if ruling.allowed:
-                return Submitted(TaskState(task.name, "waiting", data=msgspec.json.decode(task.data or "{}")), True)
+                return Submitted(TaskState(task.name, "waiting", data=read_data(task.data)), True)
             found = yield from self._look_up(task.name, ruling.index)
-        if found.task is None:
+        if (state := found.state) is None:
             assert ruling is not None
             is_busy = ruling.why.startswith(f"{OPEN} tasks are open") or name_is_taken(task.name).startswith(ruling.why)
             raise BusyError(ruling.why) if is_busy else InputError([ruling.why])
         if found.content != content_of(task):
             raise ConflictError(f"task {task.name!r} exists with other content; repeat that, or choose another name")
-        return Submitted(found.task, False)
+        return Submitted(state, False)
 
     def find(self, name: str) -> Future[TaskState]:
         return self._start(self._find(name))
 
     def _find(self, name: str, index: int = 0) -> Steps[TaskState]:
-        task = (yield from self._look_up(name, index)).task if len(name) <= NAME else None
+        """Any robot may report a task. That there is none needs a replica that a leader has confirmed as current."""
+        task = None
+        if _can_be_a_name(name):
+            task = (yield from self._look_up(name, index, is_final=False)).state
+            task = task or (yield from self._look_up(name, (yield from self._questions.commit_index()))).state
         if task is None:
             raise NotFoundError(f"the swarm knows no task named {name[: 2 * NAME]!r}")
         return task
@@ -217,15 +227,15 @@ class SwarmClient:
 
     def _read_tasks(self) -> Steps[list[TaskState]]:
         self._board = None  # a later caller must see what has happened since
-        board = yield from self._read_board(needs_leader=True)
+        board = yield from self._read_board((yield from self._questions.commit_index()))
         return [*map(state_of, board.open.values()), *map(state_of, reversed(board.outcomes))]
 
     def board(self) -> Future[TaskBoard]:
         """Read a robot's task board, also without a quorum."""
-        return self._start(self._read_board(needs_leader=False))
+        return self._start(self._read_board(0))
 
-    def _read_board(self, needs_leader: bool) -> Steps[TaskBoard]:
-        state = yield from self._questions.read_board(needs_leader)
+    def _read_board(self, index: int) -> Steps[TaskBoard]:
+        state = yield from self._questions.read_board(index)
         try:
             return board_from(state)
         except UNREADABLE:
@@ -263,8 +273,8 @@ class SwarmClient:
 
     def _command(self, action: str, robot: str, task: str | None) -> Steps[Ruling]:
         self._require_robot(robot)
-        if task is not None and len(task) > NAME:
-            raise InputError([f"task has {len(task)} characters, must be a task's name of at most {NAME}"])
+        if task is not None and not _can_be_a_name(task):
+            raise InputError([f"task has {len(task)} characters, must be a task's name of at most {NAME}, in UTF-8"])
         given = order(action, None if task is None else OnlyTask(task), [self.names.index(robot)])
         return (yield from self._allowed(given, action))
 

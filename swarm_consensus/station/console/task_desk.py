@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from swarm_consensus.errors import InputError, try_decode
+from swarm_consensus.errors import UNREADABLE, InputError
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.station.client.swarm_client import SwarmClient
@@ -23,6 +23,7 @@ from swarm_consensus.systems.tasks.public import (
     TaskStatus,
     at,
     cancellation,
+    read_submission,
     redirection,
     rows,
     submission,
@@ -30,7 +31,6 @@ from swarm_consensus.systems.tasks.public import (
 
 PAUSE_S = 1.0  # the least between two readings of the board
 _PARTIAL = "No robot has sent the whole queue; these tasks are from their statuses."
-_decoder: Any = msgspec.json.Decoder(dict[str, Any])
 
 
 class TaskDesk:
@@ -57,11 +57,12 @@ class TaskDesk:
         `text` is the task or the redirection in JSON, or the name to cancel.
         Without operators, the order's data is JSON too.
         """
-        content: Any = {"name": text} if action == "cancel" else try_decode(_decoder, text.encode())
+        try:
+            content = {"name": text} if action == "cancel" else read_submission(text)
+        except UNREADABLE:
+            raise InputError(["a task must be a JSON object with the keys of a task in a world file"]) from None
         if action == "cancel":
             order = cancellation(text)
-        elif content is None:
-            raise InputError(["a task must be a JSON object with the keys of a task in a world file"])
         elif action == "redirect":
             order = redirection(self._client.validator.redirection(content))
         else:

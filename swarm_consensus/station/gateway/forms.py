@@ -8,7 +8,7 @@ import msgspec
 
 from swarm_consensus.errors import UNREADABLE, InputError
 from swarm_consensus.robot.messages import Status
-from swarm_consensus.systems.tasks.public import TaskStatus
+from swarm_consensus.systems.tasks.public import TaskStatus, read_submission
 
 BODY = 32_768  # most bytes of a request's body
 NESTING = 16  # most levels of its objects and arrays
@@ -56,7 +56,7 @@ def robot_state(name: str, status: Status | None) -> RobotState:
 def read_task_body(name: str, body: bytes) -> dict[str, Any]:
     """Return the content of a submission, with the `name` from its path. Raises `InputError`."""
     try:
-        content = msgspec.json.decode(body.removeprefix(b"\xef\xbb\xbf"), type=dict[str, Any])
+        content = read_submission(body.removeprefix(b"\xef\xbb\xbf"))
     except UNREADABLE as error:
         raise InputError([f"the body must be one JSON object with the keys of a task: {error}"]) from None
     level: list[Any] = [content]

@@ -40,6 +40,7 @@ from swarm_consensus.station.gateway.forms import (
 )
 from swarm_consensus.systems.operators.public import CLOSE, REOPEN, ROBOT_ORDERS, ZONE_ORDERS
 from swarm_consensus.systems.shared_log.public import LAST
+from swarm_consensus.systems.tasks.public import as_written
 
 POLL_S = 0.05  # between two looks of a listener at the events
 ALIVE_S = 15.0  # between two comments in a stream without events, which reveal a listener that has gone
@@ -56,6 +57,7 @@ _HEADERS = {"X-Content-Type-Options": "nosniff", "Cache-Control": "no-store"}
 
 
 def _json(content: object, status: int = 200, **headers: str) -> web.Response:
+    content = [as_written(each) for each in content] if isinstance(content, list) else as_written(content)
     body = msgspec.json.encode(content) + b"\n"
     return web.Response(body=body, status=status, content_type="application/json", headers=_HEADERS | headers)
 
@@ -202,7 +204,7 @@ class GatewayServer:
         first, idle = f"id: {cursor.after}\n\n".encode(), 0.0  # so that a client resumes here even without an event
         while not self._is_closing and request.transport is not None:
             events = self._client.events(cursor)
-            lines = [b"id: %d\ndata: %b\n\n" % (each.number, msgspec.json.encode(each)) for each in events]
+            lines = [b"id: %d\ndata: %b\n\n" % (each.number, msgspec.json.encode(as_written(each))) for each in events]
             if first or events or idle >= ALIVE_S:
                 try:
                     await asyncio.wait_for(response.write(first + b"".join(lines) or b":\n\n"), STALLED_S)

@@ -133,6 +133,7 @@ class LogComponent(SystemComponent):
         own, trust = config.index, config.trust
         key = robot.secrets.key if robot.secrets is not None and trust is not None and trust.seal != "none" else None
         swarm = b"" if trust is None else trust.swarm
+        self.sections["read"] = lambda question, _: self.log_node.confirm(question.place)
         served = self.machines, self.sections
         self.query_server = QueryServer(own, lambda: self.log_node.state, self.journal, key, swarm, *served)
 

@@ -7,7 +7,6 @@ several robots are sent once, as a multicast. The robot's motion control never w
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from functools import lru_cache
 from types import MappingProxyType
@@ -37,6 +36,8 @@ from swarm_consensus.agreement.sessions import pack as pack_entry
 from swarm_consensus.agreement.sessions import unpack as read_entry
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.mesh import MeshSettings
+from swarm_consensus.robot.failures import described
+from swarm_consensus.systems.shared_log.read_barrier import Currency, ReadBarrier
 from swarm_consensus.systems.shared_log.reordering import ReorderBuffer
 from swarm_consensus.systems.shared_log.replacement import VoterReplacement
 from swarm_consensus.systems.shared_log.status import LogStatus
@@ -125,6 +126,7 @@ class LogNode(LogHost):
         if roster is not None:
             roster.elects = self._succession is None
         self._read: int | None = None
+        self._barrier = ReadBarrier(config.settings.heartbeat_ticks)
         self._next_read = 0  # tick at which a robot that is behind asks again
         self._received: list[Message] = []
         self._commands: list[Forward] = []  # backlog of forwarded commands
@@ -171,15 +173,26 @@ class LogNode(LogHost):
         return fits and self._requests.ask(command, hurries=hurries)
 
     def act(self) -> None:
-        """Step the replica, and send its messages. While its disk is far behind, it pauses and messages are lost."""
+        """Step the replica, and send its messages. While its disk is far behind, it pauses and messages are lost.
+
+        After any other error than that of its disk, it stops for good and passes the error on: the state machines may
+        differ from those of other replicas, and no snapshot must replace the stored entries.
+        """
         replica, received = self._replica, self._received
         self.reads, self.outcomes, self.anew = [], [], False
         if replica is not None and not replica.stopped and not replica.is_congested():
             replica.node.state.crowded = self.mesh.lags
-            with suppress(StorageError):  # `stopped` has the reason
+            try:
                 output = self.step(received)
                 self.reads, self.outcomes, self.anew = output.reads, output.outcomes, output.anew
                 self._post(output.messages)
+            except StorageError:
+                pass  # `stopped` has the reason
+            except Exception as error:
+                replica.stopped = StorageError(f"at or after entry {self._machines.index}: {described(error)}")
+                raise
+        if self.reads:
+            self._barrier.note_served(self.reads)
         self._received = []
         if self.leads and (self._commands or self.state.crowded):
             self._queued_at = self._tick
@@ -204,6 +217,10 @@ class LogNode(LogHost):
         for command in commands:
             self.ask(command)
         self._read = read
+
+    def confirm(self, since: int) -> Currency:
+        """Answer a station that asks whether this replica is current; see `ReadBarrier.answer`."""
+        return self._barrier.answer(since, self._tick)
 
     def _admitted(self, received: Iterable[Message]) -> list[Message]:
         """Return the messages to pass to the replica now.
@@ -246,8 +263,9 @@ class LogNode(LogHost):
             self._succession.act(replica.node, self._tick)
         # The replies to several robots that are catching up would take all of the leader's radio, and starve them.
         is_behind = len(replica.node.state.reads) >= UNSERVED
-        if self._read is not None and not (is_behind and self._tick < self._next_read):
-            replica.node.read(self._read)
+        read = self._tick if self._barrier.request(self._tick) and self._read is None else self._read
+        if read is not None and not (is_behind and self._tick < self._next_read):
+            replica.node.read(read)
             self._next_read = self._tick + self._config.settings.election_ticks
 
     def _match(self, outcomes: list[Outcome]) -> list[Answer]:

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
         read_page,
     )
     from swarm_consensus.systems.shared_log.query_client import LAST, QueryClient, Wanted
+    from swarm_consensus.systems.shared_log.read_barrier import Currency
     from swarm_consensus.systems.shared_log.reading import SharedLog, entries_table, read_log, robots_table
     from swarm_consensus.systems.shared_log.schema import Agreement
     from swarm_consensus.systems.shared_log.status import LogStatus

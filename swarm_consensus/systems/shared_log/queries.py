@@ -26,7 +26,8 @@ ROOM = LARGEST - HEADER - SIGNATURE - 160  # bytes of payload; the rest is envel
 RADIO_ROOM = 760  # the same for a page that goes over the radio, whose packets are smaller
 PURPOSE = b"swarm told"
 
-QueriedSection: TypeAlias = Literal["log", "state", "journal", "tasks", "events", "task"]  # the last three: see tasks
+# For "read", see `read_barrier`. The last three belong to the system of tasks.
+QueriedSection: TypeAlias = Literal["log", "state", "journal", "read", "tasks", "events", "task"]
 Seal: TypeAlias = Literal["identity", "group", "none", "simulated"]  # how a station authenticates the robots
 
 
@@ -36,7 +37,7 @@ class LogQuestion(msgspec.Struct, array_like=True, frozen=True):
     number: Count  # never reused
     robot: Member  # the robot being queried
     part: QueriedSection
-    place: Count  # entry index, byte offset in the snapshot, journal line, or event
+    place: Count  # entry index, byte offset in the snapshot, journal line, event, or tick of a read
     name: str = ""  # of a task
     room: Count = ROOM  # most bytes of payload
 

@@ -16,7 +16,8 @@ from swarm_consensus.errors import try_decode
 from swarm_consensus.network.kinds import TASK
 from swarm_consensus.scenario import Strict
 from swarm_consensus.systems.tasks.commands import Place, Why, shortened
-from swarm_consensus.systems.tasks.task import Name, read_data
+from swarm_consensus.systems.tasks.task import Name
+from swarm_consensus.systems.tasks.task_data import read_data
 
 TRIGGER_NOTE = "trigger"  # the topic of the number of a trigger in a frame, for a simulated camera
 TOPIC = "action"  # of the note in a robot's frame
@@ -46,7 +47,7 @@ class TaskAction(msgspec.Struct, array_like=True, frozen=True):
     @property
     def data(self) -> dict[str, Any]:
         """The task's ``data``."""
-        return read_data(self.data_json)
+        return dict(read_data(self.data_json))
 
     @property
     def place(self) -> tuple[float, float]:

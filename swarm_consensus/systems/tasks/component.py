@@ -19,6 +19,7 @@ from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.kinds import TASK, PacketHandler
 from swarm_consensus.robot.active_orders import Confirmation, TripGoal
 from swarm_consensus.robot.devices import EXECUTOR
+from swarm_consensus.robot.failures import described
 from swarm_consensus.robot.plugins.component import Override, Subscriber, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -123,7 +124,12 @@ class TasksComponent(SystemComponent):
         return "".join(self.validator.problems(task)[:1]) if knows_all else ""
 
     def _recheck(self, entry: OpenTask) -> str | None:
-        return self._objection(entry.task) if entry.task.area is None or self._bidder.is_checked(entry) else None
+        """A task whose check raises fails, so that it does not stop the robots again after each restart."""
+        try:
+            return self._objection(entry.task) if entry.task.area is None or self._bidder.is_checked(entry) else None
+        except Exception as error:
+            self._robot.components.errors.drop(f"task no. {entry.number}", error)
+            return described(error)
 
     # Requests of the user
 

@@ -18,7 +18,7 @@ from swarm_consensus.systems.tasks.actions import ActionResult, TaskAction
 from swarm_consensus.systems.tasks.task import LOAD, UNLOAD, handling_of
 
 FILE = "deck"
-VERSION = 1  # of that file
+VERSION = 2  # of that file; version 1 lacks `is_load_assumed`
 STRIKES = 3  # tasks in a row whose action fails first on one robot, after which it leaves service
 _LOADED_AFTER = {LOAD: True, UNLOAD: False}
 ABORT_S = 10.0  # without an answer to an abort, after which an operator may override it
@@ -36,6 +36,9 @@ class DeckState(msgspec.Struct, frozen=True):
     withdrawn: str = ""  # why it is out of service
     withdrawn_at: int = -1  # tick
     home: tuple[float, float, float] | None = None  # m, where it stood before it left for work
+    is_load_assumed: bool = (
+        False  # only the name of a successful action implies the load; the executor has not stated it
+    )
 
 
 _decoder = msgspec.msgpack.Decoder(DeckState)
@@ -55,8 +58,8 @@ class Deck:
         self._patience = round(ABORT_S * rate)  # ticks
         stored = disk.load(FILE)
         state = DeckState() if stored is None else try_decode(_decoder, stored)
-        self._is_damaged = state is None or state.version != VERSION
-        self.state = DeckState() if state is None or self._is_damaged else state
+        self._is_damaged = state is None or not 1 <= state.version <= VERSION
+        self.state = DeckState() if state is None or self._is_damaged else replace(state, version=VERSION)
         self.failure: tuple[TaskAction, ActionResult] | None = None
         self._receipt: Receipt = None
         self._is_saved = True
@@ -87,7 +90,7 @@ class Deck:
         """Take the log's word for what is on board."""
         self.state = replace(self.state, is_blank=False)
         if load:
-            self._change(load=load, loaded_at=self._tick)
+            self._change(load=load, loaded_at=self._tick, is_load_assumed=False)
 
     @property
     def request(self) -> TaskAction | None:
@@ -145,12 +148,20 @@ class Deck:
     def _end(self, action: TaskAction, result: ActionResult, is_done: bool, is_loaded: bool) -> None:
         state = self.state
         self.failure = None if is_done else (action, result)
+        was_assumed = state.is_load_assumed if state.load else is_done
+        is_assumed = was_assumed if result.loaded is None else not result.loaded
         self._change(
             action=None,
             load=(state.load or action.task) if is_loaded else "",
             loaded_at=self._tick if is_loaded and not state.load else state.loaded_at,
+            is_load_assumed=is_loaded and is_assumed,
             served=(action.number, action.token, action.stop + 1) if is_done else state.served,
         )
+
+    def drop_assumed_load(self, task: str) -> None:
+        """Note that a task has ended as written, and implies no load."""
+        if self.state.load == task and self.state.is_load_assumed:
+            self._change(load="", is_load_assumed=False)
 
     def strike(self, why: str) -> None:
         """Count a failure that may be this robot's."""

@@ -9,7 +9,7 @@ from msgspec import Meta
 
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.errors import try_decode
-from swarm_consensus.systems.tasks.task import read_data
+from swarm_consensus.systems.tasks.task_data import read_data
 
 # Their positions are stored, so new kinds go to the end.
 EventKind: TypeAlias = Literal[

@@ -10,6 +10,7 @@ from hashlib import blake2b
 from typing import Any, Literal, get_args
 
 import msgspec
+from msgspec.structs import replace
 
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.robot.disk import Disk
@@ -17,7 +18,8 @@ from swarm_consensus.systems.tasks.archive import LOST, Archive
 from swarm_consensus.systems.tasks.board import KEPT, Ending, TaskBoard, TaskOutcome, name_is_taken
 from swarm_consensus.systems.tasks.events import StoredEvent
 from swarm_consensus.systems.tasks.parts import OpenTask
-from swarm_consensus.systems.tasks.task import CONTENT, content_of, read_data
+from swarm_consensus.systems.tasks.task import CONTENT, content_of
+from swarm_consensus.systems.tasks.task_data import read_data
 
 NAMES = 100_000  # of ended tasks that are remembered
 EVENTS = 30_000  # that are kept
@@ -40,9 +42,15 @@ class TaskState(msgspec.Struct, frozen=True):
 class Lookup(msgspec.Struct, array_like=True, frozen=True):
     """A robot's answer to a question for a name."""
 
-    task: TaskState | None
+    task: TaskState | None  # without its data
     content: bytes = b""  # as from `content_of`; b'' if the task is older than the history
     is_certain: bool = True  # False: the robot has yet to read a part of the history
+    data: str = ""  # of the task, as JSON
+
+    @property
+    def state(self) -> TaskState | None:
+        """The task with its data."""
+        return self.task and replace(self.task, data=read_data(self.data))
 
 
 class EventsPage(msgspec.Struct, array_like=True, frozen=True):
@@ -120,7 +128,7 @@ class TaskHistory:
     def look_up(self, name: str) -> Lookup:
         self._follow()
         if (entry := self._board.named.get(name)) is not None:
-            return Lookup(state_of(entry), _content(entry))
+            return Lookup(replace(state_of(entry), data={}), _content(entry), data=entry.task.data)
         record = self.endings.find(_key(name))
         task = next((state_of(each) for each in self._board.outcomes if each.name == name), None)
         if len(record) != _KEY + CONTENT + 1 or record[-1] >= len(_ENDINGS):

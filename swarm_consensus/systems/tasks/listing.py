@@ -37,7 +37,8 @@ from swarm_consensus.systems.tasks.commands import (
 from swarm_consensus.systems.tasks.parts import OpenTask
 from swarm_consensus.systems.tasks.schema import StopSpec
 from swarm_consensus.systems.tasks.signed import SignedTasks, at, name_in, printable
-from swarm_consensus.systems.tasks.task import TaskStop, read_data
+from swarm_consensus.systems.tasks.task import TaskStop
+from swarm_consensus.systems.tasks.task_data import read_data
 
 
 class TaskRow(msgspec.Struct, frozen=True):
@@ -74,7 +75,8 @@ def row_of(entry: OpenTask) -> TaskRow:
     stops = list(map(_spec_of, task.stops))
     outline, *holes = [[]] if task.area is None else [ring.tolist() for ring in task.area.corners]
     if task.area is not None and task.area.width_cm:
-        outline = shapely.get_coordinates(task.area.shape.exterior)[:-1].round(2).tolist()
+        largest = max(shapely.get_parts(task.area.shape), key=shapely.area)  # a wide corridor may fall into pieces
+        outline = shapely.get_coordinates(largest.exterior)[:-1].round(2).tolist()
     row = TaskRow(task.name, entry.state, task.kind, task.priority, owners, entry.share_done, stops, outline, holes)
     row = msgspec.structs.replace(row, data=read_data(task.data))
     return _explained(row, part.robot, part.place, part.stranded) if part.stranded else row

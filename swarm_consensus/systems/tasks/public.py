@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from swarm_consensus.systems.tasks.status import TaskStatus
     from swarm_consensus.systems.tasks.system import SYSTEM
     from swarm_consensus.systems.tasks.task import NAME, StoredTask, content_of
+    from swarm_consensus.systems.tasks.task_data import as_written, read_data, read_submission
     from swarm_consensus.systems.tasks.topics import PREFIX, REPLY, read_form
     from swarm_consensus.systems.tasks.validation import TaskValidator
 else:

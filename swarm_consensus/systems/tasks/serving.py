@@ -202,7 +202,10 @@ class StopsExecution(Execution):
         self.is_loaded = self.task.carries(self.progress)
         if not self.is_done:
             self._begin_leg()
-        elif any(stop.action for stop in self.task.stops):
+            return
+        if not self.is_loaded:
+            self._deck.drop_assumed_load(self.task.name)
+        if any(stop.action for stop in self.task.stops):
             self._deck.acquit()
 
     def override(self, situation: Situation) -> Override | None:

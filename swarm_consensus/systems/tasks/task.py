@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from functools import lru_cache
 from hashlib import blake2b
-from typing import Annotated, Any, TypeAlias
+from typing import Annotated, TypeAlias
 
 import msgspec
 import numpy as np
@@ -17,6 +17,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
 from swarm_consensus.systems.tasks.camera import footprint, height_of, spacing
 from swarm_consensus.systems.tasks.schema import SearchSpec, StopSpec, SurveySpec, TaskSpec
+from swarm_consensus.systems.tasks.task_data import pack_data, read_data
 
 NAME = 64  # most characters of a task's, an action's or a robot's name
 STOPS = 32  # most stops of a task
@@ -114,8 +115,12 @@ class StoredTask(msgspec.Struct, array_like=True, frozen=True, omit_defaults=Tru
         return len(self.stops) if self.area is None else EXTENT
 
     def carries(self, served: int) -> bool:
-        """Return whether a robot has a load on board once it has served this many stops."""
-        return self.handling(0, served)[-1:] == [LOAD]
+        """Return whether the actions imply a load on board once a robot has served this many stops.
+
+        A task without an unloading stop may mean something else by ``pick`` or ``load``, so it implies none at its end.
+        """
+        handling = self.handling(0, served)
+        return handling[-1:] == [LOAD] and (served < len(self.stops) or UNLOAD in handling)
 
     def handling(self, start: int, end: int = STOPS) -> list[str]:
         """Return `LOAD` or `UNLOAD` for each stop in a range that moves a load."""
@@ -124,7 +129,6 @@ class StoredTask(msgspec.Struct, array_like=True, frozen=True, omit_defaults=Tru
 
 _decoder = msgspec.msgpack.Decoder(StoredTask)
 _batch_decoder = msgspec.msgpack.Decoder(list[StoredTask])
-_data_decoder: Any = msgspec.json.Decoder(dict[str, Any])
 
 
 def pack_task(task: StoredTask) -> bytes:
@@ -170,14 +174,6 @@ def content_of(task: StoredTask) -> bytes:
     data = msgspec.json.encode(read_data(task.data), order="sorted").decode()
     plain = replace(task, stops=stops, robots=tuple(sorted(task.robots)), data=data)
     return blake2b(msgspec.msgpack.encode(plain), digest_size=CONTENT).digest()
-
-
-def pack_data(data: Mapping[str, Any]) -> str:
-    return msgspec.json.encode(data).decode() if data else ""
-
-
-def read_data(text: str) -> dict[str, Any]:
-    return try_decode(_data_decoder, text.encode()) or {}
 
 
 def _area_of(survey: SurveySpec, angle: float) -> SurveyArea:

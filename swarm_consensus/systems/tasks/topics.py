@@ -10,6 +10,7 @@ import msgspec
 from msgspec import structs
 
 from swarm_consensus.errors import UNREADABLE, InputError
+from swarm_consensus.robot.failures import described
 from swarm_consensus.robot.plugins.component import Subscriber
 from swarm_consensus.scenario import Point, Strict
 from swarm_consensus.scenario.checks.fields import point_problems
@@ -18,6 +19,7 @@ from swarm_consensus.scenario.syntax.form import problems
 from swarm_consensus.systems.operators.roles import ROBOT_ORDERS
 from swarm_consensus.systems.tasks.actions import ExecutorAnswer, TaskAction
 from swarm_consensus.systems.tasks.task import NAME, StoredTask, content_of
+from swarm_consensus.systems.tasks.task_data import read_data, read_submission
 from swarm_consensus.vehicles.pictures import PICTURE, TRIGGER, PictureTaken
 
 if TYPE_CHECKING:
@@ -89,13 +91,14 @@ class TaskTopics:
             fields = {
                 name: getattr(request, name) for name in ("key", "action", "task", "stop", "robot", "token", "abort")
             }
-            actions.append(_text(fields | {"at_m": request.place, "place": request.place_name, "data": request.data}))
+            data = msgspec.Raw(read_data(request.data_json).text)
+            actions.append(_text(fields | {"at_m": request.place, "place": request.place_name, "data": data}))
         triggers = [_text(structs.asdict(each)) for each in self._tasks.triggers]
         return {REPLY: self._replies, ACTION: actions, TRIGGER: triggers}
 
     def _receive(self, request: str, text: str) -> None:
         try:
-            content = msgspec.json.decode(text, type=dict[str, Any])
+            content = read_submission(text)
         except UNREADABLE as error:
             self._reply(request, "", "", f"the message must be one JSON object: {error}")
             return
@@ -109,6 +112,9 @@ class TaskTopics:
             self._carry_out(request, content, reply)
         except InputError as error:
             reply(shortened("; ".join(error.problems)))
+        except Exception as error:
+            reply(described(error))
+            raise
 
     def _carry_out(self, request: str, content: dict[str, Any], reply: Callable[..., None]) -> None:
         tasks = self._tasks

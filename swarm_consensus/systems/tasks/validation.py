@@ -52,12 +52,12 @@ from swarm_consensus.systems.tasks.task import (
     StoredTask,
     SurveyArea,
     TaskStop,
-    pack_data,
     pack_task,
     read_task,
     stop_of,
     task_of,
 )
+from swarm_consensus.systems.tasks.task_data import pack_data
 from swarm_consensus.systems.tasks.terrain_checks import height_problems, stop_objection
 
 REACHED = 0.9  # least share of a survey's area that its lanes must cover

@@ -117,6 +117,48 @@ def test_without_a_quorum_nothing_is_acknowledged_and_a_retry_runs_once(swarm):
     assert swarm.actions == {("a", "load"): 1, ("a", "unload"): 1}
 
 
+@pytest.mark.parametrize("request_name", ["cancel", "find", "tasks"])
+def test_a_lagging_robot_does_not_deny_an_accepted_task(swarm, request_name):
+    client = swarm.connect("wms")
+    swarm.submit(client, delivery("first"))
+    lagging, other = (swarm.leader + 1) % 3, swarm.connect("ada")
+    swarm.engine.radio_cut = frozenset({lagging})
+    swarm.submit(client, {"name": "a", "stops": [{"place": "shelf_0", "stay_s": 600}]})
+    with patch.object(LogComponent, "act"):  # no replica advances
+        swarm.engine.radio_cut, swarm.lost = frozenset(), lambda robot: robot != lagging
+        assert "a" not in swarm.loop.agents[lagging].part(TasksComponent).board.named
+        future = other.tasks() if request_name == "tasks" else getattr(other, request_name)("a")
+        with pytest.raises(UnconfirmedError):
+            swarm.result(future)
+
+
+def test_a_gateway_that_hears_only_a_follower_learns_that_a_task_is_unknown(swarm):
+    client = swarm.connect("guest")
+    swarm.submit(swarm.connect("wms"), delivery("a"))
+    follower = (swarm.leader + 1) % 3
+    swarm.lost = lambda robot: robot != follower
+    swarm.wait(2.0)
+    futures = [client.find(f"other_{number}") for number in range(20)]
+    swarm.until(lambda: all(each.done() for each in futures))
+    assert {type(each.exception()) for each in futures} == {NotFoundError}
+
+
+def test_a_leader_without_a_majority_does_not_deny_a_task(swarm):
+    """It has not noticed that yet, and the others could have elected another."""
+    client = swarm.connect("wms")
+    swarm.submit(client, delivery("a"))
+    leader = swarm.leader
+    swarm.lost = lambda robot: robot != leader
+    swarm.wait(2.0)
+    for robot in {0, 1, 2} - {leader}:
+        swarm.engine.switch_off(robot)
+    lead = swarm.loop.agents[leader].part(LogComponent).log_node._replica.node.lead
+    swarm.until(lambda: not lead.has_lease())
+    assert not lead.has_lost_quorum()
+    with pytest.raises(UnconfirmedError):
+        swarm.result(client.find("b"))
+
+
 def test_cancelling_twice_is_safe_but_a_task_that_is_done_stays_so(swarm):
     client = swarm.connect("wms")
     swarm.submit(client, {"name": "a", "stops": [{"place": "belt_0", "stay_s": 99}]})

@@ -44,14 +44,18 @@ def altered(rng: Rng, data: bytes) -> bytes:
     for _ in range(int(rng.integers(1, 4))):
         place = MESSAGES if fields[MESSAGES] and rng.random() < 0.85 else int(rng.choice(OTHERS))
         if place < len(fields):
-            fields[place] = _altered(rng, fields[place])
+            fields[place] = altered_value(rng, fields[place])
     try:
         return wrap(MAGIC, VERSION, msgpack.encode(fields), LONGEST)
     except (FrameError, OverflowError):
         return data
 
 
-def _altered(rng: Rng, value: Any) -> Any:
+def altered_value(rng: Rng, value: Any) -> Any:
+    """Return a decoded value with one part replaced."""
+    if isinstance(value, dict) and value:
+        key = list(value)[rng.integers(len(value))]
+        return value | {key: altered_value(rng, value[key])}
     if isinstance(value, list):
         return _list(rng, value)
     if isinstance(value, bool):
@@ -70,14 +74,14 @@ def _list(rng: Rng, values: list[Any]) -> list[Any]:
         longer = values * 2 if len(values) < 50 else []
         return longer if rng.random() < 0.5 else values[:-1]
     place = int(rng.integers(len(values)))
-    return [*values[:place], _altered(rng, values[place]), *values[place + 1 :]]
+    return [*values[:place], altered_value(rng, values[place]), *values[place + 1 :]]
 
 
 def _bytes(rng: Rng, value: bytes) -> bytes:
     """Alter the packed list in a byte string, or the bytes themselves."""
     inner = _unpacked(value)
     if inner is not None and rng.random() < 0.5:
-        return msgpack.encode(_altered(rng, inner))
+        return msgpack.encode(altered_value(rng, inner))
     grown = value + rng.bytes(8)
     return grown[: int(rng.integers(len(grown) + 1))]
 
@@ -122,6 +126,8 @@ class Deceived(Agent):
         if self._security._opener is None:
             tick_input = dataclasses.replace(tick_input, frames=tuple(map(self._alter, tick_input.frames)))
         response = super().tick(tick_input, report=report)
+        if (error := self.parts.systems.errors.latest) is not None:  # a robot survives it, but it is a finding
+            raise error
         assert math.isfinite(float(response.command.linear.sum()) + response.command.yaw_rate)
         return response
 

@@ -8,12 +8,21 @@ import numpy as np
 import pytest
 
 from swarm_consensus import InputError, Simulation
+from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.systems.tasks.client import TaskClient
+from swarm_consensus.systems.tasks.deck import Deck
 from swarm_consensus.systems.tasks.status import TaskStatus
 from swarm_consensus.systems.tasks.worker import TaskWorker
 
 SIGNED = {"security": {"seal": "group"}, "operators": [{"name": "ada", "role": "administrator"}]}
+RESTART = {"robot": "bot_0", "crash_s": 20, "restart_s": 21}
+DECK_1 = bytes.fromhex(  # as version 0.5.0 writes it
+    "8aa776657273696f6e01a869735f626c616e6bc2a46c6f6164a161a96c6f616465645f617439a6616374696f6ec0a6736572766564930101"
+    "01a7737472696b657300a977697468647261776ea0ac77697468647261776e5f6174ffa4686f6d6593cb3ff0000000000000cb3ff0000000"
+    "000000cb0000000000000000"
+)
 BOTH_WAYS = pytest.mark.parametrize("keys", [{}, SIGNED], ids=["unsigned", "signed"])
 
 
@@ -105,6 +114,46 @@ def test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty(keys
         assert "order empty" in report(sim).alarm
         sim.empty("bot_0")
         becomes(sim, "b", "done")  # the order does not concern the next load
+
+
+def visit(name, *actions):
+    return {"name": name, "stops": [{"at_m": [1.5 + 0.5 * at, 1], "action": each} for at, each in enumerate(actions)]}
+
+
+@pytest.mark.parametrize("actions", [("pick",), ("load", "deliver")])
+def test_tasks_without_an_unloading_stop_leave_no_load(actions):
+    """Version 0.4.0 gave these names no meaning."""
+    with depot([visit(name, *actions) for name in "abc"], Executor()) as sim:
+        until(sim, lambda: [each.state for each in sim.tasks()] == ["done"] * 3)
+        assert (report(sim).load, report(sim).alarm) == ("", "")
+
+
+@pytest.mark.parametrize(
+    ("actions", "answers", "load"),
+    [
+        (("pick",), {"pick": [{"loaded": True}]}, "a"),
+        (("pick", "scan"), {"pick": [{"loaded": True}]}, "a"),
+        (("pick", "scan"), {"scan": [{"loaded": True}]}, "a"),
+        (("pick", "deliver"), {"pick": [{"loaded": True}], "deliver": [{"loaded": False}]}, ""),
+        (("pick", "scan"), {"scan": [False]}, "a"),  # it does not end as written
+        (("pick", "drop", "pick"), {}, "a"),
+    ],
+)
+def test_what_a_task_leaves_on_board_follows_from_the_executor_and_outlasts_a_restart(actions, answers, load):
+    with depot([visit("a", *actions)], Executor(**answers), faults=[RESTART]) as sim:
+        until(sim, lambda: row(sim, "a") and row(sim, "a").state in ("done", "failed"))
+        assert report(sim).load == load
+        until(sim, lambda: sim.state.time > RESTART["restart_s"] + 1)
+        assert report(sim).load == load
+
+
+def test_a_deck_of_version_1_keeps_its_load():
+    disk = MemoryDisk()
+    disk.files["deck"] = DECK_1
+    deck = Deck(disk, 10)
+    deck.begin(0, ActiveOrders(None))
+    deck.drop_assumed_load("a")
+    assert (deck.state.load, deck.state.loaded_at, deck.state.served) == ("a", 57, (1, 1, 1))
 
 
 @pytest.mark.parametrize("new_computer", [False, True])

@@ -1,0 +1,163 @@
+"""An exception in a shipped system ends no robot: an input is dropped, and a fault in the tick stops the robot."""
+
+from __future__ import annotations
+
+import json
+from contextlib import closing
+from unittest.mock import patch
+
+import numpy as np
+import pytest
+from experiments.gateway import Depot, delivery, depot
+
+from swarm_consensus import Simulation
+from swarm_consensus.robot.messages import LifeState
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.shield import Shield
+from swarm_consensus.station.client.errors import UnconfirmedError
+from swarm_consensus.systems.operators.component import OperatorsComponent
+from swarm_consensus.systems.operators.orders import OrderDesk
+from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.systems.tasks.board import TaskBoard
+from swarm_consensus.systems.tasks.client import TaskClient
+from swarm_consensus.systems.tasks.component import TasksComponent
+from swarm_consensus.systems.tasks.history import TaskHistory
+from swarm_consensus.systems.tasks.validation import TaskValidator
+
+pytestmark = pytest.mark.usefixtures("survived_errors")
+FAILURE = OverflowError("no \ud800 good\0")
+FAR = {"name": "far", "stops": [{"at_m": [5.5, 1], "stay_s": 600}], "robots": ["bot_0"]}
+
+
+def failing(kind, name):
+    return patch.object(kind, name, side_effect=FAILURE)
+
+
+def unsigned(**keys):
+    world = {key: each for key, each in depot(1).items() if key not in ("operators", "security")}
+    return Simulation(world | {"tasks": [FAR], "duration_s": 60} | keys, physics="kinematic")
+
+
+def until(sim, holds):
+    while not holds():
+        assert not sim.done
+        sim.step()
+
+
+def speed(sim):
+    return np.linalg.norm(sim.state.velocities[0])
+
+
+def errors_of(swarm):
+    return [agent.parts.systems.errors for agent in swarm.loop.agents]
+
+
+@pytest.fixture
+def swarm():
+    with closing(Depot(depot())) as made:
+        yield made
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "what"),
+    [
+        (TaskHistory, "look_up", "a query"),
+        (OrderDesk, "take_request", "a packet"),
+        (OperatorsComponent, "hear", "a mes"),
+    ],
+)
+def test_an_input_whose_handler_fails_is_dropped_and_reported_and_the_work_goes_on(kind, name, what):
+    with failing(kind, name), closing(Depot(depot(tasks=[delivery("a")]))) as swarm:
+        client = swarm.connect("wms")
+        client.submit(client.validator.parse_live(delivery("b", 1)))
+        swarm.until(lambda: swarm.actions["a", "unload"] and any(each.dropped for each in errors_of(swarm)))
+        swarm.step()
+        reports = [status for status in client.statuses().values() if status.internal_error]
+    assert reports
+    for status in reports:
+        assert status.internal_error.startswith(f"dropped {what}")
+        assert status.internal_error.endswith("OverflowError: no ? good")
+        assert dict(status.refused)["internal error"] > 0
+        assert not status.faulty
+
+
+def test_a_request_on_a_topic_whose_handler_fails_is_refused():
+    with unsigned() as sim:
+        until(sim, lambda: speed(sim) > 0.3)
+        agent = sim._loop.agents[0]
+        with failing(TaskClient, "queue"):
+            agent.subscriptions()["task/cancel"]('{"id": "7", "name": "far"}')
+        sim.step()
+        (reply,) = map(json.loads, agent.publications()["task/reply"])
+        assert (reply["id"], reply["accepted"], "internal error" in reply["reason"]) == ("7", False, True)
+        until(sim, lambda: sim.state.positions[0, 0] > 5.0)
+        assert [each.name for each in sim.verdict().expectations if not each] == ["internal_errors"]
+
+
+@pytest.mark.parametrize("hook", ["begin", "act", "observe", "prefer", "say"])
+def test_a_system_that_fails_once_in_the_tick_stops_the_robot_until_its_restart(hook):
+    with unsigned(faults=[{"robot": "bot_0", "crash_s": 12, "restart_s": 13}]) as sim:
+        until(sim, lambda: speed(sim) > 0.3)
+        with failing(TasksComponent, hook):
+            sim.step()
+        sim.step()
+        stopped_at = sim.state.status[0].reference
+        while sim.state.time < 11.5:
+            status = sim.step().status[0]
+            assert (status.reason, status.faulty) == (Reason.FAULT, True)
+            assert status.mode.startswith("stopped until its node is restarted: internal error in ")
+            assert np.array_equal(status.reference, stopped_at)
+        until(sim, lambda: sim.state.positions[0, 0] > 5.0)
+
+
+def test_a_drone_that_an_internal_error_has_stopped_lands():
+    drone = {"robots": [{"name": "bot_0", "vehicle": "crazyflie", "position_m": [1, 1, 1.5]}], "altitude_m": [0.5, 3]}
+    with unsigned(**drone, places=[], sortie={}, control={"rate_hz": 10, "land_after_s": 5}) as sim:
+        until(sim, lambda: sim.state.positions[0, 0] > 2.0)
+        with failing(TasksComponent, "observe"):
+            sim.step()
+        until(sim, lambda: sim.state.status[0].state is LifeState.LANDED)
+        assert sim.state.positions[0, 0] < 3.0
+        sim.run()
+        assert sim.state.positions[0, 2] < 0.2
+
+
+@pytest.mark.slow
+def test_an_entry_that_cannot_be_applied_stops_the_robots_and_is_kept_for_a_repaired_program(swarm):
+    client = swarm.connect("wms")
+    swarm.submit(client, FAR)
+    with failing(TaskBoard, "add"):
+        with pytest.raises(UnconfirmedError):
+            swarm.submit(client, delivery("a", 1))
+        for _ in range(2):  # also after a restart
+            swarm.until(lambda: sum(each.hold is not None for each in errors_of(swarm)) >= 2)
+            for agent in [agent for agent in swarm.loop.agents if agent.parts.systems.errors.hold]:
+                assert "OverflowError" in agent.part(LogComponent).log_node.stopped
+                assert agent.decision.cause.reason is Reason.FAULT
+            for switch in (swarm.engine.switch_off, swarm.engine.switch_on):
+                swarm.step()
+                for robot in range(3):
+                    switch(robot)
+    swarm.until(lambda: swarm.actions["a", "unload"])
+    assert not any(each.text for each in errors_of(swarm))
+
+
+def test_a_task_in_the_log_whose_check_raises_fails_and_the_next_is_done():
+    check = TaskValidator.problems
+
+    def problems(validator, task, path="task"):
+        if task.name == "far":
+            raise FAILURE
+        return check(validator, task, path)
+
+    with unsigned(tasks=[FAR, delivery("a")]) as sim, patch.object(TaskValidator, "problems", problems):
+        until(sim, lambda: {each.name: each.state for each in sim.tasks()} == {"far": "failed", "a": "done"})
+        assert "OverflowError" in next(each.reason for each in sim.tasks() if each.name == "far")
+
+
+@pytest.mark.source
+def test_an_exception_in_the_shield_is_not_survived():
+    with unsigned() as sim:
+        until(sim, lambda: speed(sim) > 0.3)
+        with failing(Shield, "step"), pytest.raises(OverflowError):
+            sim.step()
