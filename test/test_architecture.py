@@ -101,7 +101,7 @@ def package_of(path: Path) -> str:
     return path.relative_to(ROOT).parts[0].removesuffix(".py")
 
 
-@pytest.mark.release
+@pytest.mark.slow
 def test_packages_import_only_from_lower_layers() -> None:
     imports = {
         (module_name(path), package_of(path), name.split(".")[1])
@@ -118,7 +118,7 @@ def test_packages_import_only_from_lower_layers() -> None:
     assert upwards == set()
 
 
-@pytest.mark.release
+@pytest.mark.slow
 def test_the_core_has_no_clock_no_socket_and_no_global_randomness() -> None:
     impure = {"time", "datetime", "random", "socket", "threading", "asyncio", "subprocess", "swarm_consensus.datagram"}
     users = {
@@ -228,7 +228,7 @@ def test_folders_have_no_import_cycle_at_any_depth() -> None:
     assert {parent: cycle for parent, cycle in cycles.items() if cycle} == {}
 
 
-@pytest.mark.release
+@pytest.mark.slow
 def test_the_package_imports_no_module_by_its_old_path() -> None:
     names = {name for path in modules() for name in imported(path) if name.startswith("swarm_consensus.")}
     assert {name for name in names if successor(name)} == set()

@@ -1,4 +1,4 @@
-"""The plug-ins of the test suite: order, resumption, CPU times and other seeds."""
+"""The plug-ins of the test suite: order, resumption, CPU times, time limits and other seeds."""
 
 import json
 import os
@@ -31,6 +31,39 @@ def test_the_file_with_the_most_time_starts_first_and_keeps_its_order():
     items = [SimpleNamespace(nodeid=case) for case in ("a::new", "b::long", "c::second", "c::first")]
     ordered = longest_first(items, {"b::long": 5.0, "c::second": 2.0, "c::first": 4.0})
     assert [item.nodeid for item in ordered] == ["c::second", "c::first", "b::long", "a::new"]
+
+
+HANGS = """
+import ctypes
+
+def test_hangs():
+    ctypes.PyDLL(None).pause()  # holds the interpreter's lock, as a hang in DDS can
+"""
+
+
+@pytest.mark.slow
+def test_a_case_that_hangs_fails_with_its_stack(tmp_path):
+    (tmp_path / "test_cases.py").write_text(HANGS)
+    options = [
+        "-p",
+        "xdist",
+        "-p",
+        "time_limit",
+        "-n",
+        "1",
+        "--dist",
+        "loadfile",
+        "--max-worker-restart",
+        "0",
+        "--time-limit",
+        "1",
+    ]
+    environment = {"PYTHONPATH": str(SUPPORT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    command = [sys.executable, "-m", "pytest", *options]
+    done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
+    assert "FAILED test_cases.py::test_hangs" in done.stdout
+    assert done.returncode == 1
+    assert 'test_cases.py", line 5 in test_hangs' in done.stderr
 
 
 @pytest.mark.slow
