@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
+import msgspec
 from rclpy.node import Node
 from std_msgs.msg import String
 
@@ -62,7 +63,7 @@ class TextRequester(Node):
         if not self._left or time.monotonic() - self._answered >= self._wait:
             self._end()
         elif self._publisher is not None:
-            self._publisher.publish(String(data=json.dumps(self._left[0])))
+            self._publisher.publish(String(data=json.dumps(self._left[0], default=msgspec.to_builtins)))
         elif robot := next((each for each in self._robots if self.count_subscribers(f"/{each}/{self._topics[0]}")), ""):
             self._publisher = self.create_publisher(String, f"/{robot}/{self._topics[0]}", TEXTS)
             self.create_subscription(String, f"/{robot}/{self._topics[1]}", self._on_reply, TEXTS)

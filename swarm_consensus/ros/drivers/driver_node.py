@@ -21,12 +21,12 @@ from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
 from geometry_msgs.msg import TwistStamped
 from nav_msgs.msg import Odometry
 from rclpy.clock import Clock, ClockType
-from rclpy.node import Node
 from sensor_msgs.msg import BatteryState
 
 from swarm_consensus.cdr import TWIST
 from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.robot.messages import VelocityCommand
+from swarm_consensus.ros.guarded_node import GuardedNode
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.wire import WORLDS, first_text, read_numbers
 from swarm_consensus.safety.reasons import Reason
@@ -66,7 +66,7 @@ class VehiclePilot(Protocol):
         """Return the state of the vehicle."""
 
 
-class DriverNode(Node):
+class DriverNode(GuardedNode):
     """Passes messages between a robot node and its vehicle's pilot state machine.
 
     `name` is the node name, `steady` a monotonic clock in s, and `every` the polling period in s.

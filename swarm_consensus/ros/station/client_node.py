@@ -11,11 +11,11 @@ from typing import Any, TypeAlias
 
 from diagnostic_msgs.msg import DiagnosticArray
 from rclpy.clock import Clock, ClockType
-from rclpy.node import Node
 
 from swarm_consensus.ros.conversions import status_from_ros
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session, visit
+from swarm_consensus.ros.guarded_node import GuardedNode
 from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.reports import status_from_report
@@ -31,7 +31,7 @@ POLL_S = 0.02
 ClientRequest: TypeAlias = tuple[str, Callable[[SwarmClient], Future[Any]]]  # a title, and what begins it
 
 
-class ClientNode(Node):
+class ClientNode(GuardedNode):
     """The `client` gets real robots' statuses as relayed reports, so it needs none of their topics.
 
     In a simulation, it uses the topics of one `robot`, or else of all. Unless it `watches`, it asks for no statuses.
@@ -42,7 +42,7 @@ class ClientNode(Node):
         self.client = SwarmClient(files.scenario, files.side)
         simulated = (robot,) if robot else files.names if options.seal == "simulated" else ()
         self._calls_for_reports = watches and not simulated
-        self._radio = station_radio(self, self._on_packet, options.link, simulated)
+        self._radio = station_radio(self, self.guarded("a packet", self._on_packet), options.link, simulated)
         self._reports = ReportCollector(len(files.names), files.scenario.control.rate_hz, files.side.ears)
         self._queries = QueryTopics(self, self.client.take_packet) if simulated else None
         for name in simulated:

@@ -44,6 +44,7 @@ from swarm_consensus.ros.conversions import status_from_ros
 from swarm_consensus.ros.discovered_map import PERIOD_S, TOPIC, grid_from_ros
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session
+from swarm_consensus.ros.guarded_node import GuardedNode
 from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.qos import CLOCK, LATCHED, TEXTS
@@ -232,7 +233,7 @@ class MapFeed:
             self._show(grid)
 
 
-class ConsoleNode(Node):
+class ConsoleNode(GuardedNode):
     """Connects a station and the map's background to the robots' topics. `fleet` changes the fleet, if permitted."""
 
     def __init__(
@@ -248,7 +249,8 @@ class ConsoleNode(Node):
         self._options, self._station, self._fleet, self._scenario = options, station, fleet, files.scenario
         simulated = options.seal == "simulated"
         self._reports = ReportCollector(len(files.names), files.scenario.control.rate_hz, files.side.ears)
-        self._radio = station_radio(self, self._on_packet, options.link, files.names if simulated else ())
+        on_packet = self.guarded("a packet", self._on_packet)
+        self._radio = station_radio(self, on_packet, options.link, files.names if simulated else ())
         if fleet is not None:
             fleet.send = self._radio.send
         self._reader = JournalReader(station, self._call)

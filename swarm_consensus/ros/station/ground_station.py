@@ -22,7 +22,6 @@ from typing import Any, cast, get_args
 
 from geometry_msgs.msg import PoseStamped
 from rclpy.clock import Clock, ClockType
-from rclpy.node import Node
 from std_msgs.msg import String
 
 from swarm_consensus.cdr import WORLD_FRAME
@@ -31,6 +30,7 @@ from swarm_consensus.network import key_files
 from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session, visit
+from swarm_consensus.ros.guarded_node import GuardedNode
 from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
@@ -50,7 +50,7 @@ PARAMETERS = {
 }
 
 
-class GroundStation(Node):
+class GroundStation(GuardedNode):
     """Sends one signed request at a time.
 
     Parameters
@@ -79,7 +79,7 @@ class GroundStation(Node):
         super().__init__("ground_station", start_parameter_services=False, **node)
         self._ears, self._ruling_callback = side.ears, on_ruling
         self.requester = Requester(side.key, side.swarm)
-        self._radio = station_radio(self, self._on_packet, link, [robot] if robot else [])
+        self._radio = station_radio(self, self.guarded("a packet", self._on_packet), link, [robot] if robot else [])
         self._ruling = self.create_publisher(String, "ruling", 10)
         if goals:
             self.create_subscription(PoseStamped, "/goal_pose", self._on_goal, 10)

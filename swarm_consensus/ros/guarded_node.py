@@ -1,0 +1,55 @@
+"""A node that no received message can end."""
+
+from __future__ import annotations
+
+import traceback
+from collections.abc import Callable
+from typing import Any
+
+from rclpy.node import Node
+
+from swarm_consensus.robot.failures import InternalErrors
+
+AGAIN_S = 5.0  # between two internal errors in the log
+
+
+class GuardedNode(Node):
+    """Drops a message whose callback raises, and logs the traceback. An exception in a timer still ends the node.
+
+    Attributes
+    ----------
+    errors
+        Records those messages. A robot replaces it by its agent's, which the status reports.
+    is_guarded
+        Whether further subscriptions are guarded. Turn it off for one whose callback runs the control loop.
+    """
+
+    def __init__(self, *arguments: Any, **named: Any) -> None:
+        self.errors = InternalErrors()  # first, since rclpy may subscribe to /clock
+        self.is_guarded = True
+        self._logged: Exception | None = None
+        super().__init__(*arguments, **named)
+
+    def create_subscription(self, msg_type: Any, topic: str, callback: Any, *arguments: Any, **named: Any) -> Any:
+        guarded = self.guarded(f"a message on {topic}", callback) if self.is_guarded else callback
+        return super().create_subscription(msg_type, topic, guarded, *arguments, **named)
+
+    def guarded(self, what: str, handler: Callable[[Any], object]) -> Callable[[Any], None]:
+        """Return a handler that drops its input instead of raising. `what` names the input."""
+
+        def handle(message: Any) -> None:
+            try:
+                handler(message)
+            except Exception as error:
+                self.errors.drop(what, error)
+                self.log_error()
+
+        return handle
+
+    def log_error(self) -> None:
+        """Log the latest of the `errors`, unless that was done."""
+        error = self.errors.latest
+        if error is not None and error is not self._logged:
+            self._logged = error
+            trace = "".join(traceback.format_exception(error)).encode(errors="replace").decode().replace("\0", " ")
+            self.get_logger().error(f"{self.errors.text}\n{trace}", throttle_duration_sec=AGAIN_S)
