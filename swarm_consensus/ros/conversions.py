@@ -210,6 +210,8 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
         values["recorder"] = status.recorder_fault or _RECORDING
     if status.link_fault is not None:
         values["link"] = status.link_fault or "ok"
+    if status.internal_error:
+        values["internal_error"] = status.internal_error
     if status.awaited:
         values["awaited"] = " ".join(status.awaited)
     if status.members:
@@ -285,6 +287,7 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             recorder_fault="" if values.get("recorder") == _RECORDING else values.get("recorder"),
             link_fault="" if values.get("link") == "ok" else values.get("link"),
             errand=values.get("errand", ""),
+            internal_error=values.get("internal_error", ""),
             armed=values.get("armed", "armed"),
             tail=_vector(values["tail_m"]) if "tail_m" in values else None,
             strays=float(values.get("strays_m", 0.0)),

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from rclpy.node import Node
@@ -38,13 +39,19 @@ class GuardedNode(Node):
         """Return a handler that drops its input instead of raising. `what` names the input."""
 
         def handle(message: Any) -> None:
-            try:
+            with self.dropping(what):
                 handler(message)
-            except Exception as error:
-                self.errors.drop(what, error)
-                self.log_error()
 
         return handle
+
+    @contextmanager
+    def dropping(self, what: str) -> Iterator[None]:
+        """Record and log an exception of a ``with`` block, and go on. `what` names what is lost."""
+        try:
+            yield
+        except Exception as error:
+            self.errors.drop(what, error)
+            self.log_error()
 
     def log_error(self) -> None:
         """Log the latest of the `errors`, unless that was done."""

@@ -119,7 +119,8 @@ class DriverNode(GuardedNode):
 
     def _look(self) -> None:
         now = self._steady()
-        self.listen(now)
+        with self.dropping("messages of the vehicle"):
+            self.listen(now)
         if now >= self._next_tick:
             self._next_tick = _next(self._next_tick, TICK_S, now)
             for request in self._pilot.tick(now):

@@ -6,6 +6,7 @@ import math
 import time
 from collections import deque
 from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Protocol
@@ -42,6 +43,7 @@ from swarm_consensus.station.preflight.checks import assumed_body
 
 if TYPE_CHECKING:
     from swarm_consensus.ros.robot.scan_input import ScanInput
+    from swarm_consensus.safety.sensing.scan import Scan
     from swarm_consensus.safety.sensing.scan import Scan
 
 OLD_CHARGE_S = 5.0  # s, age at which a battery state is stale; battery drivers publish slowly
@@ -315,6 +317,7 @@ class FromClock:
         self._reader = OdometryReader(rate, self.frames, drivers.bound)
         self._reader.needs_frame = drivers.needs_frame
         self.scans: ScanInput | None = None  # set by the node if the vehicle has a scanner
+        self.dropping: Callable[[str], AbstractContextManager[object]] = nullcontext  # likewise; see `GuardedNode`
         self._batteries = BatteryReader(drivers.battery_full)
         self._odometry: Odometry | None = None
         self._fault = ""  # why the last unusable odometry message was rejected
@@ -405,7 +408,10 @@ class FromClock:
         frames = (*self._frames, *self._bundled)
         self._frames.clear()
         self._bundled.clear()
-        scans = () if self.scans is None else self.scans.take(tick / self._rate)
+        scans: tuple[Scan, ...] = ()
+        if self.scans is not None:
+            with self.dropping("its scans"):
+                scans = self.scans.take(tick / self._rate)
         self._deliver(
             TickInput(tick, odometry, frames, readings, charge, self._away, fault, self._vehicle, scans=scans)
         )

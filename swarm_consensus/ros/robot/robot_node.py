@@ -52,7 +52,6 @@ from typing import TYPE_CHECKING, Any
 from diagnostic_msgs.msg import DiagnosticArray, KeyValue
 from geometry_msgs.msg import Twist, TwistStamped
 from rclpy.clock import Clock, ClockType
-from rclpy.node import Node
 from std_msgs.msg import UInt8MultiArray
 from std_srvs.srv import Trigger
 from visualization_msgs.msg import MarkerArray
@@ -75,6 +74,7 @@ from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.conversions import status_to_ros
 from swarm_consensus.ros.environment import multicast_warning, on_board, robot_environment, shared_memory_warning
 from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.guarded_node import GuardedNode
 from swarm_consensus.ros.link.radio_link import OWN_TOPICS, RadioLink
 from swarm_consensus.ros.markers import body_markers, link_markers, motion_markers
 from swarm_consensus.ros.parameter_services import offer_parameters
@@ -147,7 +147,7 @@ _ANSWERS: dict[LocalOrder, str] = {  # replies to the orders that need a signatu
 }
 
 
-class RobotNode(Node):
+class RobotNode(GuardedNode):
     """Passes tick inputs to an agent and publishes its outputs.
 
     Parameters
@@ -183,6 +183,8 @@ class RobotNode(Node):
     ) -> None:
         super().__init__("robot", start_parameter_services=False, **node)
         self._agent = agent
+        self.errors = agent.parts.systems.errors
+        self.is_guarded = pace == "clock"  # in lockstep, the simulator's messages run the tick
         self._rate = agent.config.rate
         self._name = agent.config.roster[agent.config.index].name
         self._due = 0  # tick of the next status
@@ -258,6 +260,7 @@ class RobotNode(Node):
         from swarm_consensus.ros.robot.scan_input import ScanInput  # noqa: PLC0415 - not all robots have a scanner
 
         source.scans = ScanInput(self, self._name, vehicle, source.frames, self._drivers.scan_frames)
+        source.dropping = self.dropping
         return source.scans
 
     def _map_output(self) -> MapOutput | None:
@@ -354,31 +357,43 @@ class RobotNode(Node):
         if tick_input.odometry is not None:
             self._heading = heading_of(tick_input.odometry.orientation)
         if self._external is not None:
-            tick_input.external = self._external.take(tick_input.tick, self._heading)
+            with self.dropping("the user's inputs"):
+                tick_input.external = self._external.take(tick_input.tick, self._heading)
         if self.reports is not None:
-            tick_input.frames = self.reports.take(self._without_questions(tick_input.frames), tick_input.tick)
+            with self.dropping("packets of ground stations"):  # the agent then refuses them
+                tick_input.frames = self.reports.take(self._without_questions(tick_input.frames), tick_input.tick)
         stage = self._agent.stage
         gc.disable()  # a full collection can take longer than the tick, so it waits until the command is sent
         try:
             response = self._agent.tick(tick_input, report=tick_input.tick >= self._due)
             if response.status is not None:
-                self._report(response.status, tick_input.tick)
+                with self.dropping("its status"):
+                    self._report(response.status, tick_input.tick)
             elif self._agent.stage != stage:  # the driver is waiting for the new stage: report it on the next tick
                 self._due = tick_input.tick
             self._send(response, tick_input.tick)
         finally:
             gc.enable()
-        self._texts.publish()
-        if self.reports is not None:
-            self.reports.send(tick_input.tick)
-        if self._external is not None:
-            self._external.follow()
-        if self._map is not None:
-            self._map.update(tick_input.tick)
+        self._publish_outputs(tick_input.tick)
         if self._real and self._agent.is_retired and self._leaves_until is None:
             self._retire()
         if self._real:
             self._note_duration(time.monotonic() - began)
+
+    def _publish_outputs(self, tick: int) -> None:
+        """Publish what the vehicle does not wait for. One output that fails does not hold up the others."""
+        self.log_error()
+        with self.dropping("its text topics"):
+            self._texts.publish()
+        if self.reports is not None:
+            with self.dropping("its reports"):
+                self.reports.send(tick)
+        if self._external is not None:
+            with self.dropping("the state of a goal"):
+                self._external.follow()
+        if self._map is not None:
+            with self.dropping("its map"):
+                self._map.update(tick)
 
     def _note_duration(self, took: float) -> None:
         self._durations.append(took)

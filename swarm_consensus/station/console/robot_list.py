@@ -201,6 +201,8 @@ def concerns(name: str, status: Status) -> Iterator[Concern]:
     state, reason = status.state, status.reason
     if status.recorder_fault:
         yield Concern(name, "recorder", "warning", f"the flight recorder cannot write: {status.recorder_fault}")
+    if status.internal_error and not status.faulty:
+        yield Concern(name, "internal error", "warning", status.internal_error)
     own = [each for each in status.reports if not isinstance(each, TaskStatus | ZoneStatus)]  # those have own alarms
     if warnings := [text for report in own for text in report.warnings()]:
         yield Concern(name, "system", "warning", "; ".join(warnings))

@@ -15,7 +15,7 @@ from unittest.mock import patch
 
 import numpy as np
 import pytest
-from diagnostic_msgs.msg import DiagnosticArray
+from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus
 from fakes import RATE, orders, simulation
 from geometry_msgs.msg import Twist, TwistStamped
 from hypothesis import HealthCheck, given, settings
@@ -39,7 +39,7 @@ from swarm_consensus.robot.messages import LifeState, Odometry, Status, TickInpu
 from swarm_consensus.ros.conversions import odometry_to_ros, status_from_ros
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QosProfiles
-from swarm_consensus.ros.robot import robot_node
+from swarm_consensus.ros.robot import inputs, robot_node
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters, load_agent, with_start_checks
 from swarm_consensus.ros.sim.hosting import host
@@ -270,6 +270,36 @@ def test_in_real_time_it_stops_until_it_has_odometry(pair: tuple[OtherEnd, Robot
     tester.until(lambda: moves(newest()))
     statuses = tester.heard["status"]
     tester.until(lambda: bool(statuses) and statuses[-1].status[0].message == "moving")
+
+
+@pytest.mark.parametrize("pair", [{"pace": "clock", "stamped": False}], indirect=True)
+@pytest.mark.usefixtures("survived_errors")
+def test_a_message_whose_callback_fails_is_reported_and_the_robot_drives_on(
+    pair: tuple[OtherEnd, RobotNode], capfd: pytest.CaptureFixture[str]
+) -> None:
+    tester, _ = pair
+    vehicle = tester.node.create_publisher(DiagnosticStatus, "vehicle", CLOCK.control)
+    tester.answer = lambda topic: (tester.sense(0), vehicle.publish(DiagnosticStatus())) if topic == "cmd_vel" else None
+    statuses, twists = tester.heard["status"], tester.heard["cmd_vel"]
+    with patch.object(inputs, "vehicle_state_from_ros", side_effect=KeyError("odd")):
+        tester.until(
+            lambda: bool(statuses) and bool(status_from_ros(statuses[-1]).internal_error) and moves(twists[-1])
+        )
+    status = status_from_ros(statuses[-1])
+    assert status.internal_error.startswith("dropped a message on vehicle: internal error")
+    assert dict(status.refused)["internal error"] > 0
+    assert "Traceback" in capfd.readouterr().err
+
+
+@pytest.mark.parametrize("pair", [{"pace": "clock", "stamped": False}], indirect=True)
+@pytest.mark.usefixtures("survived_errors")
+def test_a_status_that_cannot_be_published_does_not_hold_up_the_command(pair: tuple[OtherEnd, RobotNode]) -> None:
+    tester, robot = pair
+    tester.answer = lambda topic: tester.sense(0) if topic == "cmd_vel" else None
+    twists = tester.heard["cmd_vel"]
+    with patch.object(robot_node, "status_to_ros", side_effect=KeyError("odd")):
+        tester.until(lambda: robot.errors.dropped > 1 and bool(twists) and moves(twists[-1]))
+    assert robot.errors.text.startswith("dropped its status")
 
 
 def clock_at(periods: float) -> SimpleNamespace:
