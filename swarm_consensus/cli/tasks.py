@@ -211,11 +211,11 @@ def _list(args: argparse.Namespace) -> int:
     import msgspec
 
     from swarm_consensus.systems.shared_log.public import believed
-    from swarm_consensus.systems.tasks.public import board_from, read_board, rows, tasks_table
+    from swarm_consensus.systems.tasks.public import as_written, board_from, read_board, rows, tasks_table
 
     def show(board: Any) -> None:
         if args.json:
-            sys.stdout.write(msgspec.json.encode(rows(board)).decode() + "\n")
+            sys.stdout.write(msgspec.json.encode([as_written(row) for row in rows(board)]).decode() + "\n")
         else:
             print_tables(tasks_table(board))
 

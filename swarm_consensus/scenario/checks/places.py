@@ -74,11 +74,6 @@ def site_problems(scenario: Scenario) -> Iterator[str]:
                 yield f"places[{index}]{found[0]}"
 
 
-def objection(scenario: Scenario, place: NamedPlace, model: VehicleModel, free: shapely.Geometry) -> str:
-    """Return `PlaceCheck.objection` for a single place."""
-    return PlaceCheck(scenario, model, free).objection(place)
-
-
 class PlaceCheck:
     """Checks places for one vehicle, whose setpoint may be in the `free` space outside a corridor."""
 

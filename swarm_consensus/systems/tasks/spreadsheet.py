@@ -29,15 +29,21 @@ _BOMS = {BOM_UTF8: "utf-8", BOM_UTF16_LE: "utf-16", BOM_UTF16_BE: "utf-16"}
 # Letters within a Latin word, and signs apart from one. Text in another script, read as Windows-1252, has neither.
 _WESTERN = r"(?<=[A-Za-z])[{0}]{{1,2}}|[{0}]{{1,2}}(?=[A-Za-z])|(?<![^\W\d])[{1}]|[{1}](?![^\W\d])|\u2019"
 _SIGNS = "\xa0€§°²\xb5\u2013—“”…"
-_CERTAIN = re.compile(_WESTERN.format("ÄÖÜäöüßÉéÓó", _SIGNS))  # the same in the Latin code pages of Windows
-_LIKELY = re.compile(_WESTERN.format("À-ÿŒœŠšŽž", _SIGNS))  # enough for a name that must also be in the world file
+_SHARED = "ÄÖÜäöüßÁáÂâÇçÉéËëÍíÎîÓóÔôÚúÅå"  # the same in the Central European code page, or almost unused there
+# Other letters, where French, Spanish, Portuguese or Danish has them. As è, for example, Czech č precedes a vowel.
+_PLACED = (
+    r"(?i:[èê](?=[b-df-hj-np-tv-z]{1,2}e|[st]\b)|(?<![a-z])à\b|(?<=[aeiou])ñ(?=[aeiouí])|[ãõ](?=[oe])"
+    r"|[øæ](?=[b-dfgk-np-tv]))"
+)
+_PLAUSIBLE = re.compile(f"{_PLACED}|{_WESTERN.format(_SHARED, _SIGNS)}")
+_POSSIBLE = re.compile(_WESTERN.format("À-ÿŒœŠšŽž", _SIGNS))  # enough for a name that must also be in the world file
 _Rows = dict[int, list[str]]  # cells by the number of their row
 
 
 def read_deliveries(path: Path, *, encoding: str = "") -> dict[str, dict[str, Any]]:
     """Return one task for each row, by the row's place in a message. Logs notes, and raises `InputError`.
 
-    `encoding` is that of a file without a byte order mark. The default is UTF-8, or Windows-1252 where that is certain.
+    `encoding` is that of a file without a byte order mark. The default is UTF-8, or Windows-1252 if it reads as Western.
     """
     try:
         text, is_assumed = _text_of(path, encoding)
@@ -150,7 +156,7 @@ def _row_problems(header: list[str], rows: _Rows) -> Iterator[str]:
 def _encoding_problems(header: list[str], rows: _Rows) -> Iterator[str]:
     for number, cells in rows.items():
         for column, cell in zip(header, cells, strict=False):
-            known = _CERTAIN if column == "name" or column.startswith(_DATA) else _LIKELY
+            known = _PLAUSIBLE if column == "name" or column.startswith(_DATA) else _POSSIBLE
             for text in (column, cell) if cell and _is_used(column) else ():
                 if not known.sub("", text).isascii():
                     yield f"it is not in UTF-8, and row {number} is {spell(text)} only if it is Western; {_ENCODE}"

@@ -28,7 +28,7 @@ from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.checks.fields import label_problems, point_problems, position_problems
 from swarm_consensus.scenario.checks.paths import SiteConfig, beyond_links, blocked, half_width, start_of, start_regions
-from swarm_consensus.scenario.checks.places import objection as place_objection
+from swarm_consensus.scenario.checks.places import PlaceCheck
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.models import model_of, pace_of
 from swarm_consensus.scenario.placement import cruise_altitude
@@ -90,6 +90,7 @@ class TaskValidator:
         self._places = {each.name: each for each in scenario.places}
         self._stops = {each.name: stop_of(StopSpec(each.at_m)) for each in scenario.places}
         self._refusals: dict[tuple[str, _Mobility], str] = {}  # by the name of a place
+        self._place_checks: dict[_Mobility, PlaceCheck] = {}
 
     @cached_property
     def workers(self) -> dict[str, _Mobility]:
@@ -368,14 +369,16 @@ class TaskValidator:
         if name not in self._places:
             return unknown_place(name, list(self._places))
         if (name, mobility) not in self._refusals:
-            free = (
-                self._space(mobility, mobility.altitude)
-                if mobility.model.dims == 2
-                else shapely.union_all(mobility.regions)
-            )
-            why = place_objection(self._scenario, self._places[name], mobility.model, free)
+            why = self._place_check(mobility).objection(self._places[name])
             self._refusals[name, mobility] = why and f"and places[{list(self._places).index(name)}]{why}"
         return self._refusals[name, mobility]
+
+    def _place_check(self, mobility: _Mobility) -> PlaceCheck:
+        if mobility not in self._place_checks:
+            is_rover = mobility.model.dims == 2
+            free = self._space(mobility, mobility.altitude) if is_rover else shapely.union_all(mobility.regions)
+            self._place_checks[mobility] = PlaceCheck(self._scenario, mobility.model, free)
+        return self._place_checks[mobility]
 
     def _too_low(self, stop: TaskStop, task: StoredTask) -> str:
         terrain = self._terrain

@@ -57,7 +57,11 @@ def test_quotes_and_line_breaks_are_kept(read, cell):
         ("Заказ 1", "cp1251"),
         ("Paweł", "cp1250"),
         ("kočka", "cp1250"),
-        ("crème", "cp1252"),  # the same byte as č
+        ("večer", "cp1250"),
+        ("příjem", "cp1250"),
+        ("dzień", "cp1250"),
+        ("marfă", "cp1250"),
+        ("caffè", "cp1252"),  # the same byte as č
         ("Lösung", "cp850"),
         ("Käse", "mac_roman"),
         ("注文", "shift_jis"),
@@ -71,7 +75,12 @@ def test_an_ambiguous_code_page_must_be_named(read, text, encoding):
     assert read(content, encoding=encoding)[0]["data"] == {"note": text}
 
 
-def test_western_text_that_is_certain_or_names_a_place_is_read_with_a_note(read, caplog):
+@pytest.mark.parametrize("text", ["pièce à côté", "forêt", "almacén España", "estação", "Smørrebrød på", "Größe"])
+def test_western_words_are_read_as_in_release_0_5_0(read, text):
+    assert read(f"{HEADER}a,in,out,{text}".encode("cp1252"))[0]["data"] == {"note": text}
+
+
+def test_western_text_that_is_plausible_or_names_a_place_is_read_with_a_note(read, caplog):
     (task,) = read(f"{HEADER}Größe 3,Entrepôt,out,5 °C für 3 €".encode("cp1252"))
     assert (task["name"], task["stops"][0]["place"], task["data"]["note"]) == ("Größe 3", "Entrepôt", "5 °C für 3 €")
     assert "read as Windows-1252" in caplog.text
