@@ -24,7 +24,8 @@ AHEAD = 6  # orders that are open at a time
 
 def order(number):
     y = 2.5 * (number % 4)
-    return {"stops": [{"at_m": [0, y], "action": "load"}, {"at_m": [0.5, y], "action": "unload"}]}
+    stops = [{"at_m": [0, y], "action": "load"}, {"at_m": [0.5, y], "action": "unload"}]
+    return {"stops": stops, "data": {"pallet": 10**21 + number} if number else {}}  # beyond MessagePack's integers
 
 
 class Warehouse:
@@ -128,6 +129,7 @@ def test_each_acknowledged_order_runs_once_and_its_ending_is_seen(link, orders, 
                 print(warehouse.statuses, warehouse.events[-5:], file=sys.stderr)
             with fleet.lab.inside(DESK), closing(connect(PORTS[0])) as connection:
                 assert all(each["heard"] for each in json.load(request(connection, "GET", "/robots")))
+                assert json.load(request(connection, "GET", "/tasks/never"))["error"] == "not_found"
             (tmp_path / "orders.csv").write_text("name;from;to\norder_0;0,0;0.5,0\norder_1;0,0;0.5,0\nnew;1,0;2,0\n")
             assert (
                 fleet.swarm("task", "add", str(tmp_path / "orders.csv"), "--scenario", fleet.world, "--operator", "ada")

@@ -22,7 +22,7 @@ from swarm_consensus.systems.tasks.judge import WITHIN
 EXECUTOR = Path(__file__).parents[2] / "examples" / "task_executor.py"
 TASKS = """
 - {name: parcel, robots: [rover_0], stops: [{at_m: [-6.8, -3], action: load}, {at_m: [-6.1, -3], action: unload}]}
-- {name: spare, robots: [rover_1], stops: [{at_m: [-7, -1], stay_s: 999}]}
+- {name: spare, robots: [rover_1], stops: [{at_m: [-7, -1], stay_s: 999}], data: {pallet: 9400111222333444555666}}
 """
 
 

@@ -182,3 +182,38 @@ an action counts as published once it is durable:
   old: self._last_seen if tick
   new: self._tasks.action if tick
   origin: a write that ends between two ticks
+a lagging robot may deny a task:
+  file: station/client/swarm_client.py
+  old: self._look_up(name, (yield from self._questions.commit_index()))
+  new: self._look_up(name, index)
+  origin: a cancellation just after a submission
+a replica is current without a read:
+  file: systems/shared_log/read_barrier.py
+  old: is_current = self._served >= since
+  new: is_current = True
+  origin: a cancellation just after a submission
+an internal error in the tick does not stop the robot:
+  file: robot/stops.py
+  old: "    (_internal_error, False),\n"
+  new: ''
+  origin: an order that ended every node
+a replica goes on after a failed entry:
+  file: systems/shared_log/log_node.py
+  old: replica.stopped = StorageError(
+  new: _ = StorageError(
+  origin: an order that ended every node
+a task's data is rounded:
+  file: systems/tasks/task_data.py
+  old: ', float_hook=msgspec.Raw'
+  new: ''
+  origin: an order that ended every node
+a stated load ends with its task:
+  file: systems/tasks/deck.py
+  old: self.state.load == task and self.state.is_load_assumed
+  new: self.state.load == task
+  origin: tasks with pick alone
+a repeated transform counts as fresh:
+  file: ros/robot/transforms.py
+  old: _checked(pose), stamp, last.advanced)
+  new: _checked(pose), stamp, now)
+  origin: slam_toolbox without scans
