@@ -17,6 +17,7 @@ from swarm_consensus.scenario import Sortie
 from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator, EstimatorTraits, LocalFrame, SensorDrift
 from swarm_consensus.simulation.physics.ground import TOUCHING, resting_height
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
+from swarm_consensus.vehicles.mavlink.link import AUTOPILOT
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 
 UNINITIALISED, BOOTING, STANDBY, ACTIVE, CRITICAL, TERMINATED = 0, 1, 3, 4, 5, 8  # MAV_STATE
@@ -94,6 +95,10 @@ class MavlinkMessage(SimpleNamespace):
     def get_msgId(self) -> int:  # noqa: N802 - pymavlink's name
         """Return the number of a streamed message."""
         return self.stream
+
+    def get_srcComponent(self) -> int:  # noqa: N802 - pymavlink's name
+        """Return the sender's component ID."""
+        return AUTOPILOT
 
     def get_type(self) -> str:
         """Return the message's name."""

@@ -102,6 +102,7 @@ ARDUPILOT = Autopilot(
         Rule({"CAM1_TYPE": 1.0}, NO_CAMERA, least=lambda *_: 1.0, manual=True),
         Rule({"CAM1_TRIGG_DIST": 1.0}, "the autopilot would take pictures of its own", among=(0,), optional=True),
     ),
-    is_fenced=lambda values: any(map(values.get, _FENCE_ON)) and bool(int(values.get("FENCE_TYPE", 4)) & 4),  # polygons
+    # The bit of value 4 enables polygons. A value that is not finite counts as having it.
+    is_fenced=lambda values: any(map(values.get, _FENCE_ON)) and not values.get("FENCE_TYPE", 4) % 8 < 4,
     link_rate="its SERIALn_BAUD",
 )

@@ -32,7 +32,8 @@ CLOCK_S = 0.2  # between two TIMESYNC requests
 MOST = 256  # reads in one poll, so that a flood of packets cannot starve the node
 LOCAL = 1  # MAV_FRAME_LOCAL_NED
 ONLY_VELOCITY, ONLY_PLACE, ALL_BUT_YAW = 0b0101_1100_0111, 0b1001_1111_1000, 0b0100_0000_0000  # fields to ignore
-OBSTACLES = "OBSTACLE_DISTANCE"  # the only message that is accepted from the vehicle's other components
+OBSTACLES = "OBSTACLE_DISTANCE"
+CAMERA = 30  # MAV_TYPE
 _HEADER = 10  # bytes of a MAVLink 2 frame before its payload
 
 
@@ -65,7 +66,7 @@ class Link:
         self._mav.robust_parsing = True
 
     def poll(self, now: float) -> list[Any]:
-        """Return the autopilot's new messages, and send a heartbeat or TIMESYNC if one is due at a time, s."""
+        """Return the vehicle's new messages, and send a heartbeat or TIMESYNC if one is due at a time, s."""
         if now - self._beat >= BEAT_S:
             self._beat = now
             self._send(self._mav.heartbeat_encode(ONBOARD, INVALID, 0, 0, 4))
@@ -132,17 +133,18 @@ class Link:
         return [decoded(message) for message in self._mav.parse_buffer(data) or ()]
 
     def _is_selected(self, message: Any) -> bool:
-        """Return whether a message is from the selected autopilot, or from a range sensor of its vehicle."""
-        if message.get_type() == "BAD_DATA":
+        """Return whether a message is from the selected autopilot, or from its vehicle's range sensor or camera."""
+        name, system = message.get_type(), message.get_srcSystem()
+        if name == "BAD_DATA":
             return False
-        if message.get_srcComponent() != AUTOPILOT and message.get_type() != OBSTACLES:
+        if (component := message.get_srcComponent()) != AUTOPILOT:
+            is_camera = name == "CAMERA_IMAGE_CAPTURED" or (name == "HEARTBEAT" and message.type == CAMERA)
+            return bool((name == OBSTACLES or (is_camera and component)) and system == self.system and system)
+        if name == "TIMESYNC" and message.ts1 not in self._asked:  # a reply to another client
             return False
-        if message.get_type() == "TIMESYNC" and message.ts1 not in self._asked:  # a reply to another client
+        if name in TRANSFERS and message.target_component != COMPANION:
             return False
-        if message.get_type() in TRANSFERS and message.target_component != COMPANION:
-            return False
-        system = message.get_srcSystem()
-        if not self._chosen and message.get_type() == "HEARTBEAT" and message.autopilot != INVALID:
+        if not self._chosen and name == "HEARTBEAT" and message.autopilot != INVALID:
             if not self.system:
                 self.system = self._mav.srcSystem = system
             elif system != self.system:

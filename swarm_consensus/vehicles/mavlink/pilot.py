@@ -38,6 +38,7 @@ from swarm_consensus.vehicles.mavlink.camera import CameraTrigger
 from swarm_consensus.vehicles.mavlink.fence import AutopilotFence
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
 from swarm_consensus.vehicles.mavlink.interlocks import Interlocks
+from swarm_consensus.vehicles.mavlink.link import AUTOPILOT
 from swarm_consensus.vehicles.mavlink.parameters import Rule, Stated
 from swarm_consensus.vehicles.mavlink.place import Accuracy, Seen, WorldTransform
 from swarm_consensus.vehicles.mavlink.px4 import Trajectory, within_limits
@@ -66,6 +67,7 @@ NEAR = 0.2  # m, below the take-off altitude, where the take-off ends
 CLIMB_LEAD = 1.0  # m, by which PX4's take-off setpoint is above the vehicle; it climbs at about 1 m/s then
 LOWEST = 0.3  # m, minimum take-off height
 LANDED = {1: "on the ground", 2: "in the air", 3: "takes off", 4: "lands"}
+_OF_CAMERAS = ("HEARTBEAT", "CAMERA_IMAGE_CAPTURED")
 _STILL: Vector = (0.0, 0.0, 0.0)
 RESTORED = "the saved parameters are restored: to fly, start the driver without restore:=true"
 _FIXES = {Fix.GLITCH: "GNSS glitch", Fix.LOST: "position lost"}
@@ -134,7 +136,10 @@ class Pilot:
         self._sent = -math.inf  # when the last setpoint went out
 
     def take_message(self, message: Any, now: float) -> None:
-        """Process a message that arrived from the autopilot at a time, s."""
+        """Process a message that arrived from the autopilot or from a camera at a time, s."""
+        if message.get_type() in _OF_CAMERAS and message.get_srcComponent() > AUTOPILOT:
+            self.camera.take_own(message, now)  # it does not show that the autopilot is alive
+            return
         telemetry = self.heard
         armed, restarts = telemetry.armed, telemetry.restarts
         telemetry.update(message, now)

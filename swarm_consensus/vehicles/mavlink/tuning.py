@@ -67,8 +67,8 @@ class Tuning:
         return self.read and not (self._configure and any(map(self._settable, self.faults)))
 
     def limit(self, name: str) -> float:
-        """Return the value of a parameter that is an upper limit; infinite while it is not known."""
-        return self._found[name].value if name in self._found else math.inf
+        """Return the value of a parameter that is an upper limit, at least 0; infinite while it is not known."""
+        return max(0.0, self._found[name].value) if name in self._found else math.inf
 
     def take_parameter(self, name: str, value: float, kind: int) -> None:
         """Process the fields of a PARAM_VALUE."""
