@@ -16,10 +16,17 @@ def add_subcommands(commands: CommandLine) -> None:
     parser.add_argument("run", type=Path, metavar="DIR", help="run folder with pictures.csv; gets the folder images")
     parser.add_argument("robot", metavar="ROBOT", help="the drone that has taken the images")
     parser.add_argument("images", type=Path, metavar="IMAGES", help="folder with its JPEG files, which stay unchanged")
+    parser.add_argument(
+        "--known",
+        action="append",
+        default=[],
+        metavar="FILE=N",
+        help="this image is the drone's N-th picture in pictures.csv; settles its flight if the times are ambiguous",
+    )
 
 
 def _geotag(args: Namespace) -> int:
     from swarm_consensus.systems.tasks.geotag import geotag
 
-    sys.stdout.write(f"{geotag(args.run, args.robot, args.images)}\n")
+    sys.stdout.write(f"{geotag(args.run, args.robot, args.images, args.known)}\n")
     return 0
