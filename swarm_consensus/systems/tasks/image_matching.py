@@ -25,14 +25,14 @@ _MOST_FLIGHTS = 100
 _LONGEST_S = 6 * 3600.0  # of a flight; bounds the size of the correlation
 _PRESENT = 5.0  # evidence that a flight has images on the card
 _IMAGE = 3.0  # evidence for a stretch of each image that the flight explains, and against it of each other one
-_STRAIGHT, _BEST = 10.0, 30.0  # most evidence for a stretch, of a flight without turns and of any
+_STRAIGHT, _BEST = 10.0, 30.0  # most evidence for a stretch, of a flight with at most one turn and of any
 _BETWEEN_TURNS = 12  # least pictures for each turn that counts
 _ENOUGH = 20  # pairs that a fit needs, unless it has three quarters of the pictures
 _WANDER_S, _WANDER = 0.7, 1e-4  # s and s/s, by which the offset changes between flights unless a clock is set
 _SET, _FAR = 2.0, 12.0  # least and most evidence against a clock having been set
 _FAULTY = 0.1  # share of the pairs; with more faults, the fit may be a coincidence
 _POOR = -1.0  # mean log density of the residuals, below that of the largest jitter
-_ROUNDING = (0.06, 0.4)  # by which luck in rounding changes that mean, with whole seconds and with fractions
+_ROUNDING = 0.4  # by which luck in rounding fractions of a second changes that mean
 _STATED = 1000.0  # evidence of a pair that the user has stated
 
 
@@ -131,8 +131,9 @@ def _resemblance(triggers: Array, pairs: float, images: int, density: float = 0.
 
     It is bounded, since another flight of the same pattern gives as many pairs, or more if it has lost fewer files.
     """
-    turns = np.count_nonzero(np.diff(triggers) > 1.7 * usual_interval(triggers))
-    fitting = min(_IMAGE * pairs + density, _STRAIGHT + _DECISIVE * min(turns, len(triggers) // _BETWEEN_TURNS), _BEST)
+    turns = int(np.count_nonzero(np.diff(triggers) > 1.7 * usual_interval(triggers)))
+    turns = min(turns, len(triggers) // _BETWEEN_TURNS)
+    fitting = min(_IMAGE * pairs + density, _STRAIGHT + _DECISIVE * max(turns - 1, 0), _BEST)
     unexplained = 2.0 * _BEST * (images - pairs) / max(images, _BEST / _IMAGE)
     return float(_PRESENT + fitting - unexplained - min(PAIR * (1.0 - pairs / len(triggers)), _PRESENT))
 
@@ -174,12 +175,13 @@ def _fitted(candidate: _Candidate, triggers: Array, card: ImageTimes) -> list[_C
 def _compared(groups: list[list[_Candidate]], card: ImageTimes) -> list[_Candidate]:
     """Lower the evidence of each stretch whose residuals are clearly larger than those of another: it is one camera."""
     fits = [group[0].fit for group in groups if group[0].fit]
-    means = np.array([fit.densities.mean() for fit in fits])
-    pairs = np.array([len(fit.images) for fit in fits])
-    errors = 2.0 * np.array([max(fit.densities.std(), 0.3 + 3.0 / len(fit.images)) for fit in fits]) / np.sqrt(pairs)
     resolution = np.array([card.resolution[fit.images[0]] for fit in fits])
+    # Where a trigger falls within its whole second is luck, so only a residual beyond that second counts.
+    scores = [fit.densities if card.resolution[fit.images[0]] else fit.densities.clip(max=-math.log(2)) for fit in fits]
+    means, pairs = np.array([each.mean() for each in scores]), np.array([len(each) for each in scores])
+    errors = 2.0 * np.array([max(each.std(), 0.1 + 3.0 / len(each)) for each in scores]) / np.sqrt(pairs)
     usual = np.where(resolution[:, None] == resolution, means - errors, -math.inf).max(axis=1, initial=-math.inf)
-    errors += np.where(resolution == 0, *_ROUNDING)
+    errors += _ROUNDING * (resolution > 0)
     most = np.array([group[0].evidence - PAIR for group in groups]).clip(0.0, _BEST - _FAR)  # it can still be matched
     losses = (pairs * (usual - means - errors)).clip(0.0, most).tolist()
     return [replace(e, evidence=e.evidence - loss) for group, loss in zip(groups, losses, strict=True) for e in group]

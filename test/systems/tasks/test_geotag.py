@@ -100,6 +100,8 @@ def errors(card):
 
 CORRIDOR = [100.0 + 2.5 * k for k in range(40)]
 FIELD = lanes(100.0)
+# Cards with triggers about 1 s apart or less, or with a repetition of a flight that is short or mostly missing.
+HARD = (104, 158, 323, 642, 848, 1460, 6442, 6978)
 
 
 @pytest.mark.parametrize(
@@ -212,7 +214,7 @@ def test_time_that_is_no_number_is_refused(tmp_path):
 
 
 @pytest.mark.parametrize(
-    "seeds", [pytest.param(range(1, 11), marks=pytest.mark.slow), pytest.param(range(1000), marks=pytest.mark.release)]
+    "seeds", [pytest.param(HARD, marks=pytest.mark.slow), pytest.param(range(1000), marks=pytest.mark.release)]
 )
 def test_no_image_of_a_generated_card_gets_a_wrong_position(seeds):
     outcomes = {seed: memory_cards.outcome(seed) for seed in seeds}
