@@ -16,12 +16,13 @@ from enum import Enum, auto
 import numpy as np
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.errors import InputError
 from swarm_consensus.systems.tasks.clock_fit import PAIR, Fit, certain_pairs, fit_clocks, has_step
 from swarm_consensus.systems.tasks.clock_search import Clock, Stretch, stretches, usual_interval
 from swarm_consensus.systems.tasks.image_times import PAUSE_S, ImageTimes, Indices, Stamp, image_times
 
 _DECISIVE = 7.0  # evidence that rules out an alternative: about 1,000 to 1
-_MOST_FLIGHTS = 100
+_MOST_FLIGHTS = 100  # with more, those with the shortest pauses between them share a clock
 _LONGEST_S = 6 * 3600.0  # of a flight; bounds the size of the correlation
 _PRESENT = 5.0  # evidence that a flight has images on the card
 _IMAGE = 3.0  # evidence for a stretch of each image that the flight explains, and against it of each other one
@@ -98,6 +99,9 @@ def match_images(times: Array, stamps: Sequence[Stamp | None], stated: Mapping[i
         The pictures of some images, by image, as the user knows them. Each selects the clock of its flight.
     """
     card, flights = image_times(stamps), _flights(times)
+    if len(flights) > 2 * _MOST_FLIGHTS:
+        found = f"the pictures' time_s show {len(flights)} flights, must be at most {2 * _MOST_FLIGHTS}"
+        raise InputError([f"pictures.csv: {found}; report the days of this run separately"])
     triggers = [times[each] for each in flights]
     candidates, place = list[_Candidate](), {file: index for index, file in enumerate(card.files.tolist())}
     for index, pictures in enumerate(flights):

@@ -206,11 +206,14 @@ def test_guess_follows_file_numbers_that_wrap(tmp_path):
     assert judged(card, copied(tmp_path)).wrong == 0
 
 
-def test_time_that_is_no_number_is_refused(tmp_path):
-    write(card_of([1.0, float("nan")], exposed([1.0, 3.0])), tmp_path)
+@pytest.mark.parametrize(
+    ("times", "words"), [([1.0, math.nan], "time_s is nan"), ([1e6 * k for k in range(300)], "show 300 flights")]
+)
+def test_table_with_impossible_times_is_refused(tmp_path, times, words):
+    write(card_of(times, exposed([1.0, 3.0])), tmp_path)
     status, said = run_command(tmp_path)
     assert status == 2
-    assert "time_s is nan" in said
+    assert words in said
 
 
 @pytest.mark.parametrize(
