@@ -27,6 +27,7 @@ _USUAL_DRIFT = 1e-4  # s/s
 _CELL_S, _CELLS = 0.005, 400  # of the table of densities
 _ROUNDS = 5
 _STEPS_S = np.linspace(-6.0, 6.0, 49)  # of a clock during a flight
+_STEP, _CLEAR_STEP = 0.4 * PAIR, 1.75 * PAIR  # evidence for one: of a further pair, and of two
 _AROUND = np.array([(shift, drift) for shift in (0, -1, 1, -2, 2) for drift in (0, -1, 1, -2, 2)]).T  # steps
 
 
@@ -98,12 +99,15 @@ def certain_pairs(triggers: Array, card: ImageTimes, fit: Fit, margin: float) ->
     return set(likely) & set(zip(pictures[is_alone].tolist(), images[is_alone].tolist(), strict=True))
 
 
-def has_step(triggers: Array, card: ImageTimes, fit: Fit) -> bool:
-    """Return whether the first or the last images fit clearly better to another offset, as if a clock had been set."""
+def beyond_a_step(triggers: Array, card: ImageTimes, fit: Fit) -> set[int]:
+    """Return the first or the last images of a flight if they fit better to another offset, as if a clock had been set.
+
+    If they fit clearly better, the whole flight is in doubt.
+    """
     expected = fit.clock.reading(triggers)
     first, end = card.between(expected[0] - _STEPS_S[-1], expected[-1] + _STEPS_S[-1])
-    if end - first - fit.is_likely.sum() < 2:
-        return False
+    if end - first - fit.is_likely.sum() < 1:
+        return set()
     evidence = np.zeros((len(_STEPS_S), len(card.times)))
     for row, step in zip(evidence, _STEPS_S, strict=True):
         clock = replace(fit.clock, offset=fit.clock.offset + step)
@@ -111,7 +115,11 @@ def has_step(triggers: Array, card: ImageTimes, fit: Fit) -> bool:
         chosen = _best_chain(pictures, images, gains)
         row[images[chosen]] = gains[chosen]
     gained = (evidence - evidence[len(evidence) // 2])[:, first:end]
-    return bool(max(gained.cumsum(axis=1).max(), gained[:, ::-1].cumsum(axis=1).max()) > 1.75 * PAIR)
+    up_to, from_on = gained.cumsum(axis=1).max(axis=0), gained[:, ::-1].cumsum(axis=1).max(axis=0)[::-1]
+    if max(up_to.max(), from_on.max()) > _CLEAR_STEP:
+        return set(fit.images.tolist())
+    is_beyond = np.logical_or.accumulate(from_on > _STEP) | np.logical_or.accumulate(up_to[::-1] > _STEP)[::-1]
+    return set((first + np.flatnonzero(is_beyond)).tolist())
 
 
 @cache

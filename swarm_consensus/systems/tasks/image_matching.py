@@ -17,7 +17,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
-from swarm_consensus.systems.tasks.clock_fit import PAIR, Fit, certain_pairs, fit_clocks, has_step
+from swarm_consensus.systems.tasks.clock_fit import PAIR, Fit, beyond_a_step, certain_pairs, fit_clocks
 from swarm_consensus.systems.tasks.clock_search import Clock, Stretch, stretches, usual_interval
 from swarm_consensus.systems.tasks.image_times import PAUSE_S, ImageTimes, Indices, Stamp, image_times
 
@@ -29,6 +29,7 @@ _IMAGE = 3.0  # evidence for a stretch of each image that the flight explains, a
 _STRAIGHT, _BEST = 10.0, 30.0  # most evidence for a stretch, of a flight with at most one turn and of any
 _BETWEEN_TURNS = 12  # least pictures for each turn that counts
 _ENOUGH = 20  # pairs that a fit needs, unless it has three quarters of the pictures
+_FEW = 6  # pairs, below which a flight does not prove its offset
 _WANDER_S, _WANDER = 0.7, 1e-4  # s and s/s, by which the offset changes between flights unless a clock is set
 _SET, _FAR = 2.0, 12.0  # least and most evidence against a clock having been set
 _FAULTY = 0.1  # share of the pairs; with more faults, the fit may be a coincidence
@@ -233,6 +234,9 @@ def _decided(
     claims = Counter(image for own in possible for image in {k for each in own for k in each.fit.images.tolist()})
     paired = [image for own in possible if own and own[0].is_trusted for image in own[0].fit.images.tolist()]
     is_flawless = len(set(paired)) == len(times) == len(card.times) and card.is_ordered.all()
+    # A few images can fit a short flight by chance, so its offset must be near one that is stated or has more pairs.
+    likely = [each for each, deficit in zip(candidates, deficits, strict=True) if deficit < _DECISIVE]
+    proven = [each.clock.offset for each in likely if each.stated or (each.fit and len(each.fit.images) >= _FEW)]
     files = card.files.tolist()
     left_out = dict.fromkeys(range(count), LeftOut.NO_TIME) | dict.fromkeys(files, LeftOut.NO_PICTURE)
     left_out |= {files[image]: LeftOut.AMBIGUOUS_CLOCK for image in claims}
@@ -241,7 +245,7 @@ def _decided(
         pairs, rivals = set[tuple[int, int]](), tuple(each.fit.clock.offset for each in own)
         if is_flawless:
             pairs = set(enumerate(own[0].fit.images.tolist()))
-        elif own and deficit >= _DECISIVE:
+        elif own and deficit >= _DECISIVE and any(abs(own[0].fit.clock.offset - each) < PAUSE_S for each in proven):
             pairs = {pair for pair in _agreed(own, times[pictures], card) if claims[pair[1]] == 1}
         if not pairs:
             results.append(Flight(pictures, None, np.zeros(0), rivals))
@@ -255,6 +259,8 @@ def _decided(
 
 
 def _agreed(possible: list[_Possible], triggers: Array, card: ImageTimes) -> set[tuple[int, int]]:
-    if not all(each.is_trusted for each in possible) or has_step(triggers, card, possible[0].fit):
+    if not all(each.is_trusted for each in possible):
         return set()
-    return set.intersection(*(certain_pairs(triggers, card, each.fit, each.margin) for each in possible))
+    doubted = beyond_a_step(triggers, card, possible[0].fit)
+    pairs = set.intersection(*(certain_pairs(triggers, card, each.fit, each.margin) for each in possible))
+    return {(picture, image) for picture, image in pairs if image not in doubted}

@@ -101,7 +101,7 @@ def errors(card):
 CORRIDOR = [100.0 + 2.5 * k for k in range(40)]
 FIELD = lanes(100.0)
 # Cards with triggers about 1 s apart or less, or with a repetition of a flight that is short or mostly missing.
-HARD = (104, 158, 323, 642, 848, 1460, 6442, 6978)
+HARD = (104, 158, 323, 642, 848, 1460, 6442, 6978, 101587)
 
 
 @pytest.mark.parametrize(
@@ -166,6 +166,13 @@ def test_flight_during_which_a_clock_is_set_is_left_out():
     times = lanes(100.0, turns=(9.4, 10.1, 12.8, 8.0, 11.0, 9.0))
     exposures = exposed(times[:56]) + exposed(times[56:], 0.4 + 2.3, 56)
     assert errors(card_of(times, exposures)) == (0, len(times))
+
+
+def test_images_of_the_last_lane_are_left_out_if_the_clock_gains_one_interval_in_it():
+    exposures = exposed(FIELD[:48]) + exposed(FIELD[48:], 0.4 + 2.3, 48)
+    wrong, unplaced = errors(card_of(FIELD, exposures))
+    assert wrong == 0
+    assert 8 <= unplaced <= 14  # those after the step, and at most their lane
 
 
 def test_repetition_of_the_flight_does_not_win_by_having_no_missing_files():
