@@ -3,8 +3,8 @@
 ``python bench/campaigns/inputs.py [SEEDS] [--first SEED]`` runs each search with 20 seeds by default, and 100 cases per
 seed. JSON with extreme numbers, surrogates, control characters and depth goes through the gateway, the log, a restart
 and every query, and through each text topic. A task's data must return unchanged or be refused. Signed orders, log
-entries and stored files are altered so that most still parse. No robot may meet an exception, even one that it survives.
-Otherwise the exit status is 1.
+entries and stored files are altered so that most still parse. No robot may meet an exception, even one that it
+survives. Otherwise the exit status is 1.
 """
 
 from __future__ import annotations

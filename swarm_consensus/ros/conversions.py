@@ -210,10 +210,8 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
         values["recorder"] = status.recorder_fault or _RECORDING
     if status.link_fault is not None:
         values["link"] = status.link_fault or "ok"
-    if status.internal_error:
-        values["internal_error"] = status.internal_error
-    if status.awaited:
-        values["awaited"] = " ".join(status.awaited)
+    optional = {"internal_error": status.internal_error, "awaited": " ".join(status.awaited)}
+    values |= {key: text for key, text in optional.items() if text}
     if status.members:
         values["members"] = "; ".join(f"{robot} {stage}" for robot, stage in status.members)
     values |= _body_values(status) | _territory_values(status)

@@ -17,22 +17,24 @@ AGAIN_S = 5.0  # between two internal errors in the log
 class GuardedNode(Node):
     """Drops a message whose callback raises, and logs the traceback. An exception in a timer still ends the node.
 
-    Attributes
+    Parameters
     ----------
     errors
-        Records those messages. A robot replaces it by its agent's, which the status reports.
+        Records those messages; a robot passes its agent's, which the status reports.
     is_guarded
-        Whether further subscriptions are guarded. Turn it off for one whose callback runs the control loop.
+        False if the callbacks of subscriptions run the control loop, whose exceptions must end the node.
+    node
+        Further arguments of rclpy's Node.
     """
 
-    def __init__(self, *arguments: Any, **named: Any) -> None:
-        self.errors = InternalErrors()  # first, since rclpy may subscribe to /clock
-        self.is_guarded = True
+    def __init__(self, name: str, errors: InternalErrors | None = None, is_guarded: bool = True, **node: Any) -> None:
+        self.errors = errors or InternalErrors()  # first, since rclpy may subscribe to /clock
+        self._is_guarded = is_guarded
         self._logged: Exception | None = None
-        super().__init__(*arguments, **named)
+        super().__init__(name, **node)
 
     def create_subscription(self, msg_type: Any, topic: str, callback: Any, *arguments: Any, **named: Any) -> Any:
-        guarded = self.guarded(f"a message on {topic}", callback) if self.is_guarded else callback
+        guarded = self.guarded(f"a message on {topic}", callback) if self._is_guarded else callback
         return super().create_subscription(msg_type, topic, guarded, *arguments, **named)
 
     def guarded(self, what: str, handler: Callable[[Any], object]) -> Callable[[Any], None]:

@@ -24,7 +24,7 @@ from swarm_consensus.systems.tasks.component import TasksComponent
 from swarm_consensus.systems.tasks.history import TaskHistory
 from swarm_consensus.systems.tasks.validation import TaskValidator
 
-pytestmark = pytest.mark.usefixtures("survived_errors")
+pytestmark = [pytest.mark.usefixtures("survived_errors"), pytest.mark.slow]
 FAILURE = OverflowError("no \ud800 good\0")
 FAR = {"name": "far", "stops": [{"at_m": [5.5, 1], "stay_s": 600}], "robots": ["bot_0"]}
 
@@ -122,7 +122,6 @@ def test_a_drone_that_an_internal_error_has_stopped_lands():
         assert sim.state.positions[0, 2] < 0.2
 
 
-@pytest.mark.slow
 def test_an_entry_that_cannot_be_applied_stops_the_robots_and_is_kept_for_a_repaired_program(swarm):
     client = swarm.connect("wms")
     swarm.submit(client, FAR)

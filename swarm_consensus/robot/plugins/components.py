@@ -153,9 +153,10 @@ class Components:
 
     def _stopped(self, error: Exception) -> PluginError:
         """A user's system fails only for this tick, and has described the error itself."""
-        if not isinstance(error, PluginError):
-            self.errors.stop(error)
-        return PluginError(str(error) if isinstance(error, PluginError) else self.errors.text)
+        if isinstance(error, PluginError):
+            return PluginError(str(error))
+        self.errors.stop(error)
+        return PluginError(self.errors.text)
 
     def aim(self) -> Array | None:
         return _first([part.aim() for part in self._all])

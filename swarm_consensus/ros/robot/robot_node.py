@@ -181,10 +181,9 @@ class RobotNode(GuardedNode):
         network: LinkSettings | None = None,
         **node: Any,
     ) -> None:
-        super().__init__("robot", start_parameter_services=False, **node)
+        # In lockstep, the simulator's messages run the tick.
+        super().__init__("robot", agent.parts.systems.errors, pace == "clock", start_parameter_services=False, **node)
         self._agent = agent
-        self.errors = agent.parts.systems.errors
-        self.is_guarded = pace == "clock"  # in lockstep, the simulator's messages run the tick
         self._rate = agent.config.rate
         self._name = agent.config.roster[agent.config.index].name
         self._due = 0  # tick of the next status

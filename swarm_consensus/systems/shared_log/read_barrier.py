@@ -17,7 +17,7 @@ class Currency(msgspec.Struct, array_like=True, frozen=True):
 
 
 class ReadBarrier:
-    """Requests linearizable reads (Raft dissertation, section 6.4) for any number of stations, without a record of each.
+    """Requests linearizable reads (Raft dissertation, section 6.4) for stations, without a record of each.
 
     The token of a read is the tick of its request. `again` is the number of ticks after which one is repeated.
     """

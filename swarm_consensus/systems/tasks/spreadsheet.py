@@ -43,7 +43,7 @@ _Rows = dict[int, list[str]]  # cells by the number of their row
 def read_deliveries(path: Path, *, encoding: str = "") -> dict[str, dict[str, Any]]:
     """Return one task for each row, by the row's place in a message. Logs notes, and raises `InputError`.
 
-    `encoding` is that of a file without a byte order mark. The default is UTF-8, or Windows-1252 if it reads as Western.
+    `encoding` is that of a file without a byte order mark. The default is UTF-8, or Windows-1252 for Western text.
     """
     try:
         text, is_assumed = _text_of(path, encoding)

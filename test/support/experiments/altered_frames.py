@@ -53,11 +53,8 @@ def altered(rng: Rng, data: bytes) -> bytes:
 
 def altered_value(rng: Rng, value: Any) -> Any:
     """Return a decoded value with one part replaced."""
-    if isinstance(value, dict) and value:
-        key = list(value)[rng.integers(len(value))]
-        return value | {key: altered_value(rng, value[key])}
-    if isinstance(value, list):
-        return _list(rng, value)
+    if isinstance(value, list | dict):
+        return _list(rng, value) if isinstance(value, list) else _mapping(rng, value)
     if isinstance(value, bool):
         return not value
     if isinstance(value, int):
@@ -67,6 +64,13 @@ def altered_value(rng: Rng, value: Any) -> Any:
     if isinstance(value, bytes):
         return _bytes(rng, value)
     return value[:-1] if isinstance(value, str) else [0]
+
+
+def _mapping(rng: Rng, values: dict[Any, Any]) -> Any:
+    if not values:
+        return [0]
+    key = list(values)[rng.integers(len(values))]
+    return values | {key: altered_value(rng, values[key])}
 
 
 def _list(rng: Rng, values: list[Any]) -> list[Any]:
