@@ -10,10 +10,8 @@ import msgspec
 
 from swarm_consensus.scenario import DECLARED, Scenario
 from swarm_consensus.scenario.basics import Strict
-from swarm_consensus.scenario.reading.loading import BUILT_IN
 from swarm_consensus.scenario.syntax.degrees import DegreesPoint, has_places
 from swarm_consensus.scenario.syntax.form import form_of
-from swarm_consensus.scenario.systems import ORIGINAL_KEYS
 
 _FIELD = re.compile(r"^(?: {4}# (.+)\n)? {4}(\w+): [^#\n]*(?:# (.+))?$", re.MULTILINE)
 _IN_DEGREES = {"$ref": f"#/$defs/{DegreesPoint.__name__}"}
@@ -36,16 +34,13 @@ def schema() -> dict[str, Any]:
         for field, each in part["properties"].items():
             if comments.get(field):
                 each["description"] = comments[field]
+    # Users' systems may add top-level keys, which only `swarm check` can validate.
     top = found["$defs"][Scenario.__name__]
+    del top["additionalProperties"]
     top["required"].remove("bounds_m")
     top["anyOf"] = [{"required": ["bounds_m"]}, {"required": ["map"]}]
-    # Users' systems may add top-level keys and take the younger of ours, which only `swarm check` can validate.
-    younger = {key: each for key, each in top["properties"].items() if key not in ORIGINAL_KEYS}
-    keys = top["properties"] | {key: {"anyOf": [each, {}]} for key, each in younger.items()}
-    keys |= {BUILT_IN + key: each for key, each in younger.items()}
-    with_systems = top | {"properties": keys, "additionalProperties": True}
-    cases = {"if": {"required": ["systems"]}, "then": with_systems, "else": {"$ref": found.pop("$ref")}}
-    return {"$schema": _WORLD, "title": "World file of swarm_consensus", **cases, **found}
+    top |= {"if": {"required": ["systems"]}, "else": {"propertyNames": {"enum": list(top["properties"])}}}
+    return {"$schema": _WORLD, "title": "World file of swarm_consensus", **found}
 
 
 def _or_in_degrees(node: Any) -> Any:
