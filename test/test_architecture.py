@@ -257,7 +257,7 @@ assert run is run_world and "rclpy" not in sys.modules and "Member" in dir(sc) a
     assert subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False).stderr == ""
 
 
-@pytest.mark.release
+@pytest.mark.slow
 def test_each_class_has_a_name_of_its_own() -> None:
     names = Counter(
         node.name for path in modules() for node in ast.parse(path.read_text()).body if isinstance(node, ast.ClassDef)

@@ -14,7 +14,7 @@ import numpy as np
 
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.tracking.following import heading_of, in_world
-from swarm_consensus.ros.robot.transforms import IDENTITY, Chain, Pose, Transform, Transforms, frame_name
+from swarm_consensus.ros.robot.transforms import IDENTITY, Pose, Transform, TransformChain, Transforms, frame_name
 from swarm_consensus.ros.wire import WORLDS
 from swarm_consensus.station.preflight.readiness import TransformStats
 
@@ -120,8 +120,8 @@ class RobotFrames:
         above = transforms.above(frame, self.worlds)
         worlds = (above[-1].parent,) if above and above[-1].parent in self.worlds else self.worlds  # the nearest one
         chains = [transforms.chain(frame, world) for world in worlds]
-        chain = next((each for each in chains if isinstance(each, Chain)), chains[0])
-        if isinstance(chain, Chain):
+        chain = next((each for each in chains if isinstance(each, TransformChain)), chains[0])
+        if isinstance(chain, TransformChain):
             used += chain.transforms
             found = transforms.pose(chain, self._time)
             if isinstance(found, Pose):
@@ -145,7 +145,7 @@ class RobotFrames:
         usual = [*(prefix + name for name in BODIES for prefix in prefixes), names.command]
         for body in [names.body] if names.body else usual:
             chain = self._on_robot(child, body)
-            if isinstance(chain, Chain):
+            if isinstance(chain, TransformChain):
                 self.body = body
                 self._used += chain.transforms
                 found = self._transforms.pose(chain, self._time)
@@ -157,7 +157,7 @@ class RobotFrames:
         self.is_body_assumed = True
         return IDENTITY
 
-    def _on_robot(self, frame: str, body: str) -> Chain | str:
+    def _on_robot(self, frame: str, body: str) -> TransformChain | str:
         """Return the chain between two frames, unless it leads over the site: to another robot or another estimate."""
         chain = self.listen().chain(frame, body, static=True)
         if isinstance(chain, str) and isinstance(chain := self._transforms.chain(frame, body), str):
@@ -173,7 +173,7 @@ class RobotFrames:
         """Return what tf says against a frame being the body frame, or ''."""
         above = self._transforms.above(frame, static=True)
         static = tuple(takewhile(lambda each: not self._is_fixed(each.parent), above))
-        pose = self._transforms.pose(Chain(static, ()), self._time)
+        pose = self._transforms.pose(TransformChain(static, ()), self._time)
         if isinstance(pose, str):
             return pose
         is_aligned = max(math.hypot(*pose.position[:2]), math.hypot(*pose.orientation[:3])) < _ALIGNED

@@ -79,7 +79,7 @@ class Transform:
 
 
 @dataclass(frozen=True, slots=True)
-class Chain:
+class TransformChain:
     """The transforms between two frames: from each of them up to their nearest common ancestor."""
 
     inner: tuple[Transform, ...]  # from the frame whose pose is sought
@@ -149,7 +149,7 @@ class Transforms:
             frame = transform.parent
         return tuple(found)
 
-    def chain(self, frame: str, outer: str, static: bool = False) -> Chain | str:
+    def chain(self, frame: str, outer: str, static: bool = False) -> TransformChain | str:
         """Return the chain that gives the pose of a frame in any other of its tree, or why there is none."""
         inner = self.above(frame, (outer,), static)
         names = [frame, *(each.parent for each in inner)]
@@ -159,10 +159,10 @@ class Transforms:
             if len(branch) == DEEPEST:
                 return f"tf has a cycle through '{branch[-1].child}', or is {DEEPEST} frames deep"
         if common in names:
-            return Chain(inner[: names.index(common)], other)
+            return TransformChain(inner[: names.index(common)], other)
         return self.unavailable or self.incomplete or f"tf has no transform for '{names[-1]}'"
 
-    def pose(self, chain: Chain, time: float | None) -> Pose | str:
+    def pose(self, chain: TransformChain, time: float | None) -> Pose | str:
         """Return the pose that a chain gives, or which transform is invalid or stale, with the repair.
 
         `time` is the stamp of the latest odometry in s, or None if there is none.

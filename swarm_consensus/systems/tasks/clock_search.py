@@ -32,7 +32,7 @@ class Clock:
 
 
 @dataclass(frozen=True, slots=True)
-class Stretch:
+class CardStretch:
     """Consecutive images that may be those of a flight."""
 
     clocks: tuple[Clock, ...]  # the best first, and then those with about as many coincidences
@@ -46,7 +46,7 @@ def usual_interval(triggers: Array) -> float:
     return float(np.median(np.diff(triggers))) if len(triggers) > 1 else 1.0
 
 
-def stretches(triggers: Array, card: ImageTimes) -> list[Stretch]:
+def stretches(triggers: Array, card: ImageTimes) -> list[CardStretch]:
     """Return the stretches that resemble a flight with these ascending trigger times, s; the best first."""
     duration, least = triggers[-1] - triggers[0], min(math.ceil(len(triggers) / 2), _LEAST)
     first, end = card.between(card.times - duration - 2.0, card.times + duration + 2.0)
@@ -57,7 +57,7 @@ def stretches(triggers: Array, card: ImageTimes) -> list[Stretch]:
     starts, hits, drifts = starts[some], hits[some], drifts[some]
     first, end = card.between(starts - 1.0, starts + duration + 1.0)
     hits = np.minimum(hits, end - first)  # dense triggers share an image
-    scores, found = 2.0 * hits - (end - first), list[Stretch]()
+    scores, found = 2.0 * hits - (end - first), list[CardStretch]()
     slack = 3.0 + 0.15 * math.sqrt(len(triggers))
     apart = min(0.5 * usual_interval(triggers), 1.0)
     while len(found) < _MOST_STRETCHES and scores.max(initial=0.0) > 0.0:
@@ -70,7 +70,7 @@ def stretches(triggers: Array, card: ImageTimes) -> list[Stretch]:
             chosen.append(rest[0])
         first, end = card.between(starts[best] - 0.5 * PAUSE_S, starts[best] + duration + 0.5 * PAUSE_S)
         clocks = tuple(Clock(starts[each] - triggers[0], drifts[each]) for each in chosen)
-        found.append(Stretch(clocks, not len(rest), float(hits[best]), int(end - first)))
+        found.append(CardStretch(clocks, not len(rest), float(hits[best]), int(end - first)))
     return found
 
 

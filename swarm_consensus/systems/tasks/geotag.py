@@ -19,7 +19,7 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.systems.tasks.image_files import read_card
-from swarm_consensus.systems.tasks.image_matching import Flight, LeftOut, Matching, match_images
+from swarm_consensus.systems.tasks.image_matching import LeftOut, MatchedFlight, Matching, match_images
 from swarm_consensus.systems.tasks.picture_files import TABLE, image_name
 from swarm_consensus.systems.tasks.signed import printable
 from swarm_consensus.whole_file import replacing
@@ -134,7 +134,7 @@ def _details(matching: Matching, guessed: Sequence[int], names: Sequence[str]) -
             yield f"left out ({len(images)}), {reason}: {_listed(images, names)}"
 
 
-def _fit(flight: Flight) -> str:
+def _fit(flight: MatchedFlight) -> str:
     if flight.clock is not None:
         typical, largest = math.sqrt(np.mean(flight.residuals**2)), np.abs(flight.residuals).max()
         clock = f"clock offset {flight.clock.offset:+.2f} s, drift {round(1e6 * flight.clock.drift):+d} ppm"

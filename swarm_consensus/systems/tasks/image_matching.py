@@ -18,7 +18,7 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.systems.tasks.clock_fit import PAIR, Fit, beyond_a_step, certain_pairs, fit_clocks
-from swarm_consensus.systems.tasks.clock_search import Clock, Stretch, stretches, usual_interval
+from swarm_consensus.systems.tasks.clock_search import CardStretch, Clock, stretches, usual_interval
 from swarm_consensus.systems.tasks.image_times import PAUSE_S, ImageTimes, Indices, Stamp, image_times
 
 _DECISIVE = 7.0  # evidence that rules out an alternative: about 1,000 to 1
@@ -48,7 +48,7 @@ class LeftOut(Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Flight:
+class MatchedFlight:
     """The result for one flight. Without a clock, it has no matches."""
 
     pictures: Indices
@@ -63,13 +63,13 @@ class Matching:
 
     pictures: dict[int, int]  # by image
     left_out: dict[int, LeftOut]  # by image
-    flights: list[Flight]
+    flights: list[MatchedFlight]
 
 
 @dataclass(frozen=True, slots=True)
 class _Candidate:
     flight: int
-    stretch: Stretch
+    stretch: CardStretch
     evidence: float
     fit: Fit | None = None  # None for a stretch that has not been fitted yet
     is_trusted: bool = False
@@ -108,7 +108,7 @@ def match_images(times: Array, stamps: Sequence[Stamp | None], stated: Mapping[i
     for index, pictures in enumerate(flights):
         known = [(image, each) for image, each in (stated or {}).items() if image in place and each in pictures]
         for image, picture in known[:1]:
-            stretch = Stretch((Clock(card.times[place[image]] - times[picture]),), True, 0.0, 0)
+            stretch = CardStretch((Clock(card.times[place[image]] - times[picture]),), True, 0.0, 0)
             pair = (pictures.tolist().index(picture), place[image])
             candidates.append(_Candidate(index, stretch, _STATED, stated=pair))
         for stretch in () if known else stretches(triggers[index], card):
@@ -240,7 +240,7 @@ def _decided(
     files = card.files.tolist()
     left_out = dict.fromkeys(range(count), LeftOut.NO_TIME) | dict.fromkeys(files, LeftOut.NO_PICTURE)
     left_out |= {files[image]: LeftOut.AMBIGUOUS_CLOCK for image in claims}
-    matched, results = dict[int, int](), list[Flight]()
+    matched, results = dict[int, int](), list[MatchedFlight]()
     for pictures, own, deficit in zip(flights, possible, absent, strict=True):
         pairs, rivals = set[tuple[int, int]](), tuple(each.fit.clock.offset for each in own)
         if is_flawless:
@@ -248,13 +248,13 @@ def _decided(
         elif own and deficit >= _DECISIVE and any(abs(own[0].fit.clock.offset - each) < PAUSE_S for each in proven):
             pairs = {pair for pair in _agreed(own, times[pictures], card) if claims[pair[1]] == 1}
         if not pairs:
-            results.append(Flight(pictures, None, np.zeros(0), rivals))
+            results.append(MatchedFlight(pictures, None, np.zeros(0), rivals))
             continue
         fit = own[0].fit
         left_out |= {files[image]: LeftOut.AMBIGUOUS_PAIR for image in fit.images.tolist()}
         matched |= {files[image]: int(pictures[picture]) for picture, image in pairs}
         residuals = fit.residuals[np.isin(fit.images, [image for _, image in pairs])]
-        results.append(Flight(pictures, fit.clock, residuals, rivals))
+        results.append(MatchedFlight(pictures, fit.clock, residuals, rivals))
     return Matching(matched, {image: why for image, why in left_out.items() if image not in matched}, results)
 
 
