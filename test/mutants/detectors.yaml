@@ -48,6 +48,7 @@ a global change applies where it is asked for: test/systems/squads/test_ownershi
 a holder moves before its release is known: test/safety/test_territory_rules.py::test_a_former_holder_moves_only_once_its_release_is_known
 a holder of a territory bids for nothing: test/systems/tasks/test_survey_days.py::test_holder_of_a_territory_takes_over_the_lanes_of_the_drones_that_have_landed
 a job takes effect twice: test/agreement/test_trigger.py::test_executor_rejects_stale_tokens_and_done_occurrences
+a lagging robot may deny a task: test/station/gateway/test_swarm_client.py::test_a_lagging_robot_does_not_deny_an_accepted_task[cancel]
 a lagging vehicle is slowed down: test/systems/tasks/test_photographing.py::test_drone_keeps_its_speed_on_a_straight_leg_and_stops_at_its_goal[3-10]
 a landing ends with its cause: test/systems/tasks/test_survey_days.py::test_drone_that_lands_after_its_work_keeps_its_column_until_it_is_down
 a late advertisement replaces a newer one: test/safety/test_shield_rules.py::test_a_link_is_released_only_on_the_report_of_this_epoch[False]
@@ -95,6 +96,9 @@ a removal counts at once: test/robot/test_membership_ledger.py::test_a_removed_m
 a repeated command runs again: test/agreement/test_sessions.py::test_a_command_that_comes_again_is_answered_but_not_done_again
 a repeated order empties another load: test/station/gateway/test_swarm_client.py::test_a_late_repetition_of_empty_leaves_the_next_load_on_board
 a repeated order overrides another action: test/station/gateway/test_swarm_client.py::test_reinstate_overrides_only_the_action_that_it_names
+a repeated transform counts as fresh: test/ros/robot/test_frames.py::test_a_localiser_without_scans_stops_the_robot_until_it_has_them_again[slam_toolbox]
+a replica goes on after a failed entry: test/robot/test_internal_errors.py::test_an_entry_that_cannot_be_applied_stops_the_robots_and_is_kept_for_a_repaired_program
+a replica is current without a read: test/station/gateway/test_swarm_client.py::test_a_lagging_robot_does_not_deny_an_accepted_task[cancel]
 a report counts from the start of its author: test/safety/test_restarted_witness.py::test_restarted_robot_doubts_an_old_sign_of_life_unless_its_disk_confirms_it[True]
 a report counts from the start of its reader: test/safety/test_restarted_witness.py::test_report_from_before_the_own_earlier_grants_had_expired_does_not_count
 a report with doubt locates a robot: test/safety/test_restarted_witness.py::test_robot_passes_a_lost_one_only_on_a_quorum_without_doubt[in doubt]
@@ -141,6 +145,7 @@ a speed limit allows for no braking: test/systems/zones/test_speed_limits.py::te
 a speed limit applies to the centre: test/systems/zones/test_speed_limits.py::test_no_source_of_motion_exceeds_a_limit[kinematic-joystick-ideal]
 a speed limit forgets the command timeout: test/systems/zones/test_speed_limits.py::test_a_vehicle_that_always_takes_the_fastest_command_has_slowed_down
 a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
+a stated load ends with its task: test/systems/tasks/test_loads.py::test_what_a_task_leaves_on_board_follows_from_the_executor_and_outlasts_a_restart[actions0-answers0-a]
 a sweep has no seam: test/safety/test_teammate_rule.py::test_a_thin_post_can_be_a_teammate_only_at_the_seam_of_the_sweep[-9.9-True]
 a sweep ignores braking: test/safety/test_rectangle.py::test_a_vehicle_whose_node_dies_stays_within_the_travel_of_its_last_command[True]
 a sweep ignores reversing: test/safety/test_rectangle.py::test_the_sweep_contains_the_body_for_any_order_of_driving_and_turning
@@ -151,6 +156,7 @@ a system gets the live parts: test/robot/test_read_only.py::test_system_reaches_
 a take-off ignores where a lost drone may be: test/systems/tasks/test_survey_days.py::test_drone_with_a_new_battery_does_not_take_off_where_a_lost_one_may_be
 a task holder acts without a lease: test/systems/tasks/test_task_actions.py::test_the_lease_of_a_task_ends_by_the_holders_own_clock
 a task update needs no token: test/systems/tasks/test_task_board.py::test_former_holder_cannot_finish_a_task_even_if_it_holds_it_again
+a task's data is rounded: test/station/gateway/test_gateway_http.py::test_the_numbers_in_the_data_keep_their_digits
 a territory dates from its claim: test/safety/test_territory_rules.py::test_a_claim_is_held_only_once_it_is_granted_and_dates_from_then
 a territory grows by narrowing: test/safety/test_territory_rules.py::test_a_territory_can_only_be_narrowed[2.5-False]
 a tie is a quorum: test/robot/test_membership_ledger.py::test_only_the_half_with_the_first_robot_is_a_quorum
@@ -165,6 +171,7 @@ an action counts as published once it is durable: test/flight_record/test_flight
 an echo has four reports at most: test/safety/test_motion_lease.py::test_the_echo_passes_on_many_different_reports
 an expired lease admits to a zone: test/systems/zones/test_capacity.py::test_a_holder_does_not_enter_once_its_lease_has_expired
 an idle robot keeps pushing towards its start: test/systems/tasks/test_task_runs.py::test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying
+an internal error in the tick does not stop the robot: test/robot/test_internal_errors.py::test_a_system_that_fails_once_in_the_tick_stops_the_robot_until_its_restart[begin]
 an interrupted action counts as not begun: test/systems/tasks/test_loads.py::test_after_a_restart_in_mid_action_the_executor_tells_what_has_happened[False-False-failed-1]
 an invalid beam counts as free: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
 an invisible teammate goes unnoticed: test/worlds/test_dead_spots.py::test_a_robot_that_looks_through_a_teammate_says_so_and_stands_without_the_radio

@@ -93,6 +93,16 @@ def test_an_order_with_an_awkward_name_goes_through(ports):
     assert 'swarm_tasks_ended_total{ending="done"} ' in call(port, "GET", "/metrics")[1]
 
 
+def test_the_numbers_in_the_data_keep_their_digits(ports):
+    data = '{"pallet":9400111222333444555666,"kg":1.50,"tiny":1e-400,"long":0.12345678901234567890123}'
+    body = f'{{"stops": [{{"place": "shelf_1", "stay_s": 600}}], "robots": ["bot_1"], "data": {data}}}'
+    with closing(HTTPConnection("127.0.0.1", ports["wms"], timeout=60)) as connection:
+        for method, path in (("PUT", "/tasks/digits"), ("GET", "/tasks/digits"), ("GET", "/tasks")):
+            connection.request(method, path, body if method == "PUT" else None, BEARER)
+            assert f'"data":{data}' in connection.getresponse().read().decode()
+    assert call(ports["wms"], "DELETE", "/tasks/digits")[0] == 200
+
+
 def test_a_robot_leaves_service_and_returns(ports):
     for order, is_in_service in (("suspend", False), ("reinstate", True)):
         assert call(ports["wms"], "POST", f"/robots/bot_2/{order}")[0] == 200
