@@ -16,6 +16,8 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.station.client.errors import UnconfirmedError
 from swarm_consensus.systems.operators.component import OperatorsComponent
+from swarm_consensus.systems.operators.feasibility import Feasibility
+from swarm_consensus.systems.operators.order_syntax import Goto, OrderValidator, order
 from swarm_consensus.systems.operators.orders import OrderDesk
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.tasks.board import TaskBoard
@@ -139,6 +141,21 @@ def test_an_entry_that_cannot_be_applied_stops_the_robots_and_is_kept_for_a_repa
                     switch(robot)
     swarm.until(lambda: swarm.actions["a", "unload"])
     assert not any(each.text for each in errors_of(swarm))
+
+
+@pytest.mark.parametrize("check", [Feasibility, OrderValidator], ids=["by the proposer", "by the log"])
+def test_an_order_whose_check_raises_is_denied_and_the_next_is_obeyed(swarm, check):
+    client, rulings = swarm.connect("ada"), []
+    client.orders.on_reply = rulings.append
+    swarm.submit(client, delivery("a"))
+    with failing(check, "__call__"):
+        client.orders.send(order("goto", Goto([3.0, 3.0]), [2]))
+        swarm.until(lambda: any(each.index and each.action == "goto" for each in rulings))
+        swarm.wait(2.0)
+    assert (rulings[-1].allowed, rulings[-1].why) == (False, "it cannot be checked: internal error, OverflowError")
+    swarm.submit(client, delivery("b", 1))
+    swarm.until(lambda: swarm.actions["b", "unload"])
+    assert not any(each.hold for each in errors_of(swarm))
 
 
 def test_a_task_in_the_log_whose_check_raises_fails_and_the_next_is_done():

@@ -27,6 +27,7 @@ from swarm_consensus.agreement.clocks import Clocks
 from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.errors import try_decode
+from swarm_consensus.robot.failures import INTERNAL_ERROR
 from swarm_consensus.robot.identity import Person
 from swarm_consensus.systems.operators.merkle_journal import ORIGIN, JournalCheckpoint
 from swarm_consensus.systems.operators.order_syntax import (
@@ -206,6 +207,11 @@ _brought_decoder = msgspec.msgpack.Decoder(BroughtChecked)
 _request_decoder = msgspec.msgpack.Decoder(Request)
 _line_decoder = msgspec.msgpack.Decoder(JournalLine)
 _state_decoder = msgspec.msgpack.Decoder(_CommandsState)
+
+
+def unchecked(error: Exception) -> str:
+    """Return the denial of an order whose check has raised. It is the same on every robot."""
+    return f"it cannot be checked: {INTERNAL_ERROR}, {type(error).__name__}"
 
 
 def _key(about: str, order: Order) -> str:
@@ -401,7 +407,12 @@ class Commands:
         if self._sense is None or self._first_fleet is None:
             return ""
         self._sense.fleet = self.fleet or self._first_fleet
-        return self._sense(order, self.standing)
+        try:
+            return self._sense(order, self.standing)
+        except Exception as error:  # the check changes nothing, so all replicas deny the order alike and go on
+            if order.action == ALWAYS:
+                raise  # which stops the robots too, whereas a denial would release them
+            return unchecked(error)
 
     def _set_fleet(self, fleet: FleetLimits | None, clocks: tuple[dict[int, int], int | None]) -> None:
         self.fleet, self.clocks = fleet, Clocks(self._count if fleet is None else fleet.count)

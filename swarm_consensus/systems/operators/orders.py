@@ -44,6 +44,7 @@ from swarm_consensus.systems.operators.commands import (
     Objection,
     bring,
     read_request,
+    unchecked,
 )
 from swarm_consensus.systems.operators.feasibility import Feasibility
 from swarm_consensus.systems.operators.halts import Halts, Heard
@@ -362,14 +363,22 @@ class OrderDesk:
         body = None if request is None or request.author not in self.machine.roles.people else body_of(request)
         if not isinstance(body, Order) or body.action in RESTRAINTS:
             return None
+        try:
+            why, index = self._check(body)
+        except Exception as error:  # otherwise one order would stop every robot that hears it
+            why, index = unchecked(error), 0
+        why = why.encode()[: max(self._largest - len(data) - OBJECTION, 0)].decode(errors="ignore")
+        return Objection(why, index) if why else None
+
+    def _check(self, body: Order) -> tuple[str, int]:
+        """Return the fields of an `Objection`; its reason is '' if there is none."""
         checks = {RELEASE: self.release_objection, **dict.fromkeys(DELEGATED, self.machine.delegate.objection)}
-        why, index, fence = checks.get(body.action, self._feasibility)(body), 0, self.machine.standing.get("fence")
+        why, fence = checks.get(body.action, self._feasibility)(body), self.machine.standing.get("fence")
         if not why and body.action == FREE:
             why = self.free_objection(body)
         if not why and fence is not None and isinstance(args := args_of(fence.order), Fence):
-            why, index = self._feasibility(body, args), fence.index
-        why = why.encode()[: max(self._largest - len(data) - OBJECTION, 0)].decode(errors="ignore")
-        return Objection(why, index) if why else None
+            return self._feasibility(body, args), fence.index
+        return why, 0
 
     def _reply_provisionally(self, request: Request, tick: int) -> None:
         """Send a provisional denial if a pending request is currently not authorised here."""

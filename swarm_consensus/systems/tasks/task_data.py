@@ -31,7 +31,7 @@ def read_data(text: str) -> TaskData:
     """Parse the text from the log. One that is no JSON object counts as empty."""
     data = TaskData(try_decode(_decoder, text.encode()) or {})
     if data:
-        data.text = text
+        data.text = text.replace("\n", " ").replace("\r", " ")  # a line break would end a server-sent event
     return data
 
 

@@ -16,12 +16,13 @@ from experiments.altered_frames import WORLDS, Rng, altered_value
 from experiments.awkward_inputs import DOOR, SURVEY
 from experiments.gateway import Depot, delivery, depot
 from swarm_consensus.errors import UNREADABLE, SwarmError
+from swarm_consensus.robot.failures import INTERNAL_ERROR
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.systems.operators import order_syntax as syntax
-from swarm_consensus.systems.operators.roles import Order
+from swarm_consensus.systems.operators.roles import Order, Ruling
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.tasks import commands
 from swarm_consensus.systems.tasks.component import TasksComponent
@@ -75,8 +76,8 @@ def altered_orders(seed: int, count: int) -> Counter[str]:
     rng, outcomes = np.random.default_rng([seed, 1]), Counter[str]()
     with closing(Depot(depot(zones=[DOOR]), seed)) as swarm:
         client = swarm.connect("ada")
-        rulings: set[tuple[int, bool]] = set()
-        client.orders.on_reply = lambda ruling: rulings.add((ruling.index, ruling.allowed))
+        rulings: set[Ruling] = set()
+        client.orders.on_reply = rulings.add
         swarm.wait(5.0)
         for number in range(count):
             task, moved = _task(rng, client.validator, f"t{number}"), {"name": f"t{number - 1}", "at_m": [3, 3]}
@@ -88,7 +89,8 @@ def altered_orders(seed: int, count: int) -> Counter[str]:
             if valid.action in ("goto", "route", "behaviour", "formation"):
                 client.orders.send(syntax.order("behaviour", syntax.Behave("tasks")))
                 _step(swarm.loop, swarm.step, 8)
-    outcomes.update("allowed" if is_allowed else "denied" for index, is_allowed in rulings if index)
+    assert not [each for each in rulings if INTERNAL_ERROR in each.why]
+    outcomes.update("allowed" if each.allowed else "denied" for each in rulings if each.index)
     return outcomes
 
 
