@@ -54,17 +54,16 @@ def seconds(job: Callable[[Path], object], path: Path) -> float:
 
 
 def main() -> None:
-    """Print the times at both sizes, and their ratios."""
+    """Print the ratios of the times at both sizes."""
     argparse.ArgumentParser(description=__doc__.splitlines()[0]).parse_args()
     rows = []
     with tempfile.TemporaryDirectory() as folder:
         for name, (write, few, many) in SITES.items():
             check(write(Path(folder), 4))  # imports what this kind of site needs
-            row = {"Site": name, "Count": f"{few} / {many}"}
+            row = {"Site": f"{many} {name}"}
             for heading, job in (("Reading", load), ("`swarm check`", check)):
                 small, large = (seconds(job, write(Path(folder), count)) for count in (few, many))
-                row[f"{heading}, s"] = f"{small:.3f} / {large:.3f}"
-                row[f"{heading}, ratio"] = f"{large / small:.1f}"
+                row[heading] = f"{large / small:.1f}"
             rows.append(row)
     table = Table(*rows[0], title=f"CPU time; the target is a ratio of at most {TARGET}")
     for row in rows:
