@@ -30,8 +30,10 @@ _STRAIGHT, _BEST = 10.0, 30.0  # most evidence for a stretch, of a flight with a
 _BETWEEN_TURNS = 12  # least pictures for each turn that counts
 _ENOUGH = 20  # pairs that a fit needs, unless it has three quarters of the pictures
 _FEW = 6  # pairs, below which a flight does not prove its offset
+_NEAR_S = 6.0  # beyond the wander, the most by which its offset may differ from a proven one
 _WANDER_S, _WANDER = 0.7, 1e-4  # s and s/s, by which the offset changes between flights unless a clock is set
 _SET, _FAR = 2.0, 12.0  # least and most evidence against a clock having been set
+_ZONE_S, _CORRECTION_S = 1800.0, 300.0  # a clock is usually set by a multiple of the first, plus at most the second
 _FAULTY = 0.1  # share of the pairs; with more faults, the fit may be a coincidence
 _POOR = -1.0  # mean log density of the residuals, below that of the largest jitter
 _ROUNDING = 0.4  # by which luck in rounding fractions of a second changes that mean
@@ -205,6 +207,10 @@ def _deficits(candidates: list[_Candidate], triggers: list[Array], card: ImageTi
     wander = _WANDER_S + _WANDER * np.abs((start + end)[:, None] - (start + end)) / 2.0
     excess = np.abs(offset[:, None] - offset) / wander
     steps = -np.minimum(np.log(excess.clip(min=1.0)) + _SET * (excess > 1.0), _FAR)  # from the row to the column
+    # Any other step explains a flight no better than its absence: flights of one pattern fit each other's images.
+    change = np.abs(offset[:, None] - offset)
+    is_usual = np.abs(change - _ZONE_S * np.rint(change / _ZONE_S).clip(max=52)) <= _CORRECTION_S + wander
+    steps[~is_usual] = -_PRESENT - _BEST
     name = card.files[first.clip(max=len(card.files) - 1)]
     is_set_back = (first[:, None] >= last) & (name[:, None] < name)
     steps[((last[:, None] > first) & ~is_set_back) | (flight[:, None] >= flight)] = -math.inf
@@ -236,16 +242,18 @@ def _decided(
     is_flawless = len(set(paired)) == len(times) == len(card.times) and card.is_ordered.all()
     # A few images can fit a short flight by chance, so its offset must be near one that is stated or has more pairs.
     likely = [each for each, deficit in zip(candidates, deficits, strict=True) if deficit < _DECISIVE]
-    proven = [each.clock.offset for each in likely if each.stated or (each.fit and len(each.fit.images) >= _FEW)]
+    proven = [each for each in likely if each.stated or (each.fit and len(each.fit.images) >= _FEW)]
+    offsets, starts = np.array([each.clock.offset for each in proven]), times[[flights[e.flight][0] for e in proven]]
     files = card.files.tolist()
     left_out = dict.fromkeys(range(count), LeftOut.NO_TIME) | dict.fromkeys(files, LeftOut.NO_PICTURE)
     left_out |= {files[image]: LeftOut.AMBIGUOUS_CLOCK for image in claims}
     matched, results = dict[int, int](), list[MatchedFlight]()
     for pictures, own, deficit in zip(flights, possible, absent, strict=True):
         pairs, rivals = set[tuple[int, int]](), tuple(each.fit.clock.offset for each in own)
+        near = _NEAR_S + _WANDER * np.abs(starts - times[pictures[0]])
         if is_flawless:
             pairs = set(enumerate(own[0].fit.images.tolist()))
-        elif own and deficit >= _DECISIVE and any(abs(own[0].fit.clock.offset - each) < PAUSE_S for each in proven):
+        elif own and deficit >= _DECISIVE and (np.abs(offsets - own[0].fit.clock.offset) < near).any():
             pairs = {pair for pair in _agreed(own, times[pictures], card) if claims[pair[1]] == 1}
         if not pairs:
             results.append(MatchedFlight(pictures, None, np.zeros(0), rivals))

@@ -101,7 +101,8 @@ def errors(card):
 CORRIDOR = [100.0 + 2.5 * k for k in range(40)]
 FIELD = lanes(100.0)
 # Cards with triggers about 1 s apart or less, or with a repetition of a flight that is short or mostly missing.
-HARD = (104, 158, 323, 642, 848, 1460, 6442, 6978, 101587)
+# In the last two, test shots fit a flight of two pictures, and each flight fits the images of an earlier one.
+HARD = (104, 158, 323, 642, 848, 1460, 6442, 6978, 101587, 500578, 500706)
 
 
 @pytest.mark.parametrize(
