@@ -26,7 +26,7 @@ PACKAGE = HERE / "swarm_consensus"
 # Every build optimises the inner loops (searches, scan geometry and frame decoding), because they set the longest tick.
 # The modules in which an ordinary tick spends most time count among them.
 INNER_LOOPS = (
-    "arrays.py",
+    "utilities/arrays.py",
     "motion/planning/edge_grid.py",
     "motion/planning/lattice_search.py",
     "motion/planning/routes.py",
@@ -246,7 +246,7 @@ class Compile(build_ext):
 
 def use_environment(build: Path) -> None:
     """Under colcon, which runs the system's Python, take mypyc from the workspace's virtual environment."""
-    environment = runpy.run_path(str(PACKAGE / "installed.py"))["workspace_environment"](build)
+    environment = runpy.run_path(str(PACKAGE / "utilities/installed.py"))["workspace_environment"](build)
     if environment is not None:
         sys.path.insert(0, sysconfig.get_path("purelib", "posix_prefix", {"base": str(environment)}))
 

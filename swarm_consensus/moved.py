@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from importlib.abc import Loader
 
 PACKAGE = __name__.rpartition(".")[0]
+_UTILITIES = "arrays block_file cdr datagram geodesy installed plugins receipts whole_file"
 # Old path: new path, for packages and modules. The longest matching prefix counts.
 MOVED = {
     "nodes": "ros",
@@ -48,10 +49,15 @@ MOVED = {
     **{f"scenario.reading.{name}": f"scenario.syntax.{name}" for name in ("degrees", "form", "text")},
     "api": "run.api",
     "rl": "run.rl",
-    "console": "station.console",
-    "fleet": "station.fleet",
-    "preflight": "station.preflight",
-    "play": "station.play",
+    "station": "ground_station",
+    "ground_station.client.orders": "ground_station.client.order_sender",
+    "motion.behaviours.common.survey": "motion.behaviours.common.search_grid",
+    "motion.mapping.corridor": "motion.mapping.link_cells",
+    "motion.planning.guidance": "motion.planning.path_guide",
+    "systems.charging.corridor": "systems.charging.dock_excursion",
+    "systems.squads.orders": "systems.squads.global_state",
+    **{name: f"ground_station.{name}" for name in ("console", "fleet", "play", "preflight")},
+    **{name: f"utilities.{name}" for name in _UTILITIES.split()},
     "debrief": "flight_record.debrief",
     "systems.tasks.pictures": "systems.tasks.plots",
 }

@@ -20,20 +20,7 @@ from swarm_consensus.moved import MOVED, successor
 ROOT = Path(__file__).parents[1] / "swarm_consensus"
 # Each top-level package may import itself and those in a lower layer.
 LAYERS = [
-    {
-        "compiled",
-        "errors",
-        "installed",
-        "arrays",
-        "cdr",
-        "datagram",
-        "geodesy",
-        "plugins",
-        "moved",
-        "block_file",
-        "whole_file",
-        "receipts",
-    },
+    {"compiled", "errors", "moved", "utilities"},
     {"graph", "network"},
     {"safety"},
     {"consensus", "motion", "agreement", "optimization"},
@@ -43,7 +30,7 @@ LAYERS = [
     {"evaluation"},
     {"systems"},
     {"run"},
-    {"station", "flight_record"},
+    {"ground_station", "flight_record"},
     {"ros"},
     {"runner"},
     {"cli"},
@@ -121,7 +108,16 @@ def test_packages_import_only_from_lower_layers() -> None:
 
 @pytest.mark.slow
 def test_the_core_has_no_clock_no_socket_and_no_global_randomness() -> None:
-    impure = {"time", "datetime", "random", "socket", "threading", "asyncio", "subprocess", "swarm_consensus.datagram"}
+    impure = {
+        "time",
+        "datetime",
+        "random",
+        "socket",
+        "threading",
+        "asyncio",
+        "subprocess",
+        "swarm_consensus.utilities.datagram",
+    }
     users = {
         module_name(path)
         for path in modules()

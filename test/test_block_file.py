@@ -8,8 +8,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from swarm_consensus import block_file
-from swarm_consensus.block_file import BlockFileError, BlockReader, BlockWriter, first_line
+from swarm_consensus.utilities import block_file
+from swarm_consensus.utilities.block_file import BlockFileError, BlockReader, BlockWriter, first_line
 
 BLOCKS = [b"first", b"", b"third" * 40]
 

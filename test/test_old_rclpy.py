@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from swarm_consensus.installed import OLDEST_RCLPY, outdated_rclpy
+from swarm_consensus.utilities.installed import OLDEST_RCLPY, outdated_rclpy
 
 ROOT = Path(__file__).parents[1]
 

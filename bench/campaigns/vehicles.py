@@ -31,7 +31,6 @@ from joblib import delayed
 from rich.console import Console
 from rich.table import Table
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.agent import Agent
@@ -60,6 +59,7 @@ from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.wind import position_gain, velocity_gain
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array, length
 
 TOGETHER = 10  # seeds per recorded batch
 TAUGHT = 100  # runs with --baseline or --storm

@@ -17,13 +17,13 @@ from typing import Any
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.rotation import rotate
 from swarm_consensus.simulation.physics.world import Contact, Truth
+from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin
 from swarm_consensus.vehicles.mavlink.link import Link
 from swarm_consensus.vehicles.mavlink.pilot import FlightTask, Pilot

@@ -27,10 +27,10 @@ import numpy as np
 from _support import store
 from joblib import Parallel, delayed
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.run.api.simulation import Simulation
 from swarm_consensus.run.options import Physics
 from swarm_consensus.safety.trail import distance_to_segment
+from swarm_consensus.utilities.arrays import Array
 
 START, GOAL = (-2.25, 3.0), (-2.25, 13.0)  # m
 CYLINDER = 0.075  # m, radius

@@ -34,7 +34,6 @@ import shapely
 import yaml
 from _support import store
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.exploration import MOST, ScannedArea
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.run.disks import Disks
@@ -45,6 +44,7 @@ from swarm_consensus.run.run_record import RunRecord
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.maps.occupancy import read_cells
 from swarm_consensus.scenario.maps.outlines import polygons_of, without_holes
+from swarm_consensus.utilities.arrays import Array
 
 SIDE, WALL, DOOR = 20.0, 0.2, 1.4  # m, of a generated floor
 ROOM = 3.5  # m, least width of a generated room

@@ -62,7 +62,6 @@ from _support import store
 from joblib import Parallel, delayed
 
 import swarm_consensus
-from swarm_consensus.arrays import Array
 from swarm_consensus.cli.parser import seeds, whole
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.agent import Agent
@@ -75,6 +74,7 @@ from swarm_consensus.scenario.placement import PlacedRobot, place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.world import Contact, Truth
+from swarm_consensus.utilities.arrays import Array
 
 CHASSIS = {  # by vehicle preset: a TurtleBot 4 and a Jackal
     "turtlebot": Chassis((0.171, 0.33), 3.9, 0.03575, 0.233, limits=(0.306, 0.9, 1.9, 7.725)),

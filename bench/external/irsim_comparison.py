@@ -23,7 +23,6 @@ from experiments.standstill import swap
 from rich.console import Console
 from rich.table import Table
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.run.memory import run_in_memory
@@ -32,6 +31,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 COUNTS = (12, 50)
 TURNS, STEPS = 3, 200  # repetitions per simulator, and steps per repetition

@@ -31,7 +31,6 @@ from _support import store
 from rich.console import Console
 from rich.table import Table
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.sensing.perception import Perception
@@ -39,6 +38,7 @@ from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.scenario import Radio, Robot, Scanner, Scenario, Vehicle
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.utilities.arrays import Array
 
 CLEARANCE, SPEED, GAIN, NEAR = 0.31, 1.0, 3.0, 2.0  # m, m/s, 1/s, m
 RATE, PUSHES, PUSH_TICKS = 20, 4, 30

@@ -20,10 +20,10 @@ from matplotlib.figure import Figure
 from PIL import Image
 from PIL.PngImagePlugin import PngInfo
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.plots import BLUE, GREY, RED, Series
 from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.utilities.arrays import Array
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = ROOT / "docs" / "how-to" / "agree.md"

@@ -12,7 +12,6 @@ from _animation import save_animation
 from PIL import Image
 
 import swarm_consensus as sc
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import judge
 from swarm_consensus.evaluation.video_frame import SwarmView
@@ -21,6 +20,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.scenery import Scenery
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 TARGET = Path(__file__).resolve().parents[2] / "docs" / "images" / "consensus.webp"
 SIZE = (900, 400)  # pixels

@@ -10,18 +10,18 @@ from pathlib import Path
 
 import _support  # noqa: F401
 import numpy as np
+from ground_station.console.browser import CHROMIUM, Browser
+from ground_station.console.operating import CODE, click_map, select, visit
 from PIL import Image
 from scipy.spatial import KDTree
-from station.console.browser import CHROMIUM, Browser
-from station.console.operating import CODE, click_map, select, visit
 from support.parting_world import parting_world
 
+from swarm_consensus.ground_station.console.server import ConsoleServer
+from swarm_consensus.ground_station.console.station import ConsoleStation
+from swarm_consensus.ground_station.play.session import Session
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
 from swarm_consensus.scenario.placement import as_placed
-from swarm_consensus.station.console.server import ConsoleServer
-from swarm_consensus.station.console.station import ConsoleStation
-from swarm_consensus.station.play.session import Session
 from swarm_consensus.systems.operators.station import desk
 
 IMAGES = Path(__file__).resolve().parents[2] / "docs" / "images"

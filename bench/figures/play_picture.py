@@ -11,12 +11,12 @@ from contextlib import closing
 from pathlib import Path
 
 import _support  # noqa: F401
+from ground_station.console.browser import CHROMIUM, Browser
 from PIL import Image, ImageDraw, ImageFont
-from station.console.browser import CHROMIUM, Browser
 
+from swarm_consensus.ground_station.play.serving import serving
+from swarm_consensus.ground_station.play.session import Session
 from swarm_consensus.run.options import Options
-from swarm_consensus.station.play.serving import serving
-from swarm_consensus.station.play.session import Session
 
 ROOT = Path(__file__).parents[2]
 

@@ -15,13 +15,13 @@ from rich.table import Table
 from scipy import sparse
 from stopwatch import timed
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus import average, chebyshev, exact, extremes, integral, resilient, tracking, two_register
 from swarm_consensus.consensus.neighbourhood import neighbourhoods
 from swarm_consensus.consensus.running_sums import RunningSums
 from swarm_consensus.network.frame import Values
 from swarm_consensus.systems.estimates.quantities import Quantities
 from swarm_consensus.systems.estimates.rounds import LAWS, QuantityConfig
+from swarm_consensus.utilities.arrays import Array
 
 NEIGHBOURS = 10
 NODES = 10_000

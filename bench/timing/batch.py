@@ -16,10 +16,10 @@ import numpy as np
 from rich.console import Console
 from rich.table import Table
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.compiled import RUNS
 from swarm_consensus.motion.batch import step
 from swarm_consensus.motion.batch.step import Near, padded, pairs_within
+from swarm_consensus.utilities.arrays import Array
 
 SIGHT, NEIGHBOURS, SETTLING = 2.0, 9, 20
 OURS = "compiled" if RUNS else "source"

@@ -12,12 +12,12 @@ from typing import Any
 
 from _support import store
 from experiments.arguments import number
-from station.console.browser import CHROMIUM, Browser
-from station.console.operating import CODE, MAP, visit
-from station.console.scripted_station import BusyStation
-from station.console.task_world import long_queue
+from ground_station.console.browser import CHROMIUM, Browser
+from ground_station.console.operating import CODE, MAP, visit
+from ground_station.console.scripted_station import BusyStation
+from ground_station.console.task_world import long_queue
 
-from swarm_consensus.station.console.server import LISTS_S, PICTURES_S, ConsoleServer
+from swarm_consensus.ground_station.console.server import LISTS_S, PICTURES_S, ConsoleServer
 from swarm_consensus.systems.tasks.board import OPEN
 
 ROBOTS = 100

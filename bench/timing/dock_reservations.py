@@ -26,7 +26,6 @@ from simulator.lone import LoneFacts
 from swarm_consensus import scenario
 from swarm_consensus.agreement.machines import PERMITS
 from swarm_consensus.agreement.semaphore import Semaphores
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import MTU, Frame, Parcels, encode
 from swarm_consensus.network.keys import SIGNATURE
 from swarm_consensus.network.mesh import MeshSettings
@@ -38,6 +37,7 @@ from swarm_consensus.systems.charging.docks import DockConfig, DockModel, Rights
 from swarm_consensus.systems.charging.permits import DockPermits
 from swarm_consensus.systems.shared_log.configuration import lease_of
 from swarm_consensus.systems.shared_log.log_node import LogConfig
+from swarm_consensus.utilities.arrays import Array
 
 QUEUE = "dock"
 COUNT = 5  # robots

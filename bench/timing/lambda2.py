@@ -16,8 +16,8 @@ from experiments.lambda2 import GRAPHS, Network
 from rich.console import Console
 from rich.table import Table
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph import algebraic_connectivity
+from swarm_consensus.utilities.arrays import Array
 
 ASKED, WITHIN = 100, 0.05  # target for 20 robots: ticks, and relative error
 

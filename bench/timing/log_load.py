@@ -20,10 +20,10 @@ from rich.table import Table
 from simulator.lone import LoneFacts
 
 from swarm_consensus.agreement.raft.settings import Settings
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import MTU, Parcels
 from swarm_consensus.network.mesh import MeshSettings
 from swarm_consensus.systems.shared_log.log_node import LogConfig
+from swarm_consensus.utilities.arrays import Array
 
 SETTINGS = Settings(election_ticks=30, heartbeat_ticks=8, delay_ticks=6, message_bytes=480)  # the scenario's defaults
 FAR = Settings(election_ticks=80, heartbeat_ticks=20, delay_ticks=18, message_bytes=480)

@@ -34,7 +34,6 @@ from experiments.large_fleets import depot
 from start_up import world_of
 
 from swarm_consensus import compiled
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
@@ -44,6 +43,7 @@ from swarm_consensus.scenario.maps.worlds import imported
 from swarm_consensus.scenario.reading.find import find_world, load, worlds
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.utilities.arrays import Array
 
 TARGET_MS = 15.0
 REPORTED = 10  # ticks between status reports, as over ROS

@@ -14,7 +14,6 @@ from rich.console import Console
 from rich.table import Table
 from scipy.optimize import root
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus import chebyshev
 from swarm_consensus.graph.weights import fastest, metropolis
 from swarm_consensus.optimization import admm, descent, extra, statistics, tracking
@@ -24,6 +23,7 @@ from swarm_consensus.optimization.price import Unit, dispatched, settings_for
 from swarm_consensus.optimization.pursuit import Pursuer
 from swarm_consensus.optimization.smooth import Logistic
 from swarm_consensus.optimization.terms import Quadratic, least_squares
+from swarm_consensus.utilities.arrays import Array
 
 TOLERANCE = 1e-9
 MOST = 1500

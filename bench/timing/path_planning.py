@@ -21,9 +21,9 @@ from rich.table import Table
 from scipy.sparse import csgraph  # noqa: F401 - the first goal would wait for it
 from shapely import affinity
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.kept_corner import WaypointCache
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
+from swarm_consensus.utilities.arrays import Array
 
 CLEARANCE = 0.4  # m
 WALKS, STEPS = 12, 400

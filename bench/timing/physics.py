@@ -21,12 +21,12 @@ import pybullet
 from rich.console import Console
 from rich.table import Table
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.scenario import Radio, Robot, Scenario, Vehicle
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics.bullet import BulletWorld
 from swarm_consensus.simulation.physics.mujoco_world import MujocoWorld
 from swarm_consensus.simulation.physics.rigid import PHYSICS_HZ
+from swarm_consensus.utilities.arrays import Array
 
 CONTROL_HZ = 48
 COUNTS = (20, 50)

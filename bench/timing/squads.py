@@ -34,16 +34,16 @@ import swarm_consensus
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.storage import NUMBERED
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.drawing import svg
 from swarm_consensus.evaluation.plots import BLUE, RED
 from swarm_consensus.network.frame import MTU, Parcels
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.systems.squads.configuration import LEAST, form_squads
+from swarm_consensus.systems.squads.global_state import SquadConfig, SquadLogConfig
 from swarm_consensus.systems.squads.logs import log_config
 from swarm_consensus.systems.squads.member import SquadMember
-from swarm_consensus.systems.squads.orders import SquadConfig, SquadLogConfig
+from swarm_consensus.utilities.arrays import Array
 
 BEACON = 300  # bytes per frame that the mesh cannot use
 BARRIER_S = 10  # s, P

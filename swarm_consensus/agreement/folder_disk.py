@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.whole_file import write_durably
+from swarm_consensus.utilities.whole_file import write_durably
 
 if TYPE_CHECKING:
     from swarm_consensus.agreement.raft.messages import Config

@@ -21,7 +21,7 @@ from swarm_consensus.agreement.raft.state import State
 from swarm_consensus.agreement.replica import LogStorage, Replica, ReplicaNews
 from swarm_consensus.agreement.requests import Answer, Requests
 from swarm_consensus.agreement.sessions import Machine, Outcome, Sessions
-from swarm_consensus.receipts import Receipt
+from swarm_consensus.utilities.receipts import Receipt
 
 ROUND_TRIPS = 3  # after which a command is proposed again
 REPLAYED = 4  # election timeouts; a longer time jump counts as this long, since all timers have expired by then

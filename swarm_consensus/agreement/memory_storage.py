@@ -7,7 +7,7 @@ from typing import Literal
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.raft.messages import Config, Ready, Saved, Snapshot, Vote
-from swarm_consensus.receipts import Receipt
+from swarm_consensus.utilities.receipts import Receipt
 
 REPLACED = 2**16  # added to the ID of a disk whose log is set aside
 

@@ -16,7 +16,7 @@ from swarm_consensus.agreement.raft.roster import Roster
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.replica import LogStorage, Replica, ReplicaNews
 from swarm_consensus.agreement.sessions import Sessions
-from swarm_consensus.receipts import Receipt
+from swarm_consensus.utilities.receipts import Receipt
 
 
 def adopt(storage: LogStorage, own: int, roster: Roster) -> Saved:

@@ -24,7 +24,7 @@ from swarm_consensus.agreement.raft.messages import (
 from swarm_consensus.agreement.raft.node import Node
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.sessions import Outcome, Sessions
-from swarm_consensus.receipts import Receipt, is_durable
+from swarm_consensus.utilities.receipts import Receipt, is_durable
 
 IN_FLIGHT = 64  # writes that are not durable yet, from which a replica is congested
 HELD = 256  # messages that wait for the disk; older ones are dropped, as the radio might

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from swarm_consensus.agreement.storage import Storage
     from swarm_consensus.network.gossip import ChunkStore, FileChunk
     from swarm_consensus.network.replay import Mark, MarkShelf
-    from swarm_consensus.receipts import Receipt
+    from swarm_consensus.utilities.receipts import Receipt
 
 CAPACITY = 1024  # queued writes. Chunks may use half; the other writers wait for their receipts or replace their write.
 STALL_S = 2.0  # a write that takes longer is a fault

@@ -7,7 +7,7 @@ import gc
 import os
 from collections.abc import Sequence
 
-from swarm_consensus.installed import end_if_lacking
+from swarm_consensus.utilities.installed import end_if_lacking
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 from swarm_consensus.cli.parser import whole
 
 if TYPE_CHECKING:
+    from swarm_consensus.ground_station.console.background import Background
     from swarm_consensus.scenario import Scenario
-    from swarm_consensus.station.console.background import Background
 
 
 def add_background(parser: argparse.ArgumentParser) -> None:
@@ -31,7 +31,7 @@ def add_background(parser: argparse.ArgumentParser) -> None:
 
 def background_of(args: argparse.Namespace, scenario: Scenario) -> Background:
     """Return the background that the options select, and print its notes; else raise `InputError`."""
-    from swarm_consensus.station.console.background import Background  # noqa: PLC0415 - aiohttp is optional
+    from swarm_consensus.ground_station.console.background import Background  # noqa: PLC0415 - aiohttp is optional
 
     background = Background(scenario, args.floor_plan, args.tiles, args.attribution, args.tile_zoom)
     sys.stderr.writelines(f"swarm: note: {note}\n" for note in background.notes)

@@ -130,7 +130,7 @@ def _console(args: argparse.Namespace) -> int:
     if importlib.util.find_spec("aiohttp") is None:
         raise SwarmError("swarm console needs aiohttp: pip install '.[console]' in the source checkout")
     if Path(args.world).is_dir():
-        from swarm_consensus.station.console.played import play  # noqa: PLC0415 - aiohttp is optional
+        from swarm_consensus.ground_station.console.played import play  # noqa: PLC0415 - aiohttp is optional
 
         if args.operator:
             raise InputError([f"{args.world} is a finished run; omit --operator to replay it"])

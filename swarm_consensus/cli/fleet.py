@@ -12,11 +12,11 @@ from typing import TYPE_CHECKING, Any
 
 from swarm_consensus.cli.link import add_link, link_of
 from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, seconds, whole
-from swarm_consensus.station.fleet.starter import HOME, SETUPS, copy_command
+from swarm_consensus.ground_station.fleet.starter import HOME, SETUPS, copy_command
 
 if TYPE_CHECKING:
+    from swarm_consensus.ground_station.fleet.folders import Made
     from swarm_consensus.robot.admission.notices import WordKind
-    from swarm_consensus.station.fleet.folders import Made
 
 WAIT_S = 15.0
 _DOMAIN = 231  # highest ROS_DOMAIN_ID with enough DDS ports for a swarm
@@ -68,8 +68,8 @@ def add_fleet(subcommands: Any) -> None:
 
 def _make(args: argparse.Namespace) -> int:
     from swarm_consensus.errors import InputError  # noqa: PLC0415 - lazy imports keep --help fast
-    from swarm_consensus.station.fleet.folders import GROUND, make  # noqa: PLC0415
-    from swarm_consensus.station.fleet.starter import Starting  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.folders import GROUND, make  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.starter import Starting  # noqa: PLC0415
 
     if args.domain is not None and args.domain > _DOMAIN:
         raise InputError([f"--domain is {args.domain}, must be from 0 to {_DOMAIN}"])
@@ -110,7 +110,7 @@ def _say_copy(made: Made, what: str, robot: str, user: str, elsewhere: Sequence[
 
 
 def _add(args: argparse.Namespace) -> int:
-    from swarm_consensus.station.fleet.changes import add, open_fleet  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.changes import add, open_fleet  # noqa: PLC0415
 
     made = add(Path(args.fleet), args.name, args.vehicle, None if args.keys is None else Path(args.keys))
     sys.stdout.write(f"{made.folder / args.name}: added; the other robots learn of it when it starts\n")
@@ -134,10 +134,10 @@ def _away(args: argparse.Namespace) -> int:
 
 
 def _tell(args: argparse.Namespace, kinds: Sequence[WordKind]) -> int:
+    from swarm_consensus.ground_station.fleet.changes import note_retired  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.courier import Courier  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.record import GROUND, WORLD  # noqa: PLC0415
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
-    from swarm_consensus.station.fleet.changes import note_retired  # noqa: PLC0415
-    from swarm_consensus.station.fleet.courier import Courier  # noqa: PLC0415
-    from swarm_consensus.station.fleet.record import GROUND, WORLD  # noqa: PLC0415
 
     courier = Courier(Path(args.fleet), args.name, kinds, args.force, args.sim_time)
     link = link_of(args, Path(args.fleet, GROUND, WORLD))
@@ -159,7 +159,7 @@ def _tell(args: argparse.Namespace, kinds: Sequence[WordKind]) -> int:
 
 
 def _check(args: argparse.Namespace) -> int:
-    from swarm_consensus.station.fleet.check import check, retired_in  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.check import check, retired_in  # noqa: PLC0415
 
     found = check(Path(args.folder), int(time.time()))
     for folder, problems in found.items():

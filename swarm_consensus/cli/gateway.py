@@ -44,16 +44,16 @@ def _gateway(args: argparse.Namespace) -> int:
         raise SwarmError("swarm gateway needs aiohttp: pip install '.[console]' in the source checkout")
     if args.port > _LAST_PORT:
         raise InputError([f"--port is {args.port}, must be at most {_LAST_PORT}"])
+    from swarm_consensus.ground_station.gateway.serving import VARIABLE, endpoint, serving
     from swarm_consensus.scenario.reading.find import find_world, load
-    from swarm_consensus.station.gateway.serving import VARIABLE, endpoint, serving
     from swarm_consensus.systems.tasks.public import require_tasks
 
     where = endpoint(args.address, args.port, os.environ.get(VARIABLE, ""), args.tls_certificate, args.tls_key)
     world, tell = find_world(args.world), partial(print, flush=True)
     if args.simulate:
+        from swarm_consensus.ground_station.gateway import simulated
         from swarm_consensus.run.experiment import resolve
         from swarm_consensus.run.options import Options
-        from swarm_consensus.station.gateway import simulated
 
         options = Options(args.world, pace="realtime", physics="kinematic")
         require_tasks(scenario := resolve(options))

@@ -16,7 +16,6 @@ from rich.console import Console
 from rich.table import Table
 from scipy.sparse.csgraph import shortest_path
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.plots import BLUE, GREY, ORANGE, RED
 from swarm_consensus.graph import Robustness, components, robustness
@@ -25,6 +24,7 @@ from swarm_consensus.graph.weights import Spectrum, spectral_report
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import place, require_starts, start_links
 from swarm_consensus.scenario.reading.find import find_world, load
+from swarm_consensus.utilities.arrays import Array
 
 FORMATS = (".svg", ".png", ".pdf")
 _NAMED = 40  # largest number of nodes that the plot labels

@@ -20,6 +20,6 @@ def add_link(parser: argparse.ArgumentParser) -> None:
 
 def link_of(args: argparse.Namespace, world: Path) -> LinkSettings:
     """Return the link that the options select for the robots of a world file. Raises `InputError` if it is invalid."""
-    from swarm_consensus.station.fleet.record import station_link  # noqa: PLC0415 - lazy imports keep --help fast
+    from swarm_consensus.ground_station.fleet.record import station_link  # noqa: PLC0415 - lazy imports keep --help fast
 
     return station_link(world, vars(args))

@@ -113,8 +113,8 @@ def query(args: argparse.Namespace, robot: str, wanted: Wanted) -> Call:
 
 def _keys_beside(world: str, robot: str) -> Path | None:
     """Return the keys of the fleet's folder that holds a world file, unless the user has named a key folder."""
+    from swarm_consensus.ground_station.fleet.record import KEYS  # noqa: PLC0415
     from swarm_consensus.network.key_files import PUBLIC  # noqa: PLC0415
-    from swarm_consensus.station.fleet.record import KEYS  # noqa: PLC0415
 
     keys = Path(world).parent / KEYS
     is_there = Path(world).is_file() and (keys / f"{robot}{PUBLIC}").is_file()
@@ -123,7 +123,7 @@ def _keys_beside(world: str, robot: str) -> Path | None:
 
 def on_board_note(world: str) -> str:
     """Return what to append to the report of a robot's silence if its topics may be invisible from here, or ''."""
-    from swarm_consensus.station.fleet.record import on_board_argument  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.record import on_board_argument  # noqa: PLC0415
 
     argument = on_board_argument(Path(world))
     if argument == "" or os.environ.get("ROS_STATIC_PEERS"):

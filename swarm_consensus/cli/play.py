@@ -41,9 +41,9 @@ def _play(args: argparse.Namespace) -> int:
         raise SwarmError("swarm play needs aiohttp: pip install '.[console]' in the source checkout")
     if (args.port or 0) > _LAST_PORT:
         raise InputError([f"--port is {args.port}, must be at most {_LAST_PORT}"])
+    from swarm_consensus.ground_station.play.serving import play  # noqa: PLC0415 - aiohttp is optional
     from swarm_consensus.run.experiment import resolve, show  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
-    from swarm_consensus.station.play.serving import play  # noqa: PLC0415 - aiohttp is optional
 
     options = Options(args.world, args.robots, args.seed, pace="realtime", physics=args.physics, out=args.out)
     scenario = resolve(options)

@@ -38,8 +38,8 @@ def add_preflight(subcommands: Any) -> None:
 
 def _verifier(args: argparse.Namespace, path: Path, scenario: Scenario, names: tuple[str, ...]) -> FrameVerifier:
     """Return the robots' keys. Unless an option asks for them, the check also runs without."""
+    from swarm_consensus.ground_station.fleet.record import KEYS  # noqa: PLC0415
     from swarm_consensus.network.keys import KeyFault  # noqa: PLC0415
-    from swarm_consensus.station.fleet.record import KEYS  # noqa: PLC0415
     from swarm_consensus.systems.operators.public import listener  # noqa: PLC0415
 
     folder = args.keys or (path.parent / KEYS if (path.parent / KEYS).is_dir() else None)
@@ -54,15 +54,15 @@ def _verifier(args: argparse.Namespace, path: Path, scenario: Scenario, names: t
 def _preflight(args: argparse.Namespace) -> int:
     import numpy as np  # noqa: PLC0415 - lazy imports keep --help fast
 
+    from swarm_consensus.ground_station.preflight.checks import Problem, digest, settings_digest  # noqa: PLC0415
+    from swarm_consensus.ground_station.preflight.report import page, swarm_problems  # noqa: PLC0415
+    from swarm_consensus.ground_station.relay.collector import ReportCollector  # noqa: PLC0415
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
     from swarm_consensus.scenario.checks.fleet import deployment_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.configuration import agent_configs  # noqa: PLC0415
     from swarm_consensus.scenario.placement import place  # noqa: PLC0415
     from swarm_consensus.scenario.reading.find import find_world, load  # noqa: PLC0415
-    from swarm_consensus.station.preflight.checks import Problem, digest, settings_digest  # noqa: PLC0415
-    from swarm_consensus.station.preflight.report import page, swarm_problems  # noqa: PLC0415
-    from swarm_consensus.station.relay.collector import ReportCollector  # noqa: PLC0415
 
     path = find_world(args.world)
     scenario = load(path)

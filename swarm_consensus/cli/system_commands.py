@@ -44,7 +44,7 @@ class SystemCommands:
 
     def add_installed(self) -> None:
         """Add those of users' systems. One that fails gets a note."""
-        from swarm_consensus.plugins import guarded, offered
+        from swarm_consensus.utilities.plugins import guarded, offered
 
         self._younger = {*self._subcommands.choices} - ORIGINAL_COMMANDS
         for name in sorted(offered(_SYSTEMS)):

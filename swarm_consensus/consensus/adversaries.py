@@ -8,7 +8,7 @@ from typing import Protocol
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 
 class Adversary(Protocol):

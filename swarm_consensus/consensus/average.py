@@ -11,7 +11,6 @@ import math
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.checks import (
     Matrix,
     checked_count,
@@ -22,6 +21,7 @@ from swarm_consensus.consensus.checks import (
     product,
 )
 from swarm_consensus.consensus.neighbourhood import usable_neighbours
+from swarm_consensus.utilities.arrays import Array
 
 
 def pull(own: Array, neighbours: Array, weights: Array, mask: NDArray[np.bool_]) -> Array:

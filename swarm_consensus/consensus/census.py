@@ -29,8 +29,8 @@ import msgspec
 import numpy as np
 from msgspec import Meta
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import ROBOTS, Count, Index
+from swarm_consensus.utilities.arrays import Array
 
 LARGEST = 1e6  # maximum magnitude of a component, in its own unit, as in a world file
 Amount: TypeAlias = Annotated[float, Meta(ge=-LARGEST, le=LARGEST)]  # the bounds also reject NaN

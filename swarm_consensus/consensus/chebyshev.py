@@ -20,7 +20,6 @@ import math
 
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.checks import (
     Matrix,
     checked_count,
@@ -31,6 +30,7 @@ from swarm_consensus.consensus.checks import (
     product,
 )
 from swarm_consensus.consensus.two_register import rate, start, step
+from swarm_consensus.utilities.arrays import Array
 
 
 def weight(rho: float, k: int) -> float:

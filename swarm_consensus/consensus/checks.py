@@ -8,8 +8,8 @@ import numpy as np
 from numpy.typing import ArrayLike
 from scipy import sparse
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.utilities.arrays import Array
 
 Matrix: TypeAlias = "Array | sparse.csr_array[np.float64, tuple[int, int]]"
 

@@ -21,9 +21,9 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.checks import ConsensusError, checked_values
 from swarm_consensus.graph import is_connected, laplacian
+from swarm_consensus.utilities.arrays import Array
 
 _SMALLEST = 1e-9  # relative to the largest eigenvalue; smaller ones are dominated by rounding
 _SAME = 1e-11  # relative to the largest eigenvalue; closer ones count as equal

@@ -9,8 +9,8 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.neighbourhood import usable_neighbours
+from swarm_consensus.utilities.arrays import Array
 
 
 def maximum(own: Array, neighbours: Array, mask: NDArray[np.bool_]) -> Array:

@@ -31,9 +31,9 @@ from functools import lru_cache
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.checks import checked_count
 from swarm_consensus.consensus.neighbourhood import usable_neighbours
+from swarm_consensus.utilities.arrays import Array
 
 
 def step(own: Array, neighbours: Array, mask: NDArray[np.bool_], liars: int) -> Array:

@@ -44,9 +44,9 @@ import msgspec
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.checks import ConsensusError
 from swarm_consensus.network.frame import Count, Index
+from swarm_consensus.utilities.arrays import Array
 
 _MODULUS = 1 << 64
 _MASK = _MODULUS - 1  # reduces a sum modulo 2^64

@@ -23,8 +23,8 @@ average consensus", IEEE Control Syst. 39(3), 2019.
 
 from __future__ import annotations
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.checks import ConsensusError, checked_rho
+from swarm_consensus.utilities.arrays import Array
 
 
 def step(mixed: Array, now: Array, before: Array, leak: float = 0.0) -> Array:

@@ -21,7 +21,6 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.checks import (
     Matrix,
     checked_count,
@@ -30,6 +29,7 @@ from swarm_consensus.consensus.checks import (
     checked_weights,
     product,
 )
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(frozen=True, slots=True)

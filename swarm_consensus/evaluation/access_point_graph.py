@@ -5,9 +5,9 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.stretch import Ends, Stretch
 from swarm_consensus.network.access_points import AccessPoints
+from swarm_consensus.utilities.arrays import Array
 
 
 class AccessPointGraph:

@@ -8,9 +8,9 @@ from typing import Any
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.judge import Judge
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 CROWDED = 0.5  # share of the airtime above which a world gets a warning
 RELIEF = "raise radio.rate_mbit_s, lower control.rate_hz or radio.range_m, or use link:=udp (radio.header_bytes: 28)"

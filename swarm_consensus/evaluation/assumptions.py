@@ -13,7 +13,6 @@ import msgspec
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.judge import Judge, Tell, holds_territory
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.safety.vehicle import RESERVE
@@ -26,6 +25,7 @@ from swarm_consensus.scenario.placement import PlacedRobot, separation, start_ga
 from swarm_consensus.scenario.terrain import levelled, terrain_of
 from swarm_consensus.scenario.world import stop_of
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array, length
 
 ROUND_OFF = 1e-6  # m, or m/s
 _BATCH = 100  # ticks that are checked in one array operation

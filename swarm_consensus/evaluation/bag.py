@@ -18,10 +18,10 @@ import numpy as np
 import yaml
 from rosbags.typesys import Stores, get_typestore
 
-from swarm_consensus import cdr
-from swarm_consensus.cdr import SIZE, WORLD_FRAME, pack_stamp, pack_text
 from swarm_consensus.evaluation.mcap_file import McapFile
 from swarm_consensus.robot.shapes import DrawnShape
+from swarm_consensus.utilities import cdr
+from swarm_consensus.utilities.cdr import SIZE, WORLD_FRAME, pack_stamp, pack_text
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.grid import Grid

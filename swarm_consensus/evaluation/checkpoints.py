@@ -1,6 +1,6 @@
 """``checkpoints.bin``: the series and the verdict of a run that is not finished, appended while it goes on.
 
-It is a `swarm_consensus.block_file`. Each block is MessagePack: rows of the series, or a verdict that covers all rows
+It is a `utilities.block_file`. Each block is MessagePack: rows of the series, or a verdict that covers all rows
 before it. Rows after the last verdict do not count, so the file is consistent wherever it ends. Its writer holds a lock
 on it, which ends with the process.
 """
@@ -20,10 +20,10 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.block_file import BlockReader, BlockWriter
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.column import PIECE, Column, StoredArray
 from swarm_consensus.evaluation.verdict import Verdict, from_json, to_json
+from swarm_consensus.utilities.block_file import BlockReader, BlockWriter
 
 CHECKPOINTS = "checkpoints.bin"
 _KIND, _VERSION = "checkpoints", 1

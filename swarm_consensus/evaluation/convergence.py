@@ -8,7 +8,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 _MOST = 4096  # samples; beyond that, every second one is dropped
 _ABOVE_FLOOR = 10.0  # factor by which the quantity must exceed its smallest value

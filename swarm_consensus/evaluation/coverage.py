@@ -9,7 +9,6 @@ import numpy as np
 from numpy.typing import NDArray
 from scipy.spatial import cKDTree
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.judge import Expectation, Judge
 from swarm_consensus.motion.behaviour import Peak
 from swarm_consensus.motion.behaviours.common.partition import density, free_samples
@@ -18,6 +17,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import prisms
 from swarm_consensus.scenario.roster import is_worker, robot_names
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 SAMPLES = 20_000  # ten times as fine as the robots' own grid
 

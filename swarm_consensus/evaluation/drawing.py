@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

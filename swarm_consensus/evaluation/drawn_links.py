@@ -5,10 +5,10 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.walls import cut_by_walls
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import blocking, distances
+from swarm_consensus.utilities.arrays import Array
 
 
 def link_lengths_at(scenario: Scenario, position: Array, alive: NDArray[np.bool_]) -> Array:

@@ -10,10 +10,9 @@ from typing import Any
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.judge import Expectation, Judge
 from swarm_consensus.motion.behaviours.common.partition import free_samples
-from swarm_consensus.motion.behaviours.common.survey import SIGHT, in_sight
+from swarm_consensus.motion.behaviours.common.search_grid import SIGHT, in_sight
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.reasons import Reason
@@ -22,6 +21,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, prisms, solids
 from swarm_consensus.simulation.rays import Fan, Outlines
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 SAMPLES = 10_000  # finer than the robots' own grid
 EVERY_S = 0.2  # s between the poses that count

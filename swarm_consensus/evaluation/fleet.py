@@ -8,7 +8,6 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell, holds_territory
 from swarm_consensus.evaluation.running import Extreme
 from swarm_consensus.evaluation.stretch import Ends
@@ -19,6 +18,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, blocking, distances
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.simulation.script import SentNotice
+from swarm_consensus.utilities.arrays import Array, length
 
 _NEVER = -(2**40)  # tick
 

@@ -9,12 +9,12 @@ from copy import copy
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.running import TIME_TOLERANCE, WorstValue
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import slots_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import is_worker, led_by, shapes_of
+from swarm_consensus.utilities.arrays import Array, length
 
 _ROUNDS = 20  # the fit converges in two or three
 _TRIED = 4  # candidate slots for the first robot: those that put the other robots nearest to slots

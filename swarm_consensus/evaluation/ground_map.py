@@ -8,9 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.zone_marks import ZoneMark, zone_marks
-from swarm_consensus.geodesy import GeoPlace, from_origin
 from swarm_consensus.robot.shapes import LINE, DrawnShape, ground, pedestrians, unmapped
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Origin, Scenario
@@ -18,6 +16,8 @@ from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_present, is_temporary
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
 
 if TYPE_CHECKING:
     from swarm_consensus.simulation.pedestrians import Crowd

@@ -8,11 +8,11 @@ from typing import Any, TypeAlias
 import msgspec
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.territory import ClaimStage
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 Tell: TypeAlias = Callable[[float, str], None]
 """Receives the time, s, and the text of an event for the run's log."""

@@ -10,7 +10,6 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.convergence import Decay, DecayMeter
 from swarm_consensus.evaluation.judge import Judge
@@ -25,6 +24,7 @@ from swarm_consensus.scenario.graphs import gain_of, is_consensus, schedule_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array, length
 
 _NAMES = ("law_velocity", "law_assisted", "law_filtered")
 _ABSENT = (math.nan,) * 9

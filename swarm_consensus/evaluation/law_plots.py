@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.drawing import ReportFigure, log_plot, time_axes, tooltip
 from swarm_consensus.evaluation.plots import BLACK, BLUE, GREY, MOST_NAMED, MOST_ON_MAP, ORANGE, RED, Series
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.graphs import graph_nodes, schedule_of
+from swarm_consensus.utilities.arrays import Array, length
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -14,7 +14,6 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.evaluation.access_point_graph import AccessPointGraph
 from swarm_consensus.evaluation.appointed import judges_of
@@ -44,6 +43,7 @@ from swarm_consensus.scenario.terrain import band_of, levelled, terrain_of
 from swarm_consensus.scenario.world import top_of
 from swarm_consensus.simulation.physics.ground import TakeOff
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array, length
 
 KINDS: tuple[Kind, ...] = ("link", "sight", "near", "obstacle", "fence", "floor", "ceiling", "dock")  # of constraint
 RARE_KINDS: tuple[Kind, ...] = ("scan", "unseen", "people", "teammates", "zone")  # with a series only if active

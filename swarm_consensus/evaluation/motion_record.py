@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.running import RunningMean
 from swarm_consensus.graph import proximity
 from swarm_consensus.motion.behaviours.common.flock import SIGHT
 from swarm_consensus.motion.metrics import cohesion_radius, deviation_energy, order, polarisation, velocity_mismatch
+from swarm_consensus.utilities.arrays import Array
 
 
 class MotionRecord:

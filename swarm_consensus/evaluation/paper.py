@@ -9,7 +9,7 @@ from typing import Any
 
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.evaluation.drawing import ReportFigure, figure_of
-from swarm_consensus.whole_file import replacing
+from swarm_consensus.utilities.whole_file import replacing
 
 _COLUMN, _PAGE = 3.5, 7.16  # inches: one and two columns of an IEEE paper
 _HEIGHT, _MAP_HEIGHT = 2.4, 4.5  # inches; a map is cropped to its proportions

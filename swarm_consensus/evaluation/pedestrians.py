@@ -8,7 +8,6 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.rectangle.shape import distances_to
@@ -17,6 +16,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array, length
 
 STANDING = 0.05  # m/s; a robot that holds its position on noisy odometry is slower
 _LISTED = 3  # contacts named in the verdict

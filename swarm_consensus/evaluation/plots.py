@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.drawing import NARROW, bars, label_points, time_axes, tooltip
 from swarm_consensus.evaluation.drawn_links import backbone, link_lengths_at
 from swarm_consensus.evaluation.fleet import site_paths
@@ -19,6 +18,7 @@ from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import distances
 from swarm_consensus.scenario.terrain import terrain_of
+from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

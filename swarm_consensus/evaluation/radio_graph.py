@@ -8,9 +8,9 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.stretch import Ends, Stretch, moments
 from swarm_consensus.network.walls import Attenuation, Wall, cut_by_walls
+from swarm_consensus.utilities.arrays import Array, length
 
 _MANY = 64  # number of robots from which tracking one eigenvalue takes half the time of computing all
 _BELOW = 0.1  # largest decrease between consecutive graphs that can be tracked

@@ -20,7 +20,6 @@ from typing import TYPE_CHECKING, BinaryIO
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.ground_map import DISCOVERED, MOVING, MovingScenery, ground_of
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.robot.messages import Status
@@ -30,6 +29,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.rotation import rotate_back
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.grid import Grid

@@ -15,7 +15,7 @@ from swarm_consensus.evaluation.overview import fewer_tiles
 from swarm_consensus.evaluation.series import SeriesFile, save_series
 from swarm_consensus.evaluation.verdict import Verdict, to_json
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.whole_file import replacing
+from swarm_consensus.utilities.whole_file import replacing
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.grid import Grid

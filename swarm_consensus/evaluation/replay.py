@@ -13,11 +13,11 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.ground_map import MODULES, MovingScenery, map_of, page_file
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.utilities.arrays import Array
 
 STEP_S = 0.25  # s, minimum interval between position samples; the page interpolates
 MOST = 60_000  # position samples of all robots together

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 from msgspec import structs
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation import plots
 from swarm_consensus.evaluation.drawing import ReportFigure, figure_of, svg, time_axes
@@ -35,7 +34,8 @@ from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import stop_of
-from swarm_consensus.whole_file import replacing
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.whole_file import replacing
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

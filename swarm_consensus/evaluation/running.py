@@ -10,8 +10,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.stretch import Ends, Stretch
+from swarm_consensus.utilities.arrays import Array
 
 TIME_TOLERANCE = 1e-9  # s
 _SUMMED_AT_ONCE = 8192  # values

@@ -19,7 +19,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.column import PIECE, Column, StoredArray
 from swarm_consensus.evaluation.monitor import KINDS, RARE_KINDS, Monitor
 from swarm_consensus.simulation.physics.world import Contact
-from swarm_consensus.whole_file import replacing
+from swarm_consensus.utilities.whole_file import replacing
 
 FORMAT = 2  # file format version; increase it when an array is added or changed
 

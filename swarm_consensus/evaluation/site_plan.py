@@ -12,7 +12,6 @@ import numpy as np
 import shapely
 from scipy.spatial import Delaunay
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation import plots
 from swarm_consensus.evaluation.drawing import figure_of, label_points
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
@@ -23,6 +22,7 @@ from swarm_consensus.scenario.dead_spots import access_points_of, are_covered
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import Unread, sure
 from swarm_consensus.scenario.world import is_temporary, top_of
+from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

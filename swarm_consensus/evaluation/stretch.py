@@ -8,7 +8,7 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
+from swarm_consensus.utilities.arrays import Array, length
 
 Ends = NDArray[np.intp]  # (2, p) pairs of robot indices, the lower index first
 

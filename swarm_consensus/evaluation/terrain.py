@@ -8,12 +8,12 @@ from typing import Any
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.judge import Judge
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.terrain import levelled
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 
 class TerrainJudge(Judge):

@@ -15,7 +15,6 @@ import msgspec
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.fleet import LinkedGroups
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
@@ -29,6 +28,7 @@ from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 _LINKS_S = 2.0  # how long before a status shows a corridor its links are read; over ROS, statuses lag behind frames
 _LISTED = 20  # corridors in the notes and the metrics

@@ -12,7 +12,6 @@ from msgspec.structs import replace
 from rich.markup import escape
 from rich.table import Table
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.arrival import ArrivalRecord
 from swarm_consensus.evaluation.assumptions import AssumptionJudge, Breach
@@ -23,6 +22,7 @@ from swarm_consensus.evaluation.weaker import weaker
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.simulation.physics.world import Contact
+from swarm_consensus.utilities.arrays import Array
 
 # Expectations that are evaluated at the end or after some time, so that an interrupted run leaves them open.
 _LATER = frozenset(

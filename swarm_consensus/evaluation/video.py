@@ -9,13 +9,13 @@ from typing import Any, Protocol, runtime_checkable
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.evaluation.video_frame import SwarmView
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.simulation.physics.scenery import Scenery
 from swarm_consensus.simulation.physics.world import World
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 _STILL = (960, 600)  # pixels
 _FILM_HZ = 20  # at most, since frames are a whole number of ticks apart

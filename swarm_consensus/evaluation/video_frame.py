@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.drawing import place_labels
 from swarm_consensus.evaluation.drawn_links import backbone, link_lengths_at
 from swarm_consensus.evaluation.ground_map import MovingScenery
@@ -23,6 +22,7 @@ from swarm_consensus.simulation.physics.camera import Camera
 from swarm_consensus.simulation.physics.looks import BLUE, FLOOR, ORANGE, Rgb
 from swarm_consensus.simulation.physics.scenery import FINE, Scenery, grid_step, ink, pen_for
 from swarm_consensus.simulation.physics.world import Truth
+from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
     from PIL.Image import Image

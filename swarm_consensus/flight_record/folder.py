@@ -11,8 +11,8 @@ import shutil
 from contextlib import suppress
 from pathlib import Path
 
-from swarm_consensus.block_file import BlockWriter, packed
 from swarm_consensus.flight_record.events import KIND, SUFFIX, VERSION
+from swarm_consensus.utilities.block_file import BlockWriter, packed
 
 DEFAULT_MB, LEAST_MB = 3000, 10
 RESERVE = 250_000_000  # bytes of the disk that stay free; five times what the preflight check requires

@@ -8,15 +8,15 @@ from pathlib import Path
 
 from msgspec import structs
 
-from swarm_consensus.block_file import BlockFileError, BlockReader
 from swarm_consensus.errors import UNREADABLE, SwarmError
 from swarm_consensus.flight_record.events import KIND, SUFFIX, VERSION, AnyEvent, SessionHeader, Ticked, decoder
-from swarm_consensus.plugins import MANIFEST, look_in, restricted
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.stored import Purpose
 from swarm_consensus.scenario.systems import read_reports
+from swarm_consensus.utilities.block_file import BlockFileError, BlockReader
+from swarm_consensus.utilities.plugins import MANIFEST, look_in, restricted
 
 _HEADER, _EVENTS, _STATUS = decoder(SessionHeader), decoder(list[AnyEvent]), decoder(Status | None)
 

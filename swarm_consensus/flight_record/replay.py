@@ -23,7 +23,6 @@ from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import SIGNATURE, KeyFault
 from swarm_consensus.network.manifest import BundleFault
 from swarm_consensus.network.seal import group_name
-from swarm_consensus.plugins import file_digest, is_inside, local_folders, restricted
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.identity import Secrets
@@ -33,6 +32,7 @@ from swarm_consensus.scenario.identities import group_secret
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.systems.external.public import ExternalControl
 from swarm_consensus.systems.shared_map.public import SharedMapComponent
+from swarm_consensus.utilities.plugins import file_digest, is_inside, local_folders, restricted
 
 _ERRORS = {kind.__name__: kind for kind in (StorageError, KeyFault, BundleFault)}
 _FROM_OUTSIDE = ("KeyboardInterrupt", "MemoryError")

@@ -13,7 +13,7 @@ from swarm_consensus.agreement.raft.messages import Config, Ready, Saved
 from swarm_consensus.network.gossip import FileChunk
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.replay import Mark
-from swarm_consensus.receipts import Receipt
+from swarm_consensus.utilities.receipts import Receipt
 
 if TYPE_CHECKING:
     from swarm_consensus.agreement.replica import LogStorage

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph.topology import GraphError, is_connected, proximity
+from swarm_consensus.utilities.arrays import Array
 
 _DRAWS = 200  # attempts to draw a connected random graph
 

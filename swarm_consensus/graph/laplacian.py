@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph.topology import checked, components
+from swarm_consensus.utilities.arrays import Array
 
 _TINY = float(np.finfo(float).tiny)  # floor for connected graphs: rounding can hide a very weak link
 

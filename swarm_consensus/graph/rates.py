@@ -11,7 +11,7 @@ from collections import deque
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 _RESOLVED = 1e-12  # smallest contraction over one cycle of graphs that rounding errors do not hide
 _STEPS = 2000  # ticks after which `sampled_rate` has separated the slowest mode well enough for a warning

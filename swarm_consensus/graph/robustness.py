@@ -12,9 +12,9 @@ from typing import TypeAlias
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph.laplacian import laplacian
 from swarm_consensus.graph.topology import GraphError, checked, components
+from swarm_consensus.utilities.arrays import Array
 
 EXACT_UP_TO = 20  # nodes; 2^20 subsets take about 0.5 s, and each further node doubles that
 

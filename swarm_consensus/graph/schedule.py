@@ -9,7 +9,7 @@ from typing import Literal
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 Family = Literal["ring", "line", "star", "complete"]
 Edge = tuple[int, int]

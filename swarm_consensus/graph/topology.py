@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.utilities.arrays import Array
 
 
 class GraphError(SwarmError):

@@ -1,1 +1,1 @@
-"""Motion control: behaviours, path planning, deadlock resolution, topology control and the safety filter."""
+"""Motion control: behaviours, path planning, mapping and deadlock resolution. It only proposes velocities."""

@@ -27,12 +27,12 @@ from msgspec import Raw
 from msgspec.structs import force_setattr
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.excursion import Excursion
-from swarm_consensus.motion.planning.guidance import PathGuide
+from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.motion.potential import repelled
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.vehicle import ScannerModel
+from swarm_consensus.utilities.arrays import Array, Vector
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.site_map import SiteMap

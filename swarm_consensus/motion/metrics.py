@@ -16,7 +16,7 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Array, length
+from swarm_consensus.utilities.arrays import Array, length
 
 REST = 0.05  # m/s, speed below which a robot has stopped and has no heading
 

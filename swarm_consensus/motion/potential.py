@@ -8,7 +8,7 @@ from typing import Final
 import numpy as np
 from mypy_extensions import mypyc_attr
 
-from swarm_consensus.arrays import Array, Vector, spatial, vector
+from swarm_consensus.utilities.arrays import Array, Vector, spatial, vector
 
 _TOUCHING: Final = 1e-9  # avoids division by zero
 _STEEPEST: Final = 0.02  # share of its width at which a barrier stops growing

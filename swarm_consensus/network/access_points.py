@@ -7,8 +7,8 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.network.walls import Attenuation, Wall, cut_by_walls
+from swarm_consensus.utilities.arrays import Array, length
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,7 +17,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 MAC_BYTES = 36  # 802.11 header, LLC/SNAP and checksum
 _DSSS_RATES = (1.0, 2.0, 5.5, 11.0)  # Mbit/s, of 802.11b

@@ -15,11 +15,11 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.access_points import AccessPoints
 from swarm_consensus.network.airtime import SharedMedium, Wifi
 from swarm_consensus.network.stagger import phase
 from swarm_consensus.network.walls import Attenuation, Wall, cut_by_walls
+from swarm_consensus.utilities.arrays import Array
 
 REORDER_PERIODS = 3.0  # maximum extra delay of a reordered frame, in periods
 _ROUNDED = 1e-6  # periods; rounding tolerance of an arrival time

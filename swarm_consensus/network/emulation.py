@@ -8,10 +8,10 @@ from dataclasses import replace
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.channel import REORDER_PERIODS, Channel, ChannelModel, Outage
 from swarm_consensus.network.frame import Frame, FrameError, decode
 from swarm_consensus.network.seal import inside
+from swarm_consensus.utilities.arrays import Array
 
 MOST_HELD = 4096  # frames that wait for their delay; further ones are lost
 RECENT_S = 3.0  # for which a sender counts as heard; the window of the preflight measurements

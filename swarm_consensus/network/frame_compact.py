@@ -14,7 +14,7 @@ from typing import Any, Final
 import msgspec
 from msgspec import Raw
 
-from swarm_consensus.arrays import Vector
+from swarm_consensus.utilities.arrays import Vector
 
 _TOPICS: Final = ("echo", "wants", "members", "here", "bounds", "come", "plan", "view", "sight")
 _PREFIXES: Final[list[bytes]] = [  # how messages begin in format 1; the index is the code, so only append

@@ -17,7 +17,7 @@ from pathlib import Path
 from swarm_consensus.network.keys import SEED, KeyFault, PrivateKey, PublicKey
 from swarm_consensus.network.replay import Mark
 from swarm_consensus.network.seal import LARGEST_EPOCH, Identity
-from swarm_consensus.whole_file import sync_folder, write_durably
+from swarm_consensus.utilities.whole_file import sync_folder, write_durably
 
 PRIVATE, PUBLIC, GROUP, EPOCH, MARKS, ADDED = ".key", ".pub", ".group", ".epoch", ".marks", ".added"
 LARGEST = 1_000_000  # bytes; 10,000 marks

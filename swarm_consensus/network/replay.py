@@ -17,7 +17,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Protocol, TypeAlias
 
-from swarm_consensus.receipts import Receipt, is_durable
+from swarm_consensus.utilities.receipts import Receipt, is_durable
 
 Mark: TypeAlias = tuple[int, int]  # epoch, counter
 NOTHING: Mark = (-1, -1)

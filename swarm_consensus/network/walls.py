@@ -9,7 +9,7 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 Wall = tuple[Array, float]  # corners (m, 2) in m, and height in m
 Attenuation = tuple[float, float]  # the radio's range without walls, m, and the loss per wall, dB

@@ -43,9 +43,9 @@ from collections.abc import Callable
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph import is_connected
 from swarm_consensus.optimization.checks import OptimizationError, checked_above, checked_links
+from swarm_consensus.utilities.arrays import Array
 
 
 def checked_relaxation(relaxation: float) -> float:

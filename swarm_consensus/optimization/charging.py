@@ -14,9 +14,9 @@ from dataclasses import dataclass, field, replace
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.dispatch import DispatchError
 from swarm_consensus.optimization.price import Unit
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(slots=True)

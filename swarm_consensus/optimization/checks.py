@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.utilities.arrays import Array
 
 _ROUNDING = 1e-9  # rounding tolerance, relative to the largest eigenvalue
 

@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError
+from swarm_consensus.utilities.arrays import Array
 
 _STEPS = 60  # Newton iteration limit; about ten are typical
 _NEAR = 1e-15  # relative step size at which the iteration stops

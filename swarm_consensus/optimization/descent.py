@@ -21,9 +21,9 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError, checked_above
 from swarm_consensus.optimization.terms import Quadratic
+from swarm_consensus.utilities.arrays import Array
 
 
 def step(mixed: Array, slopes: Array, size: float) -> Array:

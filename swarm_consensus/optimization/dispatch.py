@@ -15,8 +15,8 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError
+from swarm_consensus.utilities.arrays import Array
 
 
 class DispatchError(OptimizationError):

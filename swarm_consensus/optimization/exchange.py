@@ -13,8 +13,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError, checked_links
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(slots=True)

@@ -28,10 +28,10 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import checked_above
 from swarm_consensus.optimization.descent import checked_step, least_eigenvalue
 from swarm_consensus.optimization.terms import Quadratic
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(frozen=True, slots=True)

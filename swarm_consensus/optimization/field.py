@@ -21,9 +21,9 @@ from dataclasses import dataclass, field
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError, checked_above
 from swarm_consensus.optimization.terms import Quadratic
+from swarm_consensus.utilities.arrays import Array
 
 _CUTOFF = 1e-2  # modes with less than this fraction of the largest power are dropped
 

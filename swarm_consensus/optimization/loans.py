@@ -32,9 +32,9 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Count, Index
 from swarm_consensus.optimization.checks import OptimizationError
+from swarm_consensus.utilities.arrays import Array
 
 GUARD = 2  # ticks that a lender waits after a promise expires, to allow for clock skew
 LEAK = 3e-4  # leak of the potential; the flow falls short by this fraction times the network diameter

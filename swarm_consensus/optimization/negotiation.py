@@ -19,12 +19,12 @@ import numpy as np
 from numpy.typing import ArrayLike
 from scipy.optimize import brentq
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.admm import checked_both_ways
 from swarm_consensus.optimization.checks import OptimizationError, checked_above
 from swarm_consensus.optimization.exchange import Exchange
 from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettings
 from swarm_consensus.optimization.terms import Scaled, Term
+from swarm_consensus.utilities.arrays import Array
 
 Fairness = Literal["weighted", "max-min"]
 ROUNDS = 4_000  # round limit of `negotiate`

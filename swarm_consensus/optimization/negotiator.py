@@ -39,11 +39,11 @@ import msgspec
 import numpy as np
 from msgspec import Meta
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Count, Index
 from swarm_consensus.optimization.admm import checked_relaxation
 from swarm_consensus.optimization.checks import OptimizationError, checked_above, checked_vector
 from swarm_consensus.optimization.terms import Term
+from swarm_consensus.utilities.arrays import Array
 
 LARGEST = 1e9  # largest valid number in a message, in the unit of the point
 OVERHEAD = 57  # maximum size of an offer without `robots` and `values`, bytes

@@ -26,11 +26,11 @@ from dataclasses import dataclass, field, replace
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.admm import checked_both_ways
 from swarm_consensus.optimization.dispatch import Dispatch, DispatchError
 from swarm_consensus.optimization.exchange import Exchange
 from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettings
+from swarm_consensus.utilities.arrays import Array
 
 ROUNDS = 5000  # round limit of `share`
 _NEAR = 1e-7  # relative tolerance for being at a limit

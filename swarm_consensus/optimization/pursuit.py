@@ -35,10 +35,10 @@ from typing import Protocol
 import msgspec
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Count, Index
 from swarm_consensus.optimization.checks import checked_above, checked_vector
 from swarm_consensus.optimization.descent import checked_step
+from swarm_consensus.utilities.arrays import Array
 
 LARGEST = 1e9  # largest valid number in a message
 

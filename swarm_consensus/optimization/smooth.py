@@ -9,8 +9,8 @@ import numpy as np
 from numpy.typing import ArrayLike
 from scipy.optimize import Bounds, minimize
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError, checked_bounds
+from swarm_consensus.utilities.arrays import Array
 
 _NEWTON = 60  # iteration limit; five to ten are typical
 _HALVINGS = 40

@@ -11,9 +11,9 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError
 from swarm_consensus.optimization.terms import Quadratic, least_squares
+from swarm_consensus.utilities.arrays import Array
 
 _FLAT = 1e-13  # relative to the largest eigenvalue; smaller ones count as singular
 

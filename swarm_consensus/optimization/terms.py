@@ -21,7 +21,6 @@ import daqp
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array, inner
 from swarm_consensus.optimization.checks import (
     OptimizationError,
     checked_above,
@@ -29,6 +28,7 @@ from swarm_consensus.optimization.checks import (
     checked_convex,
     checked_vector,
 )
+from swarm_consensus.utilities.arrays import Array, inner
 
 _SYMMETRIC = 1e-9  # symmetry tolerance, relative to the largest entry
 

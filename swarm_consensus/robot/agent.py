@@ -8,7 +8,6 @@ from typing import Any, TypeVar
 from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
-from swarm_consensus.arrays import spatial
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
@@ -21,6 +20,7 @@ from swarm_consensus.robot.status import status_of
 from swarm_consensus.robot.stops import first_stop, no_odometry
 from swarm_consensus.robot.tick_context import TickContext, TickDecision
 from swarm_consensus.safety.shield import Shield
+from swarm_consensus.utilities.arrays import spatial
 
 _Kind = TypeVar("_Kind", bound=SystemComponent)
 

@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph.schedule import GraphSchedule
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.network.frame import ROOM
@@ -21,6 +20,7 @@ from swarm_consensus.safety.teammate_model import TeammateModel
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.zones import Zone
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.safety.corridor import ApproachCorridor
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(frozen=True, slots=True, eq=False)

@@ -10,11 +10,11 @@ from typing import Literal, TypeAlias, TypeVar
 import msgspec
 import numpy as np
 
-from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.territory import ClaimStage, Territory
+from swarm_consensus.utilities.arrays import Array, Vector
 
 MOVING = "moving"  # the one value of `Status.mode` that is a released code rather than a text
 Motors: TypeAlias = Literal["armed", "disarming", "disarmed"]

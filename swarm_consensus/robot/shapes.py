@@ -12,7 +12,7 @@ from typing import Literal, TypeAlias
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 Colour: TypeAlias = tuple[float, float, float, float]  # red, green, blue and opacity, 0 to 1
 Place: TypeAlias = Sequence[float]  # x, y, z, m

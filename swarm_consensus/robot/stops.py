@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.tracking.tracking import STALLED
 from swarm_consensus.safety.reasons import ALONE, ActiveStop, Hold, Reason
+from swarm_consensus.utilities.plugins import PluginError
 
 
 def first_stop(robot: Parts) -> ActiveStop | None:

@@ -6,13 +6,13 @@ import numpy as np
 from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
-from swarm_consensus.arrays import Array, Point, Vector
 from swarm_consensus.robot.messages import ExternalInput, LawStep, Odometry, TickInput
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.shield import Shield
+from swarm_consensus.utilities.arrays import Array, Point, Vector
 
 
 @mypyc_attr(free_list_len=1)

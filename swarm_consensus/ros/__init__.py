@@ -7,7 +7,7 @@ import sys
 from contextlib import suppress
 from importlib import import_module
 
-from swarm_consensus.installed import end_if_lacking
+from swarm_consensus.utilities.installed import end_if_lacking
 
 if sys.argv[:1] == ["-m"]:  # `python -m` is importing this package to run one of its nodes
     end_if_lacking(ros=True)

@@ -21,8 +21,6 @@ from rclpy.serialization import deserialize_message
 from sensor_msgs.msg import BatteryState
 from std_msgs.msg import Float64MultiArray
 
-from swarm_consensus.arrays import Array
-from swarm_consensus.cdr import HEADER, ODOMETRY, SIZE, STAMP, TWIST, pack_stamp, write_numbers
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.network.frame import FARTHEST, FASTEST, Count, Index, Metres
 from swarm_consensus.robot.messages import (
@@ -42,6 +40,8 @@ from swarm_consensus.ros.wire import read_numbers
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.scenario.systems import read_reports
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.cdr import HEADER, ODOMETRY, SIZE, STAMP, TWIST, pack_stamp, write_numbers
 
 UNKNOWN = "unknown"  # instead of a number in a status
 _REFUSED = "refused "

@@ -10,7 +10,6 @@ import numpy as np
 from nav_msgs.msg import OccupancyGrid
 from rclpy.node import Node
 
-from swarm_consensus.cdr import WORLD_FRAME
 from swarm_consensus.motion.mapping.grid import Grid
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, UNKNOWN
 from swarm_consensus.network.frame import FARTHEST
@@ -19,6 +18,7 @@ from swarm_consensus.ros.qos import LATCHED
 from swarm_consensus.ros.ticks import write_stamp
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.shared_map.public import MapNote, OverheardMap, SharedMapComponent
+from swarm_consensus.utilities.cdr import WORLD_FRAME
 
 if TYPE_CHECKING:  # a robot does not import the simulator
     from swarm_consensus.simulation.record import TickRecord

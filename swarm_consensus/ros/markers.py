@@ -9,12 +9,12 @@ from builtin_interfaces.msg import Duration
 from geometry_msgs.msg import Point
 from visualization_msgs.msg import Marker, MarkerArray
 
-from swarm_consensus.arrays import Array
-from swarm_consensus.cdr import WORLD_FRAME
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.robot.shapes import LINE, DrawnShape, body, links
 from swarm_consensus.ros.ticks import write_stamp
 from swarm_consensus.safety.config import Peer
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.cdr import WORLD_FRAME
 
 _ARROW = 1.0  # s, an arrow shows the displacement over this time
 _HEAD = 4 * LINE  # m, length and width of an arrowhead

@@ -1,4 +1,4 @@
-"""The contents of the reports that `swarm_consensus.station.relay` carries: compressed JSON."""
+"""The contents of the reports that `swarm_consensus.ground_station.relay` carries: compressed JSON."""
 
 from __future__ import annotations
 

@@ -20,13 +20,13 @@ from geometry_msgs.msg import Quaternion, TransformStamped, Vector3
 from rclpy.node import Node
 from visualization_msgs.msg import MarkerArray
 
-from swarm_consensus.arrays import Array
-from swarm_consensus.cdr import WORLD_FRAME
 from swarm_consensus.evaluation.ground_map import DISCOVERED, MOVING, MovingScenery, ground_of
 from swarm_consensus.ros.markers import shape_markers
 from swarm_consensus.ros.qos import LATCHED
 from swarm_consensus.ros.ticks import write_stamp
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.cdr import WORLD_FRAME
 
 if TYPE_CHECKING:  # a ground station shows the map without importing the simulator
     from swarm_consensus.simulation.engine import Engine

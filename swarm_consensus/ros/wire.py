@@ -1,4 +1,4 @@
-"""Reads the CDR encoding of the messages that are sent on every tick; `swarm_consensus.cdr` writes it.
+"""Reads the CDR encoding of the messages that are sent on every tick; `swarm_consensus.utilities.cdr` writes it.
 
 rclpy creates one or two Python objects per message field. For an odometry message that takes a third as long as a
 robot's whole tick. These topics are therefore subscribed with ``raw=True``, and their publishers are given bytes.
@@ -14,7 +14,7 @@ from nav_msgs.msg import Odometry
 from rclpy.serialization import deserialize_message, serialize_message
 from std_msgs.msg import UInt8MultiArray
 
-from swarm_consensus.cdr import HEADER, ODOMETRY, SIZE, STAMP, TWIST, WORLD_FRAME, Layout
+from swarm_consensus.utilities.cdr import HEADER, ODOMETRY, SIZE, STAMP, TWIST, WORLD_FRAME, Layout
 
 WORLDS = (WORLD_FRAME, "world")  # accepted names of the world frame
 _ENCODING = HEADER[:2]  # the other two bytes are options, in which a sender may count the padding at the end

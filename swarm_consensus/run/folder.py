@@ -13,7 +13,7 @@ from pathlib import Path
 from swarm_consensus.agreement.folder_disk import FOLDER
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.checkpoints import CHECKPOINTS, claimed
-from swarm_consensus.whole_file import PARTIAL
+from swarm_consensus.utilities.whole_file import PARTIAL
 
 logger = logging.getLogger("swarm_consensus")
 

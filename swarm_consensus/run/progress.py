@@ -11,10 +11,10 @@ from typing import TypeVar
 from rich.console import Console
 from rich.progress import BarColumn, Progress, TextColumn, track
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 _REFRESH_S = 0.2  # s of wall time between updates, so that the display does not slow the run
 _BAR = 8  # characters

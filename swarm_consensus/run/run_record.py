@@ -14,7 +14,6 @@ from numpy.typing import NDArray
 
 from swarm_consensus import __version__
 from swarm_consensus.agreement.folder_disk import FOLDER
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.checkpoints import Checkpoints
 from swarm_consensus.evaluation.judge import Sheet
 from swarm_consensus.evaluation.monitor import Monitor
@@ -34,7 +33,8 @@ from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.whole_file import replacing
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.whole_file import replacing
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -13,12 +13,12 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.evaluation.plots import BLACK, PALETTE
 from swarm_consensus.run.settings import label
 from swarm_consensus.run.sweep_metrics import Arrays
-from swarm_consensus.whole_file import replacing
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.whole_file import replacing
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -12,7 +12,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.plugins import PluginError, guarded, load, missing
+from swarm_consensus.utilities.plugins import PluginError, guarded, load, missing
 
 Arrays: TypeAlias = Mapping[str, NDArray[Any]]
 Metric: TypeAlias = "str | Callable[[Arrays], Any]"  # a text is module:function

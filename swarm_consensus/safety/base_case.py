@@ -13,7 +13,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.filter import CLEARANCE, SafetyFilter, turning_clearance
 from swarm_consensus.safety.peer_table import PeerTable
@@ -22,6 +21,7 @@ from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory import footprint
 from swarm_consensus.safety.vehicle import LEASH, LIFT
+from swarm_consensus.utilities.arrays import Vector, norm
 
 _BEYOND: Final = 0.002  # m, by which a retreat aims past the bound, because states are rounded
 _EXACT: Final = 1e-9  # m, a start exactly at a bound is valid

@@ -6,9 +6,9 @@ does not climb, and moves sideways only by the travel that the region has to spa
 
 from __future__ import annotations
 
-from swarm_consensus.arrays import norm
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import TOLERANCE, FilterResult
+from swarm_consensus.utilities.arrays import norm
 
 
 class BlindLanding:

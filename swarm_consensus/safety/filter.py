@@ -9,7 +9,6 @@ from typing import Any, Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.safety.config import SafetyConfig, sight_room
 from swarm_consensus.safety.constraints import Constraints
@@ -31,6 +30,7 @@ from swarm_consensus.safety.terrain import GroundRule
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.wall_margin import WallMargin
 from swarm_consensus.safety.walls import WallPiece
+from swarm_consensus.utilities.arrays import Array, Vector
 
 CLEARANCE: Final = 0.02  # m, between a wall and a body at its tracking error bound
 _LOWEST, _HIGHEST = Limit("floor"), Limit("ceiling")

@@ -10,11 +10,11 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.rectangle.rule import PassageRule
 from swarm_consensus.safety.teammates.rule import TeammateRule
 from swarm_consensus.safety.vehicle import RESERVE
+from swarm_consensus.utilities.arrays import Vector, norm
 
 _ROUNDING: Final = 1e-9  # relative
 

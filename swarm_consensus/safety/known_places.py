@@ -23,11 +23,11 @@ import numpy as np
 from librt.vecs import vec
 from mypy_extensions import i64
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.safety.config import Peer, SafetyConfig
 from swarm_consensus.safety.cylinder import Gap
 from swarm_consensus.safety.span import RobotPlace, Span
+from swarm_consensus.utilities.arrays import Array
 
 ROWS: Final[int] = ROBOTS  # of a table by robot index, so that a robot can join without a reallocation
 NEVER: Final = -1  # tick of the newest state, if there is none

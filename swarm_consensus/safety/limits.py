@@ -7,8 +7,8 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.utilities.arrays import Array
 
 Kind: TypeAlias = Literal[
     "near",  # separation from another robot

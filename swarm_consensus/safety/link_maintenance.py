@@ -7,13 +7,13 @@ from collections.abc import Iterable
 import numpy as np
 from librt.vecs import vec
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import pack_ids
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.known_places import ROWS, KnownPlaces
 from swarm_consensus.safety.lease import Lease
 from swarm_consensus.safety.link_obstruction import Anchor, LinkObstruction
 from swarm_consensus.safety.topology_control import IDLE, TopologyControl
+from swarm_consensus.utilities.arrays import Array
 
 
 class LinkMaintenance:

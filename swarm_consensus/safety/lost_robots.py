@@ -8,13 +8,13 @@ from typing import Final
 from librt.vecs import vec
 from mypy_extensions import i64
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.safety.advertisements import Advertisements
 from swarm_consensus.safety.config import Peer, SafetyConfig, start_tolerance
 from swarm_consensus.safety.known_places import FOR_EVER, ROWS, KnownPlaces
 from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import LIFT
+from swarm_consensus.utilities.arrays import Vector
 
 FIRST_STEPS: Final = 0.5  # s of travel, by which a robot of version 0.3 may leave its start before it is admitted
 _NOISE: Final = 0.05  # m

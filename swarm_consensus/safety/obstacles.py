@@ -16,11 +16,11 @@ import numpy as np
 import shapely
 from shapely import Polygon, STRtree
 
-from swarm_consensus.arrays import Array, norm
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.walls import WallPiece, keep_clear
+from swarm_consensus.utilities.arrays import Array, norm
 
 _NEIGHBOURHOOD: Final = 1.0  # m, extra radius of a spatial query; it covers the rounding of its centre
 _CACHED: Final = 4096  # most query results per map

@@ -15,7 +15,6 @@ from librt.vecs import vec
 from msgspec import Raw
 from mypy_extensions import i64
 
-from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import ROBOTS, ROUNDING, Anchor, LinkClaim, Trail, unpack_ids
 from swarm_consensus.safety.advertisements import Advertisements
@@ -32,6 +31,7 @@ from swarm_consensus.safety.margins import Margins
 from swarm_consensus.safety.pairing import Pairing
 from swarm_consensus.safety.tracking_monitor import max_extra_error
 from swarm_consensus.safety.travel import farthest_travel
+from swarm_consensus.utilities.arrays import Array, Vector
 
 if TYPE_CHECKING:
     from swarm_consensus.safety.sight.links import MappedSight

@@ -18,7 +18,6 @@ from typing import Final
 
 from mypy_extensions import mypyc_attr
 
-from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.safety.base_case import BaseCase
 from swarm_consensus.safety.blind_landing import BlindLanding
 from swarm_consensus.safety.config import SafetyConfig
@@ -32,6 +31,7 @@ from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.trail import pursue
 from swarm_consensus.safety.travel import Odometer
 from swarm_consensus.safety.zones import ZoneRule
+from swarm_consensus.utilities.arrays import Vector, norm
 
 STILL: Vector = (0.0, 0.0, 0.0)  # not Final: mypyc miscompiles a final tuple of floats
 _REJOINING: Final = Hold(Reason.NO_QUORUM, "joining: waiting until the others know its position")

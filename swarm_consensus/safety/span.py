@@ -7,7 +7,7 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 _POINT: Final = 1e-12  # m^2, avoids division by zero
 

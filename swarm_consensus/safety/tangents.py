@@ -19,8 +19,8 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, inner, length
 from swarm_consensus.safety.obstacles import Prism, decomposed
+from swarm_consensus.utilities.arrays import Array, inner, length
 
 _POINT = 1e-12  # m, avoids division by zero
 

@@ -15,7 +15,6 @@ import shapely
 from msgspec import Raw
 from msgspec.structs import replace
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.network.frame import Anchor, pack_ids, unpack_ids
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import Constraints
@@ -26,6 +25,7 @@ from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.span import RobotPlace, Span
 from swarm_consensus.safety.territory import Border, ClaimStage, Territory, footprint, rings_of, segment_of
 from swarm_consensus.safety.territory_table import Save, TerritoryTable
+from swarm_consensus.utilities.arrays import Vector
 
 _SKEW: Final = 2  # ticks by which a frame may be ahead of the receiver's clock
 _ROUNDING: Final = 0.005  # m, covers that of states; less than the clearance that robots add to their footprint

@@ -31,9 +31,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import Final, TypeAlias
 
-from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.safety.known_places import ROWS
 from swarm_consensus.safety.link_obstruction import Anchor, LinkObstruction
+from swarm_consensus.utilities.arrays import Array, spatial
 
 FORM: Final = 0.95  # fraction of the maximum length within which a link forms, so that it is not active at once
 IDLE: Final = 0.6  # fraction below which a link restricts no motion and is kept as redundancy

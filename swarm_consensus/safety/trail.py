@@ -17,7 +17,7 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from swarm_consensus.arrays import Array, Vector, spatial
+from swarm_consensus.utilities.arrays import Array, Vector, spatial
 
 _EPSILON: Final = 1e-300  # m^2, avoids division by zero
 _NEAR: Final = 1e-3  # m, distance within which the tail snaps to the setpoint

@@ -11,8 +11,8 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.utilities.arrays import Vector
 
 SPENT: Final = 0.6  # share of the spare distance from walls that goes to the tracking error bound
 _MARGIN: Final = 0.1  # m beyond the distance for full speed, at which a rover begins to steer away from a wall

@@ -14,13 +14,13 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.obstacles import Prism, decomposed
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 from swarm_consensus.safety.walls import WallPiece
+from swarm_consensus.utilities.arrays import Vector
 
 CRUISE: Final = 0.9  # share of a speed limit at which the setpoint moves
 COMMAND: Final = 0.95  # and that a command may have; a vehicle with lag approaches it without ever reaching it

@@ -8,7 +8,6 @@ from dataclasses import replace
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Peak, Shape, Task
 from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.robot.admission.notices import Addition, roster_digest
@@ -29,6 +28,7 @@ from swarm_consensus.scenario.stacking import is_stacked
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.scenario.terrain import band_of, terrain_of
 from swarm_consensus.scenario.zones import zones_of
+from swarm_consensus.utilities.arrays import Array
 
 
 def agent_configs(

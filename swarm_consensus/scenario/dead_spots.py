@@ -7,13 +7,13 @@ from collections.abc import Sequence
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.access_points import AccessPoints
 from swarm_consensus.safety.teammate_model import TeammateModel, ratio_of, shape_of, window_of
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.models import model_of, pace_of
 from swarm_consensus.scenario.placement import blocking
 from swarm_consensus.scenario.roster import base_of, names_of
+from swarm_consensus.utilities.arrays import Array
 
 HEIGHT = 0.3  # m, of an access point or a place without one; no wall is overlooked from there
 

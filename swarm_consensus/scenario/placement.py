@@ -10,7 +10,6 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.graph import cut_nodes, is_connected
 from swarm_consensus.network.walls import unmapped_range, wall_ranges
@@ -23,6 +22,7 @@ from swarm_consensus.scenario.roster import is_located, names_of
 from swarm_consensus.scenario.systems import link_problems
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_temporary, top_of
+from swarm_consensus.utilities.arrays import Array
 
 NOISE = 0.05  # m of extra clearance between a link and a wall, since first setpoints have the odometry's noise
 CLEARANCE = 0.02  # m, between a start and the boundary of the safe set

@@ -7,11 +7,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from difflib import get_close_matches
 from typing import Any
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import NamedPlace
+from swarm_consensus.utilities.arrays import Array
 
 SLACK = 0.25  # m, from a stop or a place to the nearest point that the robot can reach
 

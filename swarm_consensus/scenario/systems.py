@@ -11,11 +11,11 @@ from numpy.typing import NDArray
 
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviours import SHIPPED as SHIPPED_BEHAVIOURS
-from swarm_consensus.plugins import PluginError, load, missing, offered, where
 from swarm_consensus.robot.plugins.system import System, UserSystem
 from swarm_consensus.scenario import Plugin, Radio, Scenario
 from swarm_consensus.scenario.partly import Unread, sure
 from swarm_consensus.scenario.registry import GROUP, SHIPPED, shipped
+from swarm_consensus.utilities.plugins import PluginError, load, missing, offered, where
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.messages import StatusReport

@@ -6,11 +6,11 @@ import math
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.utilities.arrays import Array
 
 _ROUNDING = 1e-9  # m, so that a body that rests on the ground is not above its resting height
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.simulation.engine import Observer
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 
 class Backlog:

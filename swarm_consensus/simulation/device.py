@@ -10,9 +10,9 @@ import numpy as np
 from numpy import bool_
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(frozen=True, slots=True)

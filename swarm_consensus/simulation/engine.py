@@ -18,7 +18,6 @@ import numpy as np
 from msgspec import structs
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.network.channel import Channel
 from swarm_consensus.network.decoded_frame import decode_frame_cached
@@ -36,6 +35,7 @@ from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.simulation.script import NoticeSender, ScriptedAction, SentNotice, depot_of, script_of
 from swarm_consensus.simulation.sensors import OdometrySensor
 from swarm_consensus.simulation.surroundings import Surroundings, record_fields
+from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
     from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth

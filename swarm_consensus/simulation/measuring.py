@@ -8,7 +8,7 @@ from typing import Final
 import numpy as np
 from librt.strings import read_f64_le
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 _KNOWN: Final = 20  # input values per robot
 

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.scenario import Pedestrian
+from swarm_consensus.utilities.arrays import Array
 
 _ROUNDED = 1e-9  # s
 _ALL = slice(None)

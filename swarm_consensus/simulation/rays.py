@@ -14,7 +14,7 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 _CELL = 2.0  # m, side of the squares for which the edges in range are cached
 _ALONG = 1e-6  # m, extent of an edge across a beam below which they count as parallel

@@ -9,9 +9,9 @@ from msgspec import Struct
 from numpy import bool_, intp
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import Odometry, Status
 from swarm_consensus.simulation.physics.world import Truth
+from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
     from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth

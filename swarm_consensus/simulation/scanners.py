@@ -17,7 +17,6 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.robot.presets import SCANNERS
 from swarm_consensus.robot.tracking.following import heading_of
@@ -31,6 +30,7 @@ from swarm_consensus.scenario.world import is_present, is_temporary
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.rays import Fan, Outlines
+from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
 from swarm_consensus.vehicles.scanners.reader import ScanReader
 

@@ -9,7 +9,6 @@ from itertools import repeat
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.network.frame import FrameError, Message, read_once
 from swarm_consensus.network.seal import inside
 from swarm_consensus.robot.messages import Odometry
@@ -18,6 +17,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.world import Sensors
 from swarm_consensus.simulation.measuring import measured
 from swarm_consensus.simulation.physics.world import Truth
+from swarm_consensus.utilities.arrays import Array, length
 
 FARTHEST = LIKELY  # drift bound in standard deviations, which the vehicles' margins cover
 

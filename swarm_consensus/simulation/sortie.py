@@ -7,8 +7,6 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
-from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.robot.messages import LifeState, Odometry, TickInput, TickOutput, VehicleState
 from swarm_consensus.scenario import Scenario, SortieFault
 from swarm_consensus.scenario.checks.sortie import has_autopilot
@@ -20,6 +18,8 @@ from swarm_consensus.simulation.autopilots.estimator import ZERO
 from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth, Firmware
 from swarm_consensus.simulation.autopilots.px4 import SimulatedPx4
 from swarm_consensus.simulation.physics.world import Airfield, Truth
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.geodesy import GeoPlace
 from swarm_consensus.vehicles.mavlink.pilot import FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
 

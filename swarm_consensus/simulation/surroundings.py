@@ -8,12 +8,12 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.scenario import Battery
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import group_of
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.simulation.device import Device, Site
+from swarm_consensus.utilities.arrays import Array, length
 
 
 class Batteries:

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.tracking.following import heading_of, in_world
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
+from swarm_consensus.utilities.arrays import Array
 
 WINDOW_S = 0.09  # at least, over which poses are differenced: 0.5 mm of noise gives 8 mm/s, and the lag is half of it
 PERIOD_S = 0.015  # at least, between two poses that are used; systems measure at up to 360 Hz

@@ -41,7 +41,7 @@ from swarm_consensus.agreement.sessions import Sessions
 from swarm_consensus.agreement.write_behind import CAPACITY, STALL_S, QueuedDisk, QueuedLog, QueuedMarks, WriteQueue
 from swarm_consensus.network.gossip import FileChunk
 from swarm_consensus.network.replay import Marks, MemoryMarks
-from swarm_consensus.receipts import is_durable
+from swarm_consensus.utilities.receipts import is_durable
 
 CONFIG = members([0, 1, 2])
 ENTRY = Entry(1, COMMAND, b"x")

@@ -23,7 +23,6 @@ from simulator.counters import Counters, answer_of, pack_add
 from swarm_consensus.agreement.machines import pack, unpack
 from swarm_consensus.agreement.requests import Answer, Requests
 from swarm_consensus.agreement.sessions import Outcome
-from swarm_consensus.cdr import pack_texts
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.ros.conversions import odometry_to_ros
@@ -33,6 +32,7 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters, load_agent
 from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.utilities.cdr import pack_texts
 
 KEYS = 2
 MACHINE = "counters"

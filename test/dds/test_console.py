@@ -19,14 +19,14 @@ import pytest
 
 pytest.importorskip("aiohttp")
 
-from station.console.browser import CHROMIUM, Browser
-from station.console.operating import LOGGED_IN, click_map, log_in, row, select
-from station.console.task_world import task_world
+from ground_station.console.browser import CHROMIUM, Browser
+from ground_station.console.operating import LOGGED_IN, click_map, log_in, row, select
+from ground_station.console.task_world import task_world
 
+from swarm_consensus.ground_station.fleet.changes import add
+from swarm_consensus.ground_station.fleet.folders import GROUND, make
+from swarm_consensus.ground_station.fleet.starter import Starting
 from swarm_consensus.ros.environment import local_domain
-from swarm_consensus.station.fleet.changes import add
-from swarm_consensus.station.fleet.folders import GROUND, make
-from swarm_consensus.station.fleet.starter import Starting
 
 pytestmark = [pytest.mark.release, pytest.mark.dds, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 

@@ -15,7 +15,6 @@ from rclpy.node import Node
 from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.agreement.raft.messages import COMMAND, Entry
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.ros.environment import local_domain, profile_variable
@@ -47,6 +46,7 @@ from swarm_consensus.systems.shared_log.queries import (
     read_question,
 )
 from swarm_consensus.systems.shared_log.query_client import Wanted
+from swarm_consensus.utilities.arrays import Array
 
 BEGIN = 160  # tick of the first query: 8 s, after the orders are decided and the reports written
 PATIENCE_S = 60.0  # of wall time, for what takes a second or two

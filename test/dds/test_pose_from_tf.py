@@ -13,7 +13,7 @@ from nav2 import import_nav2
 from rclpy.duration import Duration
 from rclpy.qos import DurabilityPolicy, QoSProfile
 
-from swarm_consensus.station.preflight.readiness import decode
+from swarm_consensus.ground_station.preflight.readiness import decode
 
 ORIGIN = complex(-4, 2)  # m, of the frame `odom`
 GOAL = complex(-4.5, -3)

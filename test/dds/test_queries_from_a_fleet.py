@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.cli import main
+from swarm_consensus.ground_station.fleet.folders import make
+from swarm_consensus.ground_station.fleet.starter import Starting
 from swarm_consensus.ros.environment import local_domain
-from swarm_consensus.station.fleet.folders import make
-from swarm_consensus.station.fleet.starter import Starting
 
 WORLD = """\
 file_version: 1

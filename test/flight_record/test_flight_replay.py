@@ -17,13 +17,11 @@ from recorded_swarm import RecordedSwarm
 from small_world import small_world
 from support.zoned_world import zoned_world
 
-from swarm_consensus.block_file import BlockReader, BlockWriter
 from swarm_consensus.cli import main
 from swarm_consensus.flight_record.events import KIND, VERSION, GoalChecked
 from swarm_consensus.flight_record.reader import FlightSession, read_sessions
 from swarm_consensus.flight_record.replay import replay
 from swarm_consensus.network import key_files
-from swarm_consensus.plugins import file_digest
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.messages import ExternalInput, Goal, TickInput, TickOutput, VelocityCommand
@@ -36,6 +34,8 @@ from swarm_consensus.scenario.identities import secrets_of
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.external.component import ExternalControl
+from swarm_consensus.utilities.block_file import BlockReader, BlockWriter
+from swarm_consensus.utilities.plugins import file_digest
 
 STORED = Path(__file__).parents[1] / "data" / "version_1.flight"
 

@@ -200,6 +200,6 @@ def test_a_small_disk_keeps_its_reserve_and_recording_resumes_after_it_was_full(
 
 
 def test_the_reserve_is_more_than_preflight_requires() -> None:
-    from swarm_consensus.station.preflight.checks import MIN_FREE_BYTES
+    from swarm_consensus.ground_station.preflight.checks import MIN_FREE_BYTES
 
     assert RESERVE >= 5 * MIN_FREE_BYTES

@@ -16,12 +16,12 @@ from pathlib import Path
 
 import pytest
 
-from swarm_consensus.installed import workspace_environment
+from swarm_consensus.utilities.installed import workspace_environment
 
 pytestmark = pytest.mark.dds
 
 PYTHON, COLCON = "/usr/bin/python3", "/usr/bin/colcon"
-STORED = Path(__file__).parents[1] / "station/fleet/stored/version_1/rover_1"
+STORED = Path(__file__).parents[1] / "ground_station/fleet/stored/version_1/rover_1"
 LAUNCHER = Path(__file__).with_name("stand_in_ros2.py")
 OTHERS = ("world_node", "ground_station", "mavlink_node", "crazyflie_node")
 SMALL = 'COMPILED = ("motion/planning/budget.py",)\n'  # all modules would take 100 s

@@ -48,7 +48,7 @@ a global change applies where it is asked for: test/systems/squads/test_ownershi
 a holder moves before its release is known: test/safety/test_territory_rules.py::test_a_former_holder_moves_only_once_its_release_is_known
 a holder of a territory bids for nothing: test/systems/tasks/test_survey_days.py::test_holder_of_a_territory_takes_over_the_lanes_of_the_drones_that_have_landed
 a job takes effect twice: test/agreement/test_trigger.py::test_executor_rejects_stale_tokens_and_done_occurrences
-a lagging robot may deny a task: test/station/gateway/test_swarm_client.py::test_a_lagging_robot_does_not_deny_an_accepted_task[cancel]
+a lagging robot may deny a task: test/ground_station/gateway/test_swarm_client.py::test_a_lagging_robot_does_not_deny_an_accepted_task[cancel]
 a lagging vehicle is slowed down: test/systems/tasks/test_photographing.py::test_drone_keeps_its_speed_on_a_straight_leg_and_stops_at_its_goal[3-10]
 a landing ends with its cause: test/systems/tasks/test_survey_days.py::test_drone_that_lands_after_its_work_keeps_its_column_until_it_is_down
 a late advertisement replaces a newer one: test/safety/test_shield_rules.py::test_a_link_is_released_only_on_the_report_of_this_epoch[False]
@@ -83,7 +83,7 @@ a position error is ignored: test/safety/test_shield_rules.py::test_a_position_e
 a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
 a promise ends before the window: test/worlds/test_dead_spots.py::test_both_robots_keep_the_separation_constraint_for_a_window_after_either_was_paired[mute_s]
 a proposed value is not validated: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[forges+forges]
-a proposer ignores old names: test/station/gateway/test_swarm_client.py::test_a_robot_with_a_new_disk_learns_old_names_and_events_from_the_others
+a proposer ignores old names: test/ground_station/gateway/test_swarm_client.py::test_a_robot_with_a_new_disk_learns_old_names_and_events_from_the_others
 a rectangle believes a pose that has jumped: test/safety/test_rectangle.py::test_a_robot_in_an_aisle_does_not_turn_to_relocalise_when_its_pose_jumps_into_the_open
 a rectangle drives onto unseen floor: test/safety/test_rectangle.py::test_a_rover_stops_before_a_wall_that_its_last_scan_has_placed_too_far
 a rectangle ignores new returns: test/safety/test_rectangle.py::test_something_that_is_put_on_free_floor_stops_the_rover
@@ -94,11 +94,11 @@ a rectangle presumes its circle free in a door: test/safety/test_rectangle.py::t
 a remembered scan has no margin across its beams: test/safety/sensing/test_declared_limits.py::test_remembered_scan_allows_for_an_error_across_its_beams
 a removal counts at once: test/robot/test_membership_ledger.py::test_a_removed_member_counts_until_a_quorum_has_acknowledged_the_removal
 a repeated command runs again: test/agreement/test_sessions.py::test_a_command_that_comes_again_is_answered_but_not_done_again
-a repeated order empties another load: test/station/gateway/test_swarm_client.py::test_a_late_repetition_of_empty_leaves_the_next_load_on_board
-a repeated order overrides another action: test/station/gateway/test_swarm_client.py::test_reinstate_overrides_only_the_action_that_it_names
+a repeated order empties another load: test/ground_station/gateway/test_swarm_client.py::test_a_late_repetition_of_empty_leaves_the_next_load_on_board
+a repeated order overrides another action: test/ground_station/gateway/test_swarm_client.py::test_reinstate_overrides_only_the_action_that_it_names
 a repeated transform counts as fresh: test/ros/robot/test_frames.py::test_a_localiser_without_scans_stops_the_robot_until_it_has_them_again[slam_toolbox]
 a replica goes on after a failed entry: test/robot/test_internal_errors.py::test_an_entry_that_cannot_be_applied_stops_the_robots_and_is_kept_for_a_repaired_program
-a replica is current without a read: test/station/gateway/test_swarm_client.py::test_a_lagging_robot_does_not_deny_an_accepted_task[cancel]
+a replica is current without a read: test/ground_station/gateway/test_swarm_client.py::test_a_lagging_robot_does_not_deny_an_accepted_task[cancel]
 a report counts from the start of its author: test/safety/test_restarted_witness.py::test_restarted_robot_doubts_an_old_sign_of_life_unless_its_disk_confirms_it[True]
 a report counts from the start of its reader: test/safety/test_restarted_witness.py::test_report_from_before_the_own_earlier_grants_had_expired_does_not_count
 a report with doubt locates a robot: test/safety/test_restarted_witness.py::test_robot_passes_a_lost_one_only_on_a_quorum_without_doubt[in doubt]
@@ -122,7 +122,7 @@ a robot moves without a lease: test/safety/test_shield_rules.py::test_a_robot_th
 a robot off the floor moves: test/safety/test_teammate_rule.py::test_a_robot_outside_the_fence_does_not_move_where_teammates_expect_none
 a robot pairs inside the separation: test/worlds/test_dead_spots.py::test_robots_that_are_closer_than_the_separation_when_the_radio_returns_do_not_pair
 a robot pairs without a promise: test/worlds/test_dead_spots.py::test_both_robots_keep_the_separation_constraint_for_a_window_after_either_was_paired[mute_s]
-a robot proposes orders that are already committed: test/station/gateway/test_swarm_client.py::test_a_follower_keeps_working_during_a_stream_of_orders
+a robot proposes orders that are already committed: test/ground_station/gateway/test_swarm_client.py::test_a_follower_keeps_working_during_a_stream_of_orders
 a robot starts without a confirmed view: test/robot/test_roll_call.py::test_robots_that_leave_their_start_all_know_each_other
 a robot stays below a descending drone: test/worlds/test_landings.py::test_the_column_below_a_failsafe_landing_is_cleared[-failures0]
 a robot takes the whole gap: test/safety/test_teammate_rule.py::test_both_nodes_may_fail_at_full_speed
@@ -156,7 +156,7 @@ a system gets the live parts: test/robot/test_read_only.py::test_system_reaches_
 a take-off ignores where a lost drone may be: test/systems/tasks/test_survey_days.py::test_drone_with_a_new_battery_does_not_take_off_where_a_lost_one_may_be
 a task holder acts without a lease: test/systems/tasks/test_task_actions.py::test_the_lease_of_a_task_ends_by_the_holders_own_clock
 a task update needs no token: test/systems/tasks/test_task_board.py::test_former_holder_cannot_finish_a_task_even_if_it_holds_it_again
-a task's data is rounded: test/station/gateway/test_gateway_http.py::test_the_numbers_in_the_data_keep_their_digits
+a task's data is rounded: test/ground_station/gateway/test_gateway_http.py::test_the_numbers_in_the_data_keep_their_digits
 a territory dates from its claim: test/safety/test_territory_rules.py::test_a_claim_is_held_only_once_it_is_granted_and_dates_from_then
 a territory grows by narrowing: test/safety/test_territory_rules.py::test_a_territory_can_only_be_narrowed[2.5-False]
 a tie is a quorum: test/robot/test_membership_ledger.py::test_only_the_half_with_the_first_robot_is_a_quorum
@@ -211,7 +211,7 @@ one clock sets the time of the log: test/agreement/test_clocks.py::test_time_rep
 one grant counts as that of a quorum: test/safety/test_restarted_witness.py::test_robot_counts_its_travel_from_a_grant_of_the_neighbour_or_of_a_quorum
 one liar too few is trimmed: test/consensus/test_resilient.py::test_extremes_are_discarded_on_each_side_of_the_own_value
 only departures are merged: test/robot/test_membership_ledger.py::test_a_ledger_that_learns_of_a_departure_also_learns_of_the_return_before_it
-other content counts as a repetition: test/station/gateway/test_swarm_client.py::test_a_repetition_returns_the_state_and_other_content_is_a_conflict
+other content counts as a repetition: test/ground_station/gateway/test_swarm_client.py::test_a_repetition_returns_the_state_and_other_content_is_a_conflict
 own links near walls rank higher: test/safety/test_topology_control.py::test_link_graph_stays_connected_with_walls_and_relaying[0]
 parking areas stay open for a robot with a state: test/worlds/test_known_contacts.py::test_running_rover_keeps_out_of_the_parking_area_to_which_another_is_carried[0]
 passage mode ends beside unseen floor: test/safety/test_rectangle.py::test_passage_mode_lasts_while_the_walls_are_in_a_blind_sector
@@ -315,11 +315,11 @@ the gate ignores speed limits: test/systems/zones/test_speed_limits.py::test_the
 the gate ignores the rectangle: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 the gate passes a late command: test/safety/test_gate.py::test_command_passes_only_in_the_period_of_its_step[1-0.0]
 the gate passes any speed: test/safety/test_gate.py::test_excessive_command_is_scaled_down_along_its_arc
-the gateway takes any token: test/station/gateway/test_gateway_http.py::test_nothing_is_read_or_changed_without_the_token[Bearer]
+the gateway takes any token: test/ground_station/gateway/test_gateway_http.py::test_nothing_is_read_or_changed_without_the_token[Bearer]
 the leader reclaims from a robot inside: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
 the lease of a task never expires: test/systems/tasks/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task0-stranded]
 the ledger is not stored: test/robot/test_membership.py::test_a_robot_that_cannot_store_the_ledger_acknowledges_nothing
-the log takes a part of a batch: test/station/gateway/test_swarm_client.py::test_the_log_takes_all_tasks_of_an_order_or_none
+the log takes a part of a batch: test/ground_station/gateway/test_swarm_client.py::test_the_log_takes_all_tasks_of_an_order_or_none
 the oldest certificate counts: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[newest_binds]
 the path before a scan does not count: test/safety/test_teammate_rule.py::test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_an_older_scan
 the path ignores commands: test/safety/test_teammate_rule.py::test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_an_older_scan

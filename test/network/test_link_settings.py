@@ -9,10 +9,10 @@ import pytest
 
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
+from swarm_consensus.ground_station.fleet.record import GROUND, WORLD, Record, station_link, write_record
+from swarm_consensus.ground_station.fleet.starter import Starting
 from swarm_consensus.network.link_settings import BROADCAST, MULTICAST, LinkSettings, read_link
 from swarm_consensus.ros.environment import AIR, RADIO, on_board, profile_variable, radio_variables
-from swarm_consensus.station.fleet.record import GROUND, WORLD, Record, station_link, write_record
-from swarm_consensus.station.fleet.starter import Starting
 
 RANGE = "ROS_AUTOMATIC_DISCOVERY_RANGE"
 

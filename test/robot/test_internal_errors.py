@@ -11,10 +11,10 @@ import pytest
 from experiments.gateway import Depot, delivery, depot
 
 from swarm_consensus import Simulation
+from swarm_consensus.ground_station.client.errors import UnconfirmedError
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.shield import Shield
-from swarm_consensus.station.client.errors import UnconfirmedError
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.operators.feasibility import Feasibility
 from swarm_consensus.systems.operators.order_syntax import Goto, OrderValidator, order

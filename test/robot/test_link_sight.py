@@ -10,7 +10,7 @@ import shapely
 from experiments import line_of_sight
 from msgspec import Raw
 
-from swarm_consensus.motion.mapping.corridor import mark
+from swarm_consensus.motion.mapping.link_cells import mark
 from swarm_consensus.motion.mapping.tiles import OCCUPIED
 from swarm_consensus.network.decoded_frame import DecodedFrame, DecodedMessage
 from swarm_consensus.network.frame import Heard, Note

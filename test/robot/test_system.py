@@ -9,13 +9,13 @@ import pytest
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.plugins.component import SystemComponent, VelocityConstraint
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.utilities.plugins import PluginError
 
 MODULE = """
 from swarm_consensus.motion.behaviour import Wish

@@ -18,7 +18,6 @@ from rclpy.serialization import deserialize_message, serialize_message
 from sensor_msgs.msg import BatteryState
 from std_msgs.msg import Float64MultiArray
 
-from swarm_consensus.cdr import pack_stamp, pack_texts
 from swarm_consensus.network.frame import FARTHEST, FASTEST
 from swarm_consensus.robot.messages import (
     Fix,
@@ -49,6 +48,7 @@ from swarm_consensus.systems.charging.status import Permit, lease_reports
 from swarm_consensus.systems.decisions.status import Decided
 from swarm_consensus.systems.files.status import BundleStatus
 from swarm_consensus.systems.shared_log.status import LogStatus
+from swarm_consensus.utilities.cdr import pack_stamp, pack_texts
 
 RATE = 20
 SPECIAL = st.sampled_from([0.0, -0.0, 5e-324, -5e-324, 2.2e-308, 1.0 / 3.0])

@@ -10,12 +10,12 @@ import pytest
 from rclpy.serialization import serialize_message
 from visualization_msgs.msg import Marker, MarkerArray
 
-from swarm_consensus.cdr import WORLD_FRAME
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.robot.shapes import ground
 from swarm_consensus.ros.markers import body_markers, link_markers, motion_markers, shape_markers
 from swarm_consensus.ros.robot.robot_node import MARKERS_HZ, REPORTS_HZ, turn_of
 from swarm_consensus.safety.config import Peer
+from swarm_consensus.utilities.cdr import WORLD_FRAME
 
 RATE = 20
 HERE = np.array([1.0, 2.0, 3.0])

@@ -15,7 +15,6 @@ import pytest
 from dds.lab import Lab, LabError
 from fakes import FakeClock, FakeNode
 
-from swarm_consensus.datagram import DatagramSocket
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.network.link_settings import LinkSettings
 from swarm_consensus.network.stagger import phase
@@ -26,6 +25,7 @@ from swarm_consensus.ros.link.radio_link import FORGOTTEN_S, RESTART_S, SILENT_S
 from swarm_consensus.ros.link.udp import PER_POLL, PER_SOURCE, RECEIVE_BYTES, port_of
 from swarm_consensus.ros.robot.staggered_sender import StaggeredSender
 from swarm_consensus.ros.wire import frame_to_ros
+from swarm_consensus.utilities.datagram import DatagramSocket
 
 PORT = port_of(0)
 FRAME, OTHER = b"SS one frame", b"SS another frame"

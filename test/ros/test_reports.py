@@ -11,13 +11,13 @@ import shapely
 from diagnostic_msgs.msg import DiagnosticStatus
 from fakes import RATE, orders
 
+from swarm_consensus.ground_station.relay.packets import PART
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import Odometry, Status, TickInput
 from swarm_consensus.ros.conversions import status_from_ros, status_to_ros
 from swarm_consensus.ros.reports import LONGEST, compress, expand, status_from_report, status_to_report
 from swarm_consensus.safety.territory import ClaimStage, Territory, rings_of
-from swarm_consensus.station.relay.packets import PART
 
 
 @pytest.mark.parametrize("flag", [False, True])

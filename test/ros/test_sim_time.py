@@ -15,7 +15,6 @@ from rclpy.node import Node
 from rclpy.parameter import Parameter
 from rclpy.time import Time
 
-from swarm_consensus.cdr import pack_texts
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.ros.conversions import odometry_to_ros, status_from_ros
@@ -25,6 +24,7 @@ from swarm_consensus.ros.robot.robot_node import REPORTS_HZ, RobotNode
 from swarm_consensus.ros.station.preflight import PreflightNode
 from swarm_consensus.ros.stopwatch import STALL_S, Stopwatch
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.utilities.cdr import pack_texts
 
 SIMULATED = {"parameter_overrides": [Parameter("use_sim_time", value=True)]}
 

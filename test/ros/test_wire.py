@@ -14,9 +14,9 @@ from nav_msgs.msg import Odometry
 from rclpy.serialization import deserialize_message, serialize_message
 from std_msgs.msg import MultiArrayDimension, UInt8MultiArray
 
-from swarm_consensus.cdr import ODOMETRY, TWIST, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.ros import wire
 from swarm_consensus.ros.wire import first_text, frame_from_ros, frame_to_ros, read_numbers
+from swarm_consensus.utilities.cdr import ODOMETRY, TWIST, pack_stamp, pack_texts, write_numbers
 
 PATIENT = settings(deadline=None)  # rclpy loads a type when it is first used
 NAMES = st.text(max_size=12).filter(lambda text: "\0" not in text)

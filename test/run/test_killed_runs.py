@@ -20,7 +20,6 @@ from processes import processes_that_name
 from rosbags.highlevel import AnyReader
 
 from swarm_consensus import Options, Simulation, load_run, run_world
-from swarm_consensus.block_file import BlockWriter
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.evaluation.appointed import FaultJudge
@@ -31,6 +30,7 @@ from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.folder import create_folder
 from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.block_file import BlockWriter
 
 PAIR = {
     "file_version": 1,

@@ -9,8 +9,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from scipy import sparse
 
-from swarm_consensus.arrays import spatial
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints, FilterResult
+from swarm_consensus.utilities.arrays import spatial
 
 
 def filtered(desired: np.ndarray, rows: np.ndarray, bounds: np.ndarray) -> FilterResult:

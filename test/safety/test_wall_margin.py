@@ -12,7 +12,6 @@ from filtered import pursued
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarm_consensus.arrays import spatial
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
@@ -24,6 +23,7 @@ from swarm_consensus.safety.filter import CLEARANCE, SafetyFilter, wall_clearanc
 from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.wall_margin import WallMargin
+from swarm_consensus.utilities.arrays import spatial
 
 PERIOD = 0.05
 MODEL = replace(presets()["jackal"], tracking=0.3, creep_tracking=0.05, localisation=(0.03, 0.0))

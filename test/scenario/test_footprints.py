@@ -15,6 +15,7 @@ import shapely
 from experiments.rectangles import AMR, BLIND, LENGTH, WIDTH, NarrowSite
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.ground_station.preflight.meter import ScanMeter
 from swarm_consensus.run.api.simulation import Simulation
 from swarm_consensus.run.gazebo.sdf import chassis_of
 from swarm_consensus.safety.sensing.scan import Scan
@@ -25,7 +26,6 @@ from swarm_consensus.scenario.checks.vehicles import consequences
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.station.preflight.meter import ScanMeter
 
 
 def level(layout: str, **sizes: Any) -> NarrowSite:

@@ -14,12 +14,12 @@ import swarm_consensus as sc
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
 from swarm_consensus.flight_record.reader import FlightSession
+from swarm_consensus.ground_station.fleet.changes import add, note_retired
+from swarm_consensus.ground_station.fleet.check import check
+from swarm_consensus.ground_station.fleet.folders import make
+from swarm_consensus.ground_station.fleet.starter import Starting
 from swarm_consensus.scenario import checks
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.station.fleet.changes import add, note_retired
-from swarm_consensus.station.fleet.check import check
-from swarm_consensus.station.fleet.folders import make
-from swarm_consensus.station.fleet.starter import Starting
 
 ROVERS = [{"name": name, "vehicle": "rover", "position_m": [x, 0]} for name, x in (("ada", 0), ("bo", 2))]
 WALL = {"polygon_m": [[4, 4], [6, 4], [6, 6], [4, 6]]}

@@ -10,7 +10,6 @@ import numpy as np
 import yaml
 from swarm_consensus.run.run import make_world
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.messages import LifeState, Status, TickInput, TickOutput, VehicleState, VelocityCommand
@@ -20,6 +19,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth
 from swarm_consensus.simulation.engine import Engine
+from swarm_consensus.utilities.arrays import Array
 
 AUTOPILOTS = ("ardupilot", "px4")
 RATE = 20

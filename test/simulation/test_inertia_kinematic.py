@@ -9,13 +9,13 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Control, Gust, Obstacle, Radio, Robot, Scenario, Sensors
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
+from swarm_consensus.utilities.arrays import Array
 
 COPTER, CAR = presets()["copter_450"], presets()["outdoor_rover"]
 RATE = 20  # control periods a second

@@ -11,7 +11,6 @@ import numpy as np
 import pytest
 from engines import BULLET, MUJOCO, build
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.run.options import Physics
@@ -23,6 +22,7 @@ from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.rigid import PHYSICS_HZ
 from swarm_consensus.simulation.physics.rover import Build, build_of
 from swarm_consensus.simulation.physics.world import World
+from swarm_consensus.utilities.arrays import Array
 
 ENGINES = pytest.mark.parametrize("physics", [BULLET, MUJOCO])
 

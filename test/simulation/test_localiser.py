@@ -5,10 +5,10 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.scenario import Sensors
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.sensors import FARTHEST, Localiser, errs
+from swarm_consensus.utilities.arrays import Array, length
 
 RATE, COUNT = 20, 200
 

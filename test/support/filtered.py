@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import numpy as np
 
-from swarm_consensus.arrays import spatial, vector
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.span import RobotPlace, Span
 from swarm_consensus.safety.trail import pursue
+from swarm_consensus.utilities.arrays import spatial, vector
 
 
 def place(reference: np.ndarray, tail: np.ndarray | None = None) -> RobotPlace:

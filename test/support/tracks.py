@@ -7,13 +7,13 @@ from dataclasses import dataclass, field
 import numpy as np
 from swarm_consensus.run.run import make_world
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass

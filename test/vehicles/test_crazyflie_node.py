@@ -19,7 +19,6 @@ from nav_msgs.msg import Odometry
 from ros.fakes import FakeNode
 from scipy.spatial.transform import Rotation
 
-from swarm_consensus.cdr import ODOMETRY, TWIST, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.messages import LifeState, VehicleState
 from swarm_consensus.robot.presets import presets
@@ -30,6 +29,7 @@ from swarm_consensus.ros.drivers.crazyswarm import Crazyswarm, interfaces
 from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.wire import first_text, read_numbers
+from swarm_consensus.utilities.cdr import ODOMETRY, TWIST, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.vehicles.crazyflie.messages import (
     Ascend,
     CrazyflieMotion,

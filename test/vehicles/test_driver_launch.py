@@ -9,8 +9,8 @@ import pytest
 import yaml
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.station.fleet.folders import make
-from swarm_consensus.station.fleet.starter import Starting
+from swarm_consensus.ground_station.fleet.folders import make
+from swarm_consensus.ground_station.fleet.starter import Starting
 
 pytest.importorskip("launch", reason="launch and launch_ros are not installed")
 pytest.importorskip("launch_ros", reason="launch and launch_ros are not installed")

@@ -18,7 +18,6 @@ pytest.importorskip("rclpy", reason="rclpy is not installed: pip install '.[ros]
 from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
 from mavlink_crew import HERE, MODEL, STEP, Vehicle
 
-from swarm_consensus.cdr import ODOMETRY, TWIST, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.cli import main
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.drivers.mavlink_node import MavlinkNode, load_task
@@ -26,6 +25,7 @@ from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.wire import read_numbers
 from swarm_consensus.simulation.autopilots.ardupilot import SimulatedArduPilot
+from swarm_consensus.utilities.cdr import ODOMETRY, TWIST, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.vehicles.mavlink.fence import conflict
 from swarm_consensus.vehicles.mavlink.link import Link
 from swarm_consensus.vehicles.mavlink.pilot import RESTORED, FlightTask, Pilot

@@ -10,7 +10,6 @@ import numpy as np
 import pytest
 from msgspec import structs
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
@@ -24,6 +23,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array, length
 
 WORLD = """
 file_version: 1

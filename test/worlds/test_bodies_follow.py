@@ -11,7 +11,6 @@ import numpy as np
 import pytest
 from engines import BULLET, MUJOCO, build
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import judge
 from swarm_consensus.robot.vehicle import VEHICLES
@@ -22,6 +21,7 @@ from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.refit import with_duration
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array, length
 
 WORLDS = Path(__file__).parents[2] / "worlds"
 

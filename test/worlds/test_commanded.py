@@ -10,7 +10,6 @@ import numpy as np
 import pytest
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.agent import Agent
@@ -26,6 +25,7 @@ from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.device import StationReply
+from swarm_consensus.utilities.arrays import Array
 
 TEXT = (Path(__file__).parents[2] / "worlds" / "commanded.yaml").read_text(encoding="utf-8")
 NOTCHED = shapely.Polygon([(0, -5), (8, -5), (8, 5), (4, 5), (4, 1), (0, 1)])

@@ -9,7 +9,6 @@ import numpy as np
 import pytest
 from careless import careless
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.agent import Agent
@@ -20,6 +19,7 @@ from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.device import StationReply
+from swarm_consensus.utilities.arrays import Array
 
 DISMISSED = load(Path(__file__).parents[2] / "worlds" / "dismissed.yaml")
 ROVERS = [0, 1]  # partitioned while bob's second order and his revocation are committed

@@ -7,7 +7,6 @@ import pytest
 from experiments.random_scenario import Hardship, random_scenario
 from msgspec.structs import replace
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
@@ -21,6 +20,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 SPLIT = Hardship(robots=(4, 12), loss=0.3, delay=0.15, outages=0, split=14.0, duration=24.0)
 PLACES = {"a": [-3.0, 0.0], "b": [-3.0, 1.0], "c": [3.0, 0.0], "d": [3.0, 1.0], "e": [3.0, -1.0]}

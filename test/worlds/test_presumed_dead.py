@@ -5,11 +5,11 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Mission, Partition, Radio, Robot, Scenario
 from swarm_consensus.scenario.checks import check
+from swarm_consensus.utilities.arrays import Array, Vector
 
 EPOCH = 1.0  # s, the interval at which links change
 

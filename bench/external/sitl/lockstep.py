@@ -17,7 +17,6 @@ import numpy as np
 
 from sitl.programs import FIRST, Judge, Sitl
 from sitl.wire import Wire
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import (
     ExternalInput,
@@ -44,6 +43,7 @@ from swarm_consensus.systems.operators.orders import packet_of
 from swarm_consensus.systems.operators.roles import sign
 from swarm_consensus.systems.operators.schema import CommandSpec
 from swarm_consensus.systems.operators.scripted import body_of
+from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.mavlink.backup import add_to_backup
 from swarm_consensus.vehicles.mavlink.link import Link
 from swarm_consensus.vehicles.mavlink.pilot import Pilot

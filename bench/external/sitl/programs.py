@@ -37,7 +37,7 @@ from typing import Any, ClassVar, NamedTuple
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin
 from swarm_consensus.vehicles.mavlink.link import dialect
 from swarm_consensus.vehicles.mavlink.requests import encode

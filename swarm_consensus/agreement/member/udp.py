@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from swarm_consensus.datagram import DatagramSocket
 from swarm_consensus.errors import InputError
+from swarm_consensus.utilities.datagram import DatagramSocket
 
 
 class Udp:

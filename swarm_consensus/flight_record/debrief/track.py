@@ -9,7 +9,6 @@ from enum import Enum
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.flight_record.debrief.sorties import RecordedSortie, RecordSpan
 from swarm_consensus.flight_record.events import AnyEvent, Booted, Ordered, SessionEnded, Ticked
 from swarm_consensus.flight_record.reader import RecordGap
@@ -21,6 +20,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.rotation import rotate
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 _OWN_S = 0.5  # how long a tick of the robot's own record stays valid
 _HEARD_S = 1.5  # the same for a frame, which may be lost several times in a row

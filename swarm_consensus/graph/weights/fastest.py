@@ -5,10 +5,10 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph.weights.interior import interior_point
 from swarm_consensus.graph.weights.links import Links, connected_links
 from swarm_consensus.graph.weights.splitting import split
+from swarm_consensus.utilities.arrays import Array
 
 _DENSE = 14  # links per node above which splitting is faster
 _MAX_LINKS = 6000  # links; a Cholesky factor of this size takes 0.3 GB and about ten seconds

@@ -8,8 +8,8 @@ from typing import TypeAlias
 import numpy as np
 from scipy.linalg import cho_factor, cho_solve, solve_triangular
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph.weights.links import Links
+from swarm_consensus.utilities.arrays import Array
 
 _Solver: TypeAlias = Callable[[Array], Array]  # right-hand side to solution, each (m + 1,)
 

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph.topology import GraphError, checked, components
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,8 +13,8 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import ArrayLike
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph.weights.links import connected_links
+from swarm_consensus.utilities.arrays import Array
 
 
 def max_degree(adjacency: ArrayLike) -> Array:

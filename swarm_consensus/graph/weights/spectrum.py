@@ -9,12 +9,12 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph.laplacian import algebraic_connectivity, laplacian
 from swarm_consensus.graph.topology import GraphError
 from swarm_consensus.graph.weights.fastest import fastest
 from swarm_consensus.graph.weights.links import connected_links
 from swarm_consensus.graph.weights.rules import best_constant, local_degree, max_degree, metropolis
+from swarm_consensus.utilities.arrays import Array
 
 RULES: dict[str, Callable[[ArrayLike], Array]] = {
     "max degree": max_degree,

@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 from scipy.linalg import cho_factor, cho_solve, eigh
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph.weights.links import Links
+from swarm_consensus.utilities.arrays import Array
 
 GAP = 5e-5  # gap to the proven lower bound at which the solver stops
 _ROUNDS = 2000  # iteration limit; 40 to 500 are typical

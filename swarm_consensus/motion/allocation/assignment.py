@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
+from swarm_consensus.utilities.arrays import Array
 
 
 def assign(positions: Array, slots: Array) -> NDArray[np.intp]:

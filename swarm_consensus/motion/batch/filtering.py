@@ -11,11 +11,11 @@ from typing import Final
 from librt.vecs import append, vec
 from mypy_extensions import i64
 
-from swarm_consensus.arrays import Array, norm
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.separation import keep_apart
 from swarm_consensus.safety.span import RobotPlace, Span
+from swarm_consensus.utilities.arrays import Array, norm
 
 _SLOWEST: Final = 1e-9  # m/s, so that a blocking constraint is also reported for a zero preferred velocity
 _END: Final = -1

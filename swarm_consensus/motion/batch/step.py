@@ -16,10 +16,10 @@ from mypy_extensions import i64
 from numpy.typing import NDArray
 from scipy.spatial import cKDTree
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.batch.filtering import filter_all, flocking, squared_lengths
 from swarm_consensus.motion.behaviours.common.flock import FOLLOW, SIGHT, pair_weights
+from swarm_consensus.utilities.arrays import Array
 
 _RADIX = np.iinfo(np.uint16).max  # numpy sorts 16-bit integers by radix, ten times faster than wider ones
 

@@ -9,7 +9,7 @@ from pkgutil import iter_modules
 from typing import Any
 
 from swarm_consensus.motion.behaviour import MAKERS, ORIGINAL_BEHAVIOURS, Maker, is_built_in
-from swarm_consensus.plugins import offered
+from swarm_consensus.utilities.plugins import offered
 
 _MODULES = frozenset(module.name for module in iter_modules(__path__) if not module.ispkg) - {"loading"}
 _entry_points = cache(offered)

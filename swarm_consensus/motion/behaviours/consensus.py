@@ -19,9 +19,9 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.potential import attraction, barrier, saturate
+from swarm_consensus.utilities.arrays import Array, length
 
 BARRIER_WIDTH = 0.5  # share of the greatest length of a link, over which the barrier potential acts
 RESERVE_S = 0.3  # s of travel, by which that length is below the safety filter's, so that the potential acts first

@@ -18,13 +18,13 @@ from itertools import islice
 
 import numpy as np
 
-from swarm_consensus.arrays import Array, inner
 from swarm_consensus.motion.allocation.assignment import assign
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours import load_solvers
 from swarm_consensus.motion.behaviours.common.partition import density, free_samples, lloyd, voronoi_cell
 from swarm_consensus.motion.potential import attraction
 from swarm_consensus.network.frame import ROBOTS
+from swarm_consensus.utilities.arrays import Array, inner
 
 GAIN = 0.8  # 1/s, attraction to the centroid
 PARTITION_PERIOD = 0.25  # s between partitions, during which robots move a few decimetres at most

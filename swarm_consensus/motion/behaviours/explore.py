@@ -17,15 +17,15 @@ import numpy as np
 from msgspec import Raw
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, inner, spatial
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.mapping_team import SiteExplorer
-from swarm_consensus.motion.behaviours.common.survey import SIGHT, TRACKING_MARGIN, AreaSurvey, unexplored_at
+from swarm_consensus.motion.behaviours.common.search_grid import SIGHT, TRACKING_MARGIN, SearchGrid, unexplored_at
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction
 from swarm_consensus.safety.obstacles import Prism, blocking_walls
+from swarm_consensus.utilities.arrays import Array, inner, spatial
 
 GAIN = 1.0  # 1/s
 SENSE_PERIOD_S = 0.25  # s between sensor updates
@@ -51,7 +51,7 @@ class Explore:
         self._task, self._clearance = briefing.task, briefing.clearance
         walls = blocking_walls(briefing.obstacles, self._task.altitude, self._clearance)
         self._sight = self._task.sight or SIGHT
-        self._survey = AreaSurvey(briefing.fence, walls, briefing.clearance, self._sight)
+        self._grid = SearchGrid(briefing.fence, walls, briefing.clearance, self._sight)
         self._index, self._base = briefing.index, briefing.task.base
         self._next_waypoint, self._guidance = briefing.way, briefing.guidance
         spread = briefing.index * 0.618034 % 1.0  # golden ratio: consecutive indices differ most
@@ -59,8 +59,8 @@ class Explore:
         self._sense_ticks, self._plan, self._note_ticks = (
             max(1, round(s / briefing.period)) for s in (SENSE_PERIOD_S, PLAN_PERIOD_S, NOTE_PERIOD_S)
         )
-        self._avoid = np.full(len(self._survey.seen), round(AVOID / briefing.period))  # ticks, next back-off
-        self._shunned = np.zeros(len(self._survey.seen), dtype=int)  # tick until which each cell is avoided
+        self._avoid = np.full(len(self._grid.seen), round(AVOID / briefing.period))  # ticks, next back-off
+        self._shunned = np.zeros(len(self._grid.seen), dtype=int)  # tick until which each cell is avoided
         self._target: int | None = None  # cell
         self._place: Array | None = None  # (2,) m, current destination
         self._left = 0.0  # m, to the target when it was chosen
@@ -75,7 +75,7 @@ class Explore:
             return PreferredVelocity(velocity=still, arrived=True, note=note)
         self._give_up(situation)
         phase = situation.tick + self._index
-        if phase % self._plan == 0 or (self._target is not None and self._survey.seen.all()):
+        if phase % self._plan == 0 or (self._target is not None and self._grid.seen.all()):
             self._choose(situation)
         if self._place is None:
             return PreferredVelocity(velocity=still, arrived=True, note=note, unreachable=self._unreachable)
@@ -90,13 +90,13 @@ class Explore:
             self._receive(payload)
         phase = situation.tick + self._index
         if phase % self._sense_ticks == 0:
-            self._survey.observe(situation.position[:2], self._sight - TRACKING_MARGIN)
-        return msgspec.msgpack.encode(self._survey.encode()) if phase % self._note_ticks == 0 else None
+            self._grid.observe(situation.position[:2], self._sight - TRACKING_MARGIN)
+        return msgspec.msgpack.encode(self._grid.encode()) if phase % self._note_ticks == 0 else None
 
     def _receive(self, payload: Raw) -> None:
         """Merge another robot's grid, ignoring a malformed one."""
         try:
-            self._survey.merge(msgspec.msgpack.decode(payload, type=bytes))
+            self._grid.merge(msgspec.msgpack.decode(payload, type=bytes))
         except UNREADABLE:
             return
 
@@ -106,7 +106,7 @@ class Explore:
         if self._target is None:
             self._watch.restart()
         elif not self._watch.move(spatial(situation.position)) and self._watch.idle > self._patience:
-            away = self._survey.centres - self._survey.centres[self._target]
+            away = self._grid.centres - self._grid.centres[self._target]
             near = inner(away, away) <= AROUND**2
             self._shunned[near] = situation.tick + self._avoid[near]
             self._avoid[near] *= 2
@@ -118,26 +118,26 @@ class Explore:
         here = situation.position[:2]
         if situation.dead is not self._lost:
             self._lost = situation.dead
-            self._survey.avoid(blocking_walls(self._lost, self._task.altitude, self._clearance))
-        frontier = self._survey.viewpoints()
+            self._grid.avoid(blocking_walls(self._lost, self._task.altitude, self._clearance))
+        frontier = self._grid.viewpoints()
         frontier = frontier[self._shunned[frontier] <= situation.tick]
         others = here - situation.offset[self._task.workers(situation), :2]
         self._target = None
         if len(frontier):
-            lengths = self._survey.distances(np.concatenate((here[None], others)), frontier)
+            lengths = self._grid.distances(np.concatenate((here[None], others)), frontier)
             self._target = _nearest(frontier, lengths)
             self._left = math.inf if self._target is None else float(lengths[0, self._target])
         if self._target is None:
             self._target, self._left = self._behind_a_gap(here, frontier)
-            self._unreachable = unexplored_at(*self._survey.centres[frontier[0]]) if len(frontier) else ""
-        self._place = home(situation, self._base) if self._target is None else self._survey.centres[self._target]
+            self._unreachable = unexplored_at(*self._grid.centres[frontier[0]]) if len(frontier) else ""
+        self._place = home(situation, self._base) if self._target is None else self._grid.centres[self._target]
 
     def _behind_a_gap(self, here: Array, frontier: NDArray[np.intp]) -> tuple[int | None, float]:
         """Return a cell that is reachable only through a gap narrower than the grid, and its distance, m."""
-        away = self._survey.centres[frontier] - here
+        away = self._grid.centres[frontier] - here
         near = frontier[np.argsort(inner(away, away), kind="stable")[:TRIED]]
         # plan from each cell to the robot, so that only one distance field is computed
-        paths = [(self._guidance.distance(self._survey.centres[cell], here), cell) for cell in near.tolist()]
+        paths = [(self._guidance.distance(self._grid.centres[cell], here), cell) for cell in near.tolist()]
         left, cell = min(paths, key=lambda path: path[0], default=(math.inf, None))
         return (cell, left) if math.isfinite(left) else (None, math.inf)
 

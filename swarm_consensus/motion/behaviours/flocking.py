@@ -13,7 +13,6 @@ import math
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.flock import (
     FOLLOW,
@@ -22,6 +21,7 @@ from swarm_consensus.motion.behaviours.common.flock import (
     navigation_acceleration,
 )
 from swarm_consensus.motion.potential import saturate
+from swarm_consensus.utilities.arrays import Array
 
 CLIMB = 1.0  # 1/s, towards the altitude of the goal
 LINK_SHARE = 3.0  # link range / default spacing, so that more than one shell of the lattice is in range

@@ -10,12 +10,12 @@ import math
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.chase import Chase
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.behaviours.common.slots import Places
 from swarm_consensus.motion.potential import attraction, saturate
+from swarm_consensus.utilities.arrays import Array, length
 
 GAIN = 1.0  # 1/s, attraction to the goal or slot: full speed beyond about 1 m
 SHAPE = 0.5  # 1/s, gain on the formation error relative to the neighbours

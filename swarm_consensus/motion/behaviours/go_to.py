@@ -13,12 +13,12 @@ import numpy as np
 from msgspec import Meta
 from msgspec.structs import replace
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.chase import Chase, is_near
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.potential import attraction, saturate
+from swarm_consensus.utilities.arrays import Array
 
 GAIN = 1.0  # 1/s, attraction gain: full speed beyond about 1 m
 NEAR = 0.05  # m, arrival tolerance

@@ -16,12 +16,12 @@ from typing import Any
 import msgspec
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviour import MAKERS, Briefing, Law, Maker, PreferredVelocity, Situation, is_built_in
 from swarm_consensus.motion.behaviours import SHIPPED, shipped
 from swarm_consensus.network.decoded_frame import RESERVED
-from swarm_consensus.plugins import PluginError, load, missing, offered, where
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.plugins import PluginError, load, missing, offered, where
 
 GROUP = "swarm_consensus.behaviours"
 SHORT = 12  # maximum length of a note topic, in characters: frames are small

@@ -16,11 +16,11 @@ import shapely
 from msgspec import Meta, Raw
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction
+from swarm_consensus.utilities.arrays import Array, length
 
 GAIN = 1.5  # multiples of the speed limit at the distance `NEAR`, so the robot does not slow down for a point
 NEAR = 0.4  # m, setpoint distance at which a point is visited

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from swarm_consensus.arrays import Array, spatial, vector
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, law
 from swarm_consensus.motion.potential import attracted, shortened
+from swarm_consensus.utilities.arrays import Array, spatial, vector
 
 GAIN: Final = 0.8  # 1/s, attraction gain: full speed beyond about 1 m
 WIDTH: Final = 0.4  # m, range of the repulsion beyond the separation and the standoff

@@ -27,10 +27,10 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.path_planner import GRAZED, ShortestPaths
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.tangents import Pieces, pieces_of
+from swarm_consensus.utilities.arrays import Array, length
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.planning.sensed_paths import SensedPaths

@@ -14,7 +14,7 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from swarm_consensus.arrays import Vector, dot
+from swarm_consensus.utilities.arrays import Vector, dot
 
 BLOCKED: Final = 0.4  # fraction of the preferred speed below which a robot is blocked
 _TURN: Final = 1.2  # rad/s, while blocked

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from swarm_consensus.arrays import Vector, dot
+from swarm_consensus.utilities.arrays import Vector, dot
 
 _LONGEST_S: Final = 30.0  # s of sidestepping without progress
 _FARTHEST: Final = 3.0  # m that a robot may travel in that time

@@ -17,8 +17,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from swarm_consensus.arrays import Vector, dot
 from swarm_consensus.safety.limits import Limit
+from swarm_consensus.utilities.arrays import Vector, dot
 
 TURN: Final = 1.0  # s
 HELD: Final = 0.05  # fraction of the preferred speed below which a robot is blocked

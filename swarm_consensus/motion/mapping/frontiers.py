@@ -18,11 +18,11 @@ from scipy.ndimage import distance_transform_edt, label
 from scipy.sparse import coo_array
 from scipy.sparse.csgraph import connected_components
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.merge import grown
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, TILE, UNKNOWN, Cells, Points
+from swarm_consensus.utilities.arrays import Array
 
 _Result = TypeVar("_Result")
 Work: TypeAlias = Generator[int, None, _Result]

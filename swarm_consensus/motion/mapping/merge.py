@@ -17,8 +17,8 @@ from typing import TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.tiles import FREE, OCCUPIED, TILE, UNKNOWN, Cells, Key
+from swarm_consensus.utilities.arrays import Array
 
 BLOCK = 8  # cells along the side of a block, whose cells share one observation time on the radio
 _BLOCKS = TILE // BLOCK

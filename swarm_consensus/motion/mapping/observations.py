@@ -10,10 +10,10 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, TILE, UNKNOWN, Cells, Key, Points, assemble
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
+from swarm_consensus.utilities.arrays import Array
 
 MOST_TILES: Final = 2048  # 21,000 m2 in 70 MB; beyond that the tile that was seen longest ago is dropped
 RANGE: Final = 15.0  # m, up to which returns are mapped

@@ -9,8 +9,8 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.tiles import CELL, OCCUPIED, SIDE, TILE, Cells, Key, Points
+from swarm_consensus.utilities.arrays import Array
 
 _CACHED = 1024  # tiles
 _EXPLAINS = 0.15  # m, within which a return belongs to a known wall

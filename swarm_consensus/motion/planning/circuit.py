@@ -16,12 +16,12 @@ from scipy.sparse import csr_array
 from scipy.sparse.csgraph import connected_components
 from scipy.spatial import KDTree
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.path_planner import HAIR
 from swarm_consensus.motion.planning.visibility import Places
 from swarm_consensus.motion.planning.visibility_graph import VisibilityGraph
 from swarm_consensus.motion.planning.zone_costs import ACROSS, ZoneLayout
 from swarm_consensus.motion.planning.zone_routes import on_outlines
+from swarm_consensus.utilities.arrays import Array
 
 _NEAREST: Final = 16  # vertices on outlines to which a vertex is joined; the planner's graph has these edges too
 

@@ -7,12 +7,12 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.tiles import Points
 from swarm_consensus.motion.planning.budget import BudgetSpent
 from swarm_consensus.motion.planning.lattice import NOTHING, Lattice, distances
 from swarm_consensus.motion.planning.lattice_search import STEP, LatticeSearch
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
+from swarm_consensus.utilities.arrays import Array
 
 _AGAIN: Final = 2.0  # s between searches while the path stays good, since a better one may have opened
 _WATCHED: Final = 40  # nodes ahead whose clearance is checked in between

@@ -12,7 +12,7 @@ import numpy as np
 import shapely
 from mypy_extensions import i64
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 _MOST: Final = 200  # maximum number of cells per axis
 _SLACK: Final = 1e-9  # m, margin when selecting cells

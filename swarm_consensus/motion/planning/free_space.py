@@ -9,7 +9,7 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 _KEPT = 16  # cached results per process
 ROUND = 4  # corners per quarter circle of an inflated wall

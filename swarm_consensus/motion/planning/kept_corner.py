@@ -14,8 +14,8 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from swarm_consensus.arrays import Array, norm, spatial, vector
 from swarm_consensus.motion.planning.path_planner import HAIR, ShortestPaths
+from swarm_consensus.utilities.arrays import Array, norm, spatial, vector
 
 NOTICED: Final = 0.001  # m, allowed excess over the shortest path
 STRAIGHT: Final = 10.0 * HAIR  # m, offset from the next segment below which the path counts as straight

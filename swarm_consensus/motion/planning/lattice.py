@@ -13,12 +13,12 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.site_map import Obstacles, SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import SIDE, Key, Points
 from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.lattice_search import ROW, STEP
+from swarm_consensus.utilities.arrays import Array
 
 COST_MARGIN: Final = 0.3  # m beyond the clearance, within which an obstacle makes a path more expensive
 NOTHING: Final = Obstacles(np.zeros(0, complex), np.zeros(0))

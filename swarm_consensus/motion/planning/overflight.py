@@ -12,12 +12,12 @@ from typing import Final
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.free_space import parts_of
 from swarm_consensus.motion.planning.kept_corner import WaypointCache
 from swarm_consensus.motion.planning.robot_planners import RobotPlanners
 from swarm_consensus.safety.obstacles import Prism, blocking_walls
+from swarm_consensus.utilities.arrays import Array
 
 _SPARE: Final = 0.05  # m, minimum height above the clearance for a path over a wall
 _EXTRA_HEIGHT: Final = 0.3  # m, extra height if the ceiling allows, for line of sight with data 0.3 s old

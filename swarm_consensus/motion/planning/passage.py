@@ -8,13 +8,13 @@ from functools import lru_cache
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.free_space import walls_of
 from swarm_consensus.motion.planning.straight_passages import Clearances, StraightPassages, passages_among
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.filter import turning_clearance, uses_passages, wall_clearance
 from swarm_consensus.safety.obstacles import Prism, convex_pieces
 from swarm_consensus.safety.rectangle.shape import STEERING, Rectangle
+from swarm_consensus.utilities.arrays import Array
 
 
 def scan_margin(config: SafetyConfig) -> float:

@@ -22,7 +22,6 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.edge_grid import EdgeGrid
 from swarm_consensus.motion.planning.free_space import ROUND, free_space, walls_of
@@ -30,6 +29,7 @@ from swarm_consensus.motion.planning.routes import MeshIndex, Routes, is_tangent
 from swarm_consensus.motion.planning.visibility_graph import VisibilityEdges, VisibilityGraph
 from swarm_consensus.motion.planning.work import Work, at_once
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
+from swarm_consensus.utilities.arrays import Array, length
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.planning.zone_routes import ZoneGraph, ZoneRoute, ZoneRoutes

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from swarm_consensus.arrays import Vector, norm
+from swarm_consensus.utilities.arrays import Vector, norm
 
 _NOWHERE: Vector = (math.inf, math.inf, math.inf)  # mypyc cannot read a `Final` tuple of floats
 

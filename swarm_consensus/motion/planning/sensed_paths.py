@@ -14,7 +14,6 @@ from typing import Any, Final
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.site_map import DOUBT, Obstacles, SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, SIDE, Key, Points
@@ -24,6 +23,7 @@ from swarm_consensus.motion.planning.lattice import NOTHING, Lattice, distances
 from swarm_consensus.motion.planning.path_planner import GRAZE, ShortestPaths
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.utilities.arrays import Array
 
 _REVIEW: Final = 0.19  # s between the reviews of a detour
 _DETOURS: Final = 8  # that are kept

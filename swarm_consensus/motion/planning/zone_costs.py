@@ -11,8 +11,8 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.safety.zones import CRUISE, Zone
+from swarm_consensus.utilities.arrays import Array, length
 
 ACROSS: Final = 0.05  # m by which a path that crosses a one-way lane may run against it
 _SKEW: Final = 0.1  # the same for a move on a lattice, as a share of its length

@@ -11,11 +11,11 @@ import msgspec
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.network.seal import Identity
-from swarm_consensus.receipts import Receipt
 from swarm_consensus.robot.admission.notices import Addition, read_notice, roster_digest
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import LEDGER_FILE, Disk
 from swarm_consensus.safety.ledger import NEWCOMER, Ledger, Seat, Stage
+from swarm_consensus.utilities.receipts import Receipt
 
 FILE: Final = LEDGER_FILE
 

@@ -16,7 +16,6 @@ from msgspec import Raw
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.network.decoded_frame import DecodedFrame, note
-from swarm_consensus.receipts import Receipt, is_durable
 from swarm_consensus.robot.admission.ledger_gossip import TOPIC, LedgerGossip, read_note
 from swarm_consensus.robot.admission.ledger_store import extend_roster, load_ledger, save_ledger
 from swarm_consensus.robot.admission.notices import REPLIES, VALID_S, NoticeOutcome, Word, notice_id, read_notice
@@ -27,6 +26,7 @@ from swarm_consensus.safety.census import bits_of
 from swarm_consensus.safety.filter import CLEARANCE, parking_clearance
 from swarm_consensus.safety.ledger import NEWCOMER, Ledger, Place, Seat, Stage
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.utilities.receipts import Receipt, is_durable
 
 LEAVE_S: Final = 4.0  # for which a node goes on after a request to shut down; `ros2 launch` waits for 5 s
 _LINGER_S: Final = 0.5  # in which its last position spreads

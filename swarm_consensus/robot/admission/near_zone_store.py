@@ -9,11 +9,11 @@ from __future__ import annotations
 from typing import Final
 
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.receipts import Receipt, is_durable
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import NEAR_ZONE_FILE, Disk
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.perception import Perception
+from swarm_consensus.utilities.receipts import Receipt, is_durable
 
 FILE: Final = NEAR_ZONE_FILE  # marked if it is not empty
 _MARK: Final = b"something may be within a scanner's minimum range\n"

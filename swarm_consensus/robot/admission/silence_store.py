@@ -12,11 +12,11 @@ import msgspec
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.receipts import Receipt, is_durable
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import SILENCE_FILE, Disk
 from swarm_consensus.safety.census import bits_of
 from swarm_consensus.safety.lease import Lease
+from swarm_consensus.utilities.receipts import Receipt, is_durable
 
 FILE: Final = SILENCE_FILE
 

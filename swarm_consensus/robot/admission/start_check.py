@@ -13,7 +13,6 @@ from typing import Final
 
 import shapely
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tracking.following import VehiclePose
@@ -21,6 +20,7 @@ from swarm_consensus.robot.tracking.odometry_checks import astray
 from swarm_consensus.robot.tracking.scan_match import CONTRADICTED, ScanMatch, is_evidence
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.utilities.arrays import Vector
 
 _NOISE: Final = 0.1  # m or rad
 _REPAIR: Final = "correct its localisation"

@@ -9,7 +9,6 @@ from typing import Final
 
 from msgspec import Raw
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.network.decoded_frame import DecodedFrame, note
 from swarm_consensus.network.kinds import NOTICE
 from swarm_consensus.robot.admission.interface import LEAVING, Admission
@@ -27,6 +26,7 @@ from swarm_consensus.safety.config import start_tolerance
 from swarm_consensus.safety.ledger import Ledger, Seat
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.perception import Perception
+from swarm_consensus.utilities.arrays import Vector
 
 _IGNORED: Final = ": no robot accepts its frames; the world files or the keys may differ (swarm preflight)"
 _RETIRED: Final = Hold(Reason.LEFT, "retired: it does not move again")

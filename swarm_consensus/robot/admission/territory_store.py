@@ -10,10 +10,10 @@ import msgspec
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.receipts import is_durable
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import TERRITORY_FILE, Disk
 from swarm_consensus.safety.territory import Territory
+from swarm_consensus.utilities.receipts import is_durable
 
 FILE: Final = TERRITORY_FILE
 

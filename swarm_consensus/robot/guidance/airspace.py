@@ -5,12 +5,12 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.cylinder import Gap
 from swarm_consensus.safety.terrain import ground_at
+from swarm_consensus.utilities.arrays import Vector
 
 _NOISE: Final = 0.05  # m, tolerance for noise in the positions of stationary robots
 _AIRBORNE: Final = 0.5  # m above its resting height, from which a drone can descend onto another robot

@@ -16,14 +16,12 @@ from typing import Final, cast
 import numpy as np
 from msgspec.structs import replace
 
-from swarm_consensus.arrays import Array, norm
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, Task, straight
 from swarm_consensus.motion.behaviours import SHIPPED, WITH_GOAL
 from swarm_consensus.motion.behaviours.go_to import GAIN, go_to
 from swarm_consensus.motion.behaviours.loading import topic_of
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.walls import unmapped_range
-from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.active_orders import ActiveOrders, TripGoal
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.dead_spots import DeadSpotPilot
@@ -38,6 +36,8 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import APPROACH
 from swarm_consensus.safety.filter import turning_clearance
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.utilities.arrays import Array, norm
+from swarm_consensus.utilities.plugins import PluginError
 
 SINKING: Final = 0.3  # share of its speed at which a multirotor lands
 LEVEL: Final = 0.3  # m, within which an ordered altitude is reached

@@ -11,7 +11,7 @@ from itertools import pairwise
 
 import numpy as np
 
-from swarm_consensus.motion.planning.guidance import PathGuide
+from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.safety.teammates.hiding_places import HidingPlace
 
 FOLLOWING = 1.2  # m of gap, that the robot lets open before it follows one that backs out at full pace

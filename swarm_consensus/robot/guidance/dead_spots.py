@@ -7,7 +7,6 @@ import math
 
 import numpy as np
 
-from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.backing_out import FOLLOWING, BackingOut
 from swarm_consensus.robot.planning.navigation import PathPlanner
@@ -16,6 +15,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.teammates.hiding_places import HidingPlace
 from swarm_consensus.safety.teammates.rule import TeammateRule
+from swarm_consensus.utilities.arrays import Array, Vector
 
 _SEEKING = Hold(Reason.OUT_OF_CONTACT, "returning into radio contact")
 _BACKING = Hold(Reason.GIVING_WAY, "making way for a robot that it cannot hear")

@@ -17,7 +17,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from swarm_consensus.arrays import Vector, dot
 from swarm_consensus.motion.behaviour import PreferredVelocity, Way
 from swarm_consensus.motion.deadlock.right_hand_rule import BLOCKED, RightHandRule
 from swarm_consensus.motion.deadlock.sidestep_budget import SidestepBudget
@@ -27,6 +26,7 @@ from swarm_consensus.robot.guidance.yield_requests import YieldRequests
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.limits import Limit
+from swarm_consensus.utilities.arrays import Vector, dot
 
 _STATIC: Final = frozenset({"obstacle", "scan", "unseen", "fence", "floor", "ceiling"})
 # Share of its preferred velocity below which a robot turns further aside from a cylinder. A cylinder is so wide that

@@ -8,7 +8,6 @@ from typing import Final
 import numpy as np
 from msgspec.structs import replace
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.destination import Destination
@@ -19,6 +18,7 @@ from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, SPEED, ApproachCorridor
 from swarm_consensus.safety.filter import uses_passages
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.utilities.arrays import Array
 
 _LINED_UP: Final = 0.05  # m from the entrance, at which a rover turns into the corridor
 _FACING: Final = 0.25  # rad from its direction, at which it asks to enter

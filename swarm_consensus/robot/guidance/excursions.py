@@ -13,7 +13,6 @@ from typing import Final
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.excursion import PACE, SPARE_S, ExcursionPhase, ExcursionPlan, round_trip
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.network.frame import unpack_ids
@@ -31,6 +30,7 @@ from swarm_consensus.safety.ledger import Stage
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory import ClaimStage, Territory
+from swarm_consensus.utilities.arrays import Array
 
 _HELD_S: Final = 3.0  # for which links hold a robot back before it asks for a territory
 _CLAIM_S: Final = 4.0  # beyond `lost_after_s`, after which it withdraws a claim; also the pause before the next one

@@ -5,11 +5,11 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.terrain import SPARE, GroundRule
 from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.utilities.arrays import Vector
 
 _GAIN: Final = 1.0  # 1/s, of the climb; on a steady slope the setpoint lags by the travel of 1 / gain
 _AHEAD_S: Final = 2.0  # covers that lag, and the time to begin the climb

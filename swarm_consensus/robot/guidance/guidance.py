@@ -7,10 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Vector, norm, spatial
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.potential import shortened
-from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.airspace import Airspace
@@ -37,6 +35,8 @@ from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
 from swarm_consensus.safety.shield import STILL, MotionRequest, Shield, ShieldStep
 from swarm_consensus.safety.teammates.rule import TEAMMATES
+from swarm_consensus.utilities.arrays import Vector, norm, spatial
+from swarm_consensus.utilities.plugins import PluginError
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.guidance.passage_pilot import PassagePilot

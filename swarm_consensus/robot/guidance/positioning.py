@@ -8,7 +8,6 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import saturate
@@ -17,6 +16,7 @@ from swarm_consensus.robot.guidance.rest import RestDetector
 from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.utilities.arrays import Array
 
 _SPEED: Final = 0.3  # m/s, at most
 _CLOSE: Final = 0.03  # m, from the setpoint to its target

@@ -8,9 +8,9 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.utilities.arrays import Array
 
 AT_REST: Final = 0.01  # m/s; twice as many rad/s
 _WINDOW_S: Final = 0.4  # over which measurements are averaged

@@ -7,9 +7,9 @@ from msgspec.structs import replace
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours import LAWS, SHIPPED
 from swarm_consensus.motion.behaviours.loading import asked, made, regrown
-from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.planning.lazy_situation import unplanned, whole
+from swarm_consensus.utilities.plugins import PluginError
 
 
 class RunningBehaviour:

@@ -8,10 +8,10 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
-from swarm_consensus.motion.planning.guidance import PathGuide
+from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, ApproachCorridor
+from swarm_consensus.utilities.arrays import Array
 
 ROOM: Final = 0.8  # m beyond their separation, between the entrance and the first robot that waits
 _BRAKING: Final = 1.0  # m before its place in the queue, at which a robot chooses where to wait

@@ -15,12 +15,12 @@ from typing import Final
 import msgspec
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, Way
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.limits import Limit
+from swarm_consensus.utilities.arrays import Array
 
 TOPIC: Final = "come"
 KEPT: Final = 1.0  # s for which a request is valid

@@ -1,7 +1,7 @@
 """Keeps one robot's links clear of radio-blocking walls that are not in the world file.
 
 Walls stand still, so a cell that a scan has once shown to be free contains none, whoever walks through it later. For a
-link, a robot uses its own scans and those of the other end, which sends them as corridors. It never uses a third
+link, a robot uses its own scans and those of the other end, which sends them as `LinkCells`. It never uses a third
 robot's, so a mislocalised robot endangers only its own links. Every other cell counts as a wall (`sight.cells`).
 
 Where walls only attenuate, a link within the `unmapped_range` may cross such cells (`sight.links`).
@@ -18,7 +18,7 @@ import numpy as np
 from msgspec import Raw
 
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.motion.mapping.corridor import Corridor, Layer, add_to, mark, surveyed
+from swarm_consensus.motion.mapping.link_cells import Layer, LinkCells, add_to, free_along, mark
 from swarm_consensus.motion.mapping.tiles import CELL, Cells, Key, assemble
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Note, packed
@@ -31,14 +31,14 @@ from swarm_consensus.safety.sight.cells import Points, SightLine, beside, is_cle
 from swarm_consensus.safety.sight.links import Attenuation
 
 TOPIC: Final = "sight"
-_EVERY: Final = 0.25  # s between two corridors, and between two readings of the map for a link
+_EVERY: Final = 0.25  # s between two messages, and between two readings of the map for a link
 _SLACK: Final = 0.2  # m that the ends may move before the map is read again
-_NEAR: Final = 1.0  # m from this robot, within which a corridor must end to be of use
+_NEAR: Final = 1.0  # m from this robot, within which the cells of a message must end to be of use
 _AGAIN: Final = 15.0  # s after which a robot glances along a link again, since a person may have hidden it
 _PEEK: Final = 0.05  # m of extra clearance; a link with less is not formed, and is dropped even if it is short
 _ACROSS: Final = 4  # constraints of a link that may touch cells on both sides
 _RADIUS: Final = 0.072  # m, of a disc that contains a cell with a millimetre to spare
-_decoder: Final = msgspec.msgpack.Decoder(Corridor)
+_decoder: Final = msgspec.msgpack.Decoder(LinkCells)
 
 
 class SensedSight:
@@ -156,7 +156,7 @@ class SensedSight:
         return cells
 
     def note(self, maintained: Sequence[int], others: Sequence[int]) -> tuple[Raw, ...]:
-        """Return a corridor as a message if one is due: in turn to each linked robot, and to one of the `others`."""
+        """Return a message of free cells if one is due: in turn to each linked robot, and to one of the `others`."""
         if (self._tick + self._config.index) % self._every:
             return ()
         places, limit = self._places, self._config.radio_range
@@ -167,11 +167,11 @@ class SensedSight:
         self._turn += 1
         rounds, slot = divmod(self._turn, len(linked) + bool(near))
         robot = linked[slot] if slot < len(linked) else near[rounds % len(near)]
-        corridor = surveyed(self._free, _cell(places.here.x, places.here.y), _cell(places.x[robot], places.y[robot]))
-        return (packed(Note(TOPIC, Raw(msgspec.msgpack.encode(corridor)))),)
+        along = free_along(self._free, _cell(places.here.x, places.here.y), _cell(places.x[robot], places.y[robot]))
+        return (packed(Note(TOPIC, Raw(msgspec.msgpack.encode(along)))),)
 
     def hear(self, frame: DecodedFrame, is_placed: bool) -> None:
-        """Read the corridor in a frame, if it has one that leads to this robot. A malformed one is ignored."""
+        """Read the free cells in a frame, if they lead to this robot. A malformed message is ignored."""
         if not is_placed:
             self._forget(int(frame.sender))
             return
@@ -179,13 +179,13 @@ class SensedSight:
         if payload is None:
             return
         try:
-            corridor = _decoder.decode(payload)
+            along = _decoder.decode(payload)
         except UNREADABLE:
             return
         here = _cell(self._places.here.x, self._places.here.y)
-        start, end = CELL * math.dist(corridor.start, here), CELL * math.dist(corridor.end, here)
+        start, end = CELL * math.dist(along.start, here), CELL * math.dist(along.end, here)
         if start <= self._config.radio_range and end <= _NEAR:
-            add_to(self._told.setdefault(int(frame.sender), {}), corridor)
+            add_to(self._told.setdefault(int(frame.sender), {}), along)
 
     def _forget(self, robot: int) -> None:
         """Discard the cells of a robot whose position is in doubt."""

@@ -28,7 +28,6 @@ from librt.vecs import vec
 from msgspec import Raw
 from mypy_extensions import i64
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph import algebraic_connectivity
 from swarm_consensus.motion.deadlock.homotopy import Network
 from swarm_consensus.network.decoded_frame import DecodedFrame
@@ -36,6 +35,7 @@ from swarm_consensus.network.frame import ROBOTS, LinkClaim, LinkClaims, packed
 from swarm_consensus.robot.peers.relay_schedule import RelaySchedule
 from swarm_consensus.safety.known_places import ROWS
 from swarm_consensus.safety.link_obstruction import Anchor
+from swarm_consensus.utilities.arrays import Array
 
 PER_FRAME: Final = 6  # advertisements per frame: those of 100 robots are all relayed within an epoch of 20 ticks
 ROOM: Final = 140  # their byte budget per frame, for any swarm size

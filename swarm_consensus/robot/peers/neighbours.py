@@ -10,7 +10,6 @@ from msgspec import Raw
 from mypy_extensions import i64
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, Vector, length
 from swarm_consensus.motion.potential import Repulsion, repulsion
 from swarm_consensus.network.decoded_frame import NO_FRAME, DecodedFrame, wants_note
 from swarm_consensus.robot.config import AgentConfig
@@ -21,6 +20,7 @@ from swarm_consensus.safety.lease import bits_from
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.topology_control import FORM
+from swarm_consensus.utilities.arrays import Array, Vector, length
 
 RECEPTION_S: Final = 2  # over which `Neighbours.reception` is measured
 _SPLIT: Final = 3  # epochs; for fewer, late advertisements can make a connected swarm look split

@@ -14,11 +14,11 @@ from typing import Final
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.robot.active_orders import Area
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.obstacles import Enclosure, FreeSpace
 from swarm_consensus.safety.terrain import GroundRule, Terrain
+from swarm_consensus.utilities.arrays import Array, Vector
 
 DEEP: Final = 0.3  # m, how far beyond the boundary a returning robot aims
 ANEW: Final = 5.0  # s after which a robot that is still outside picks a new target

@@ -14,11 +14,11 @@ from msgspec.structs import replace
 from mypy_extensions import mypyc_attr
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.behaviour import MeasuredPose, Situation, straight
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.utilities.arrays import Array, Vector
 
 
 @mypyc_attr(free_list_len=1)

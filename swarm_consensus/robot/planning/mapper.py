@@ -7,7 +7,6 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.observations import RANGE
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
@@ -19,6 +18,7 @@ from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.obstacles import Prism, blocking_walls
+from swarm_consensus.utilities.arrays import Array
 
 _MOST_UNCERTAIN: Final = 1.0  # m; a silent teammate may be farther off, but would then hide the walls around it
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from swarm_consensus.arrays import Vector, norm, spatial
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.utilities.arrays import Vector, norm, spatial
 
 BLOCKED_S: Final = 4.0  # s for which a robot wants to move without progress before it reports that
 _STEP: Final = 0.3  # m of progress; for a slow robot, one second of travel

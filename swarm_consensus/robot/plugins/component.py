@@ -15,7 +15,6 @@ from typing import Any, TypeAlias
 import msgspec
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import PacketHandler
@@ -25,6 +24,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.reasons import Hold
+from swarm_consensus.utilities.arrays import Array
 
 __all__ = ["Closed", "Override", "Priority", "Subscriber", "Switch", "SystemComponent", "VelocityConstraint"]
 

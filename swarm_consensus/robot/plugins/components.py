@@ -13,11 +13,9 @@ from typing import Any, TypeVar
 import numpy as np
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import Demultiplexer
-from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.failures import INTERNAL_ERROR, InternalErrors, described
@@ -26,6 +24,8 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.limits import Limit
+from swarm_consensus.utilities.arrays import Array, Vector
+from swarm_consensus.utilities.plugins import PluginError
 
 _Kind = TypeVar("_Kind")
 

@@ -13,13 +13,11 @@ import msgspec
 import numpy as np
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.behaviours.loading import checked, topic_of
 from swarm_consensus.network.decoded_frame import RESERVED
 from swarm_consensus.network.frame import LinkClaims, Message, Note, Sightings, Trails, message_in, packed
-from swarm_consensus.plugins import PluginError, where
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.plugins.component import Override, SystemComponent, VelocityConstraint
 from swarm_consensus.robot.plugins.hooks import Hooks
@@ -28,6 +26,8 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.limits import Limit
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.plugins import PluginError, where
 
 MESSAGE_BYTES = 200  # that a `RobotPart` may send per frame, as MessagePack
 

@@ -10,7 +10,7 @@ from functools import lru_cache
 from types import FunctionType, MethodType
 from typing import Any
 
-from swarm_consensus.plugins import guarded
+from swarm_consensus.utilities.plugins import guarded
 
 logger = logging.getLogger(__name__)
 

@@ -21,11 +21,11 @@ import shapely
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.excursion import Excursion
 from swarm_consensus.network.gossip import ChunkStore
-from swarm_consensus.receipts import Receipt
 from swarm_consensus.robot.disk import PROTECTED_FILES, Disk
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.sortie import local_orders
+from swarm_consensus.utilities.receipts import Receipt
 
 _METHODS: Final = {  # that a view offers, by the name of the class
     "ActiveOrders": "change",  # a task or a geofence is only a proposal, within the world's fence

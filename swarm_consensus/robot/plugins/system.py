@@ -15,9 +15,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from swarm_consensus.plugins import guarded
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.plugins.hooks import Hooks
+from swarm_consensus.utilities.plugins import guarded
 
 if TYPE_CHECKING:  # reading a world file must not load the robot
     from swarm_consensus.motion.behaviour import PreferredVelocity, Situation

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Motors, Odometry
+from swarm_consensus.utilities.arrays import Array
 
 DOWN = 0.02  # m, tolerance on the setpoint's lowest altitude, which it approaches asymptotically
 REST = 0.1  # m/s, speed below which a body is at rest

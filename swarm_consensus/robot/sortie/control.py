@@ -13,7 +13,6 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
@@ -34,6 +33,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.body import VehicleControl
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.shield import Shield
+from swarm_consensus.utilities.arrays import Array
 
 _CLIMB_S: Final = 10.0  # maximum duration of the climb to the start altitude, which other robots may block
 _NOT_LANDING: Final = ON_GROUND | {LifeState.PILOT, LifeState.LANDED}

@@ -17,13 +17,13 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Descent, LifeState
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.sortie.landing_site import NOISE, LandingSite
 from swarm_consensus.robot.sortie.life_cycle import LifeCycleInputs
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.utilities.arrays import Array
 
 # Seconds without progress after which a drone does the following:
 RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as long at the battery reserve

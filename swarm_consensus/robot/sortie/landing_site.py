@@ -8,13 +8,13 @@ from typing import Final
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.safety.terrain import ground_at
+from swarm_consensus.utilities.arrays import Array, spatial
 
 NOISE: Final = 0.05  # m, tolerance for noise in the positions of stationary robots
 _PROGRESS: Final = 0.2  # m, minimum approach that counts as progress

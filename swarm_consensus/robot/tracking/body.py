@@ -8,7 +8,6 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Vector, norm, spatial
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import LifeState
@@ -30,6 +29,7 @@ from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.safety.tracking_monitor import GRAIN, TrackingMonitor, farthest, max_extra_error
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.vehicle import LIFT
+from swarm_consensus.utilities.arrays import Vector, norm, spatial
 
 _KEPT: Final = 0.5  # fraction of the tracking error bound; a body farther from its column moves the column
 _PLAUSIBLE: Final = 1.5  # largest correction by a localiser, as a multiple of `farthest`

@@ -8,11 +8,11 @@ from typing import Final, TypeAlias
 import numpy as np
 from mypy_extensions import mypyc_attr
 
-from swarm_consensus.arrays import Array, Vector, spatial
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.messages import Odometry, VelocityCommand
 from swarm_consensus.safety.vehicle import LEASH, RESERVE, VehicleModel
 from swarm_consensus.safety.wall_margin import WallMargin
+from swarm_consensus.utilities.arrays import Array, Vector, spatial
 
 Turn: TypeAlias = tuple[float, float, float, float]
 _STILL: Final = 0.01  # m/s, speed below which the direction of a velocity is not worth a turn

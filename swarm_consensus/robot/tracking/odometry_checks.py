@@ -6,13 +6,13 @@ import math
 from dataclasses import dataclass
 from typing import Final
 
-from swarm_consensus.arrays import Array, norm, spatial
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.tracking.following import Traits, VehiclePose, heading_of
 from swarm_consensus.safety.config import start_tolerance
 from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.safety.tracking_monitor import farthest
+from swarm_consensus.utilities.arrays import Array, norm, spatial
 
 TURNED: Final = 0.35  # rad (20 degrees), tolerance of the start heading
 UNUSED: Final = "odometry not used"  # start of the status text; the fault follows

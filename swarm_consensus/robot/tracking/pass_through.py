@@ -16,7 +16,6 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Vector, dot, norm, spatial
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import VelocityCommand
@@ -25,6 +24,7 @@ from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.vehicle import LEASH
 from swarm_consensus.safety.wall_margin import WallMargin
+from swarm_consensus.utilities.arrays import Vector, dot, norm, spatial
 
 _LEASH: Final[float] = LEASH
 _NOISE: Final = 0.2  # share of the tracking error bound within which the setpoint ignores the stopping point's motion

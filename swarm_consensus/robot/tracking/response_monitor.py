@@ -18,11 +18,11 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Vector, norm, spatial
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.utilities.arrays import Vector, norm, spatial
 
 _WINDOW_S: Final = 0.2  # velocities are averaged over this time
 _COMPARED: Final = 20  # windows

@@ -9,9 +9,9 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.utilities.arrays import Array
 
 CONTRADICTED: Final = 0.2  # share of the beams that reach a known wall; a few may pass through glass or an open door
 _FEWEST: Final = 0.04  # share of a full turn that these beams must cover

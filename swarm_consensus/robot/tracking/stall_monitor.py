@@ -16,11 +16,11 @@ import math
 from collections import deque
 from typing import Final
 
-from swarm_consensus.arrays import spatial
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.safety.vehicle import LEASH
+from swarm_consensus.utilities.arrays import spatial
 
 PAUSE_S: Final = 4.0  # s between attempts
 GENTLE: Final = 0.4  # share of the speed limit for a retry, and for the return to the setpoint after a jump

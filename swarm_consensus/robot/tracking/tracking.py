@@ -8,7 +8,6 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Vector, dot, norm, spatial
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import STOP, TickInput, VelocityCommand
 from swarm_consensus.robot.tick_context import TickDecision
@@ -31,6 +30,7 @@ from swarm_consensus.safety.shield import STILL, SetpointFollower, Shield, Shiel
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 from swarm_consensus.safety.wall_margin import WallMargin
+from swarm_consensus.utilities.arrays import Vector, dot, norm, spatial
 
 STALLED: Final = Hold(Reason.BLOCKED, "blocked: the vehicle does not move when commanded; it retries slowly")
 _BLOCKED: Final = 0.4  # share of the requested velocity below which the robot turns to look

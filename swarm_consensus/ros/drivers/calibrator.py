@@ -20,7 +20,6 @@ from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 from rclpy.parameter import Parameter
 
-from swarm_consensus.cdr import ODOMETRY, pack_stamp, pack_texts
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.ros.conversions import command_to_ros, odometry_from_ros
@@ -31,6 +30,7 @@ from swarm_consensus.ros.processes import single_instance
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.ticks import tick_at
 from swarm_consensus.ros.wire import read_numbers
+from swarm_consensus.utilities.cdr import ODOMETRY, pack_stamp, pack_texts
 from swarm_consensus.vehicles.calibration.flight import Ended, Flight
 from swarm_consensus.vehicles.calibration.plan import Plan
 from swarm_consensus.vehicles.calibration.track import STALE_S, Reading, StampClock

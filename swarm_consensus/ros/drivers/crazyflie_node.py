@@ -15,7 +15,6 @@ from typing import Any
 from diagnostic_msgs.msg import DiagnosticStatus
 from sensor_msgs.msg import BatteryState
 
-from swarm_consensus.cdr import ODOMETRY, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.robot.vehicle import takeoff_altitude
@@ -26,6 +25,7 @@ from swarm_consensus.ros.executor import STOP_SIGNALS, EventLoop, run_main, sess
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
+from swarm_consensus.utilities.cdr import ODOMETRY, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.vehicles.crazyflie.messages import CrazyflieMotion, CrazyflieRequest, CrazyflieState
 from swarm_consensus.vehicles.crazyflie.pilot import FIRMWARE_TIMEOUT_S, CrazyfliePilot, CrazyflieReport, CrazyflieTask
 

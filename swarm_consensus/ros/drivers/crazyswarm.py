@@ -24,11 +24,11 @@ from rcl_interfaces.msg import Parameter, ParameterType, ParameterValue
 from rcl_interfaces.srv import SetParameters
 from rclpy.node import Node
 
-from swarm_consensus.arrays import Array
-from swarm_consensus.cdr import WORLD_FRAME
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.tracking.following import in_world
 from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.cdr import WORLD_FRAME
 from swarm_consensus.vehicles.crazyflie.messages import (
     Ascend,
     CrazyflieMotion,

@@ -23,7 +23,6 @@ from nav_msgs.msg import Odometry
 from rclpy.clock import Clock, ClockType
 from sensor_msgs.msg import BatteryState
 
-from swarm_consensus.cdr import TWIST
 from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.ros.guarded_node import GuardedNode
@@ -33,6 +32,7 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, place
 from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.utilities.cdr import TWIST
 
 TICK_S = 0.05  # period of the pilot state machine
 REPORT_S = 0.2  # period of the topic `vehicle`; changes are published at once

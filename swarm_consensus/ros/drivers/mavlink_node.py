@@ -22,7 +22,6 @@ from diagnostic_msgs.msg import DiagnosticStatus
 from sensor_msgs.msg import BatteryState
 from std_msgs.msg import String
 
-from swarm_consensus.cdr import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.errors import UNREADABLE, SwarmError
 from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.drivers.driver_node import DriverNode, load_multirotor, vehicle_to_ros
@@ -36,6 +35,7 @@ from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.scenario.roster import is_listed
 from swarm_consensus.scenario.terrain import band_of, takeoff_height, terrain_of
 from swarm_consensus.scenario.world import Scenario, top_of
+from swarm_consensus.utilities.cdr import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.vehicles.mavlink.backup import add_to_backup, read_backup
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
 from swarm_consensus.vehicles.mavlink.link import OBSTACLES, Link, dialect

@@ -18,12 +18,12 @@ from nav_msgs.msg import Odometry
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 
-from swarm_consensus.cdr import ODOMETRY, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.ros.environment import deadman_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.utilities.cdr import ODOMETRY, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.vehicles.mocap import PoseDifferences
 
 NAME = "mocap"

@@ -26,7 +26,7 @@ def vehicle_kind(scenario: str, robot: str) -> str:
 
 def fleet_robots(fleet: str, robots: list[str]) -> list[tuple[dict[str, str], dict[str, str]]]:
     """Return the launch arguments and the environment variables of these robots of a fleet, by default of all."""
-    from swarm_consensus.station.fleet.together import launches  # noqa: PLC0415 - a robot starts only itself
+    from swarm_consensus.ground_station.fleet.together import launches  # noqa: PLC0415 - a robot starts only itself
 
     return [(each.arguments, each.variables) for each in launches(Path(fleet), robots)]
 

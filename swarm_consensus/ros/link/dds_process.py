@@ -18,13 +18,13 @@ from contextlib import closing, suppress
 from rclpy.node import Node
 from std_msgs.msg import UInt8MultiArray
 
-from swarm_consensus.datagram import LARGEST
 from swarm_consensus.ros.environment import radio_variables
 from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.link.udp import PER_POLL
 from swarm_consensus.ros.participant_guard import hidden_node
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
+from swarm_consensus.utilities.datagram import LARGEST
 
 FLUSH_S = 1.0  # for the child to publish the last packets
 

@@ -9,10 +9,10 @@ from ipaddress import IPv4Address
 from itertools import islice
 from struct import pack
 
-from swarm_consensus.datagram import Address, DatagramSocket
 from swarm_consensus.network.link_settings import BROADCAST
 from swarm_consensus.network.tick_batch import is_bundle
 from swarm_consensus.ros.link.interfaces import NetworkInterface
+from swarm_consensus.utilities.datagram import Address, DatagramSocket
 
 PER_POLL = 256  # datagrams read at a time; the kernel drops what overflows its buffer
 # 100 robots at 20 Hz send 1000 frames in 0.5 s, the longest tick that preflight accepts. Linux charges up to 2304 bytes

@@ -20,7 +20,6 @@ from nav_msgs.msg import Path
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import FARTHEST
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import ExternalInput
@@ -31,6 +30,7 @@ from swarm_consensus.ros.robot.transforms import IDENTITY
 from swarm_consensus.ros.robot.velocity_input import LOG_S, VelocityInput
 from swarm_consensus.ros.ticks import tick_nanoseconds
 from swarm_consensus.systems.external.public import ExternalControl, GoalState
+from swarm_consensus.utilities.arrays import Array
 
 LOOK_S = 0.25  # s, between two queries of the ROS graph
 TOPIC = "plan"

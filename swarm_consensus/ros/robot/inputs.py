@@ -18,7 +18,7 @@ from rclpy.node import Node
 from sensor_msgs.msg import BatteryState
 from std_msgs.msg import Float64MultiArray, UInt8MultiArray
 
-from swarm_consensus.cdr import ODOMETRY
+from swarm_consensus.ground_station.preflight.checks import assumed_body
 from swarm_consensus.network.frame import FARTHEST, FASTEST, FrameError
 from swarm_consensus.network.tick_batch import is_bundle, unbundle
 from swarm_consensus.robot.messages import Odometry, TickInput, VehicleState
@@ -39,7 +39,7 @@ from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
 from swarm_consensus.ros.robot.tf import listen
 from swarm_consensus.ros.ticks import read_stamp, tick_at
 from swarm_consensus.ros.wire import frame_from_ros, read_numbers
-from swarm_consensus.station.preflight.checks import assumed_body
+from swarm_consensus.utilities.cdr import ODOMETRY
 
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator

@@ -24,7 +24,12 @@ from sensor_msgs.msg import BatteryState
 
 from swarm_consensus import __version__, compiled
 from swarm_consensus.agreement.folder_disk import FOLDER
-from swarm_consensus.cdr import ODOMETRY
+from swarm_consensus.ground_station.preflight.checks import CHECKS, digest, problems, reason_to_wait
+from swarm_consensus.ground_station.preflight.computer import free_bytes, store_time, synchronised
+from swarm_consensus.ground_station.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
+from swarm_consensus.ground_station.preflight.readiness import Readiness, encode
+from swarm_consensus.ground_station.relay import packets
+from swarm_consensus.ground_station.relay.forwarder import ReportForwarder
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.robot.tracking.following import heading_of
@@ -37,12 +42,7 @@ from swarm_consensus.ros.robot.commands import driver_types
 from swarm_consensus.ros.robot.frames import RobotFrames
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
 from swarm_consensus.ros.wire import read_numbers
-from swarm_consensus.station.preflight.checks import CHECKS, digest, problems, reason_to_wait
-from swarm_consensus.station.preflight.computer import free_bytes, store_time, synchronised
-from swarm_consensus.station.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
-from swarm_consensus.station.preflight.readiness import Readiness, encode
-from swarm_consensus.station.relay import packets
-from swarm_consensus.station.relay.forwarder import ReportForwarder
+from swarm_consensus.utilities.cdr import ODOMETRY
 
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator

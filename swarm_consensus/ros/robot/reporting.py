@@ -7,12 +7,12 @@ from pathlib import Path
 
 from rclpy.node import Node
 
+from swarm_consensus.ground_station.relay.forwarder import ReportForwarder
 from swarm_consensus.network import key_files, seal
 from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.network.kinds import PacketHandler
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.ros.robot.staggered_sender import StaggeredSender
-from swarm_consensus.station.relay.forwarder import ReportForwarder
 
 
 class RobotReports(ReportForwarder):

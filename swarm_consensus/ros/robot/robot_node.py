@@ -61,6 +61,10 @@ from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.flight_record.folder import RecordFolder
 from swarm_consensus.flight_record.recorded_agent import RecordedAgent
 from swarm_consensus.flight_record.recorder import FlightRecorder
+from swarm_consensus.ground_station.fleet.modules import module_digests
+from swarm_consensus.ground_station.preflight.checks import settings_digest
+from swarm_consensus.ground_station.relay.packets import STATUS
+from swarm_consensus.ground_station.relay.queries import answer_questions
 from swarm_consensus.motion.planning.path_planner import load_graph_search
 from swarm_consensus.network.link_settings import LinkSettings
 from swarm_consensus.robot.admission.membership import LEAVE_S
@@ -123,10 +127,6 @@ from swarm_consensus.scenario.checks.sortie import has_autopilot
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.reading.find import is_deployed_earlier
 from swarm_consensus.scenario.reading.loading import dump
-from swarm_consensus.station.fleet.modules import module_digests
-from swarm_consensus.station.preflight.checks import settings_digest
-from swarm_consensus.station.relay.packets import STATUS
-from swarm_consensus.station.relay.queries import answer_questions
 
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator

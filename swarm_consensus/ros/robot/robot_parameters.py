@@ -16,6 +16,7 @@ from swarm_consensus.agreement.folder_disk import FOLDER, FolderDisk, open_disk
 from swarm_consensus.agreement.write_behind import QueuedDisk, QueuedLog, QueuedMarks, WriteQueue
 from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.flight_record.folder import DEFAULT_MB, LEAST_MB
+from swarm_consensus.ground_station.fleet.additions import load_additions
 from swarm_consensus.network import key_files
 from swarm_consensus.network.frame import LARGEST_NETWORK, SMALLEST_NETWORK, room_in
 from swarm_consensus.network.keys import KeyFault
@@ -32,7 +33,6 @@ from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import devices_of, freshness_of, open_secrets
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.station.fleet.additions import load_additions
 
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator

@@ -12,7 +12,8 @@ from rclpy.node import Node
 from rclpy.qos import qos_profile_sensor_data
 from sensor_msgs.msg import LaserScan, PointCloud2
 
-from swarm_consensus.cdr import ODOMETRY
+from swarm_consensus.ground_station.preflight.meter import ScanMeter
+from swarm_consensus.ground_station.preflight.readiness import ScanStats
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.ros.conversions import deserialised
 from swarm_consensus.ros.robot.frames import RobotFrames
@@ -20,8 +21,7 @@ from swarm_consensus.ros.robot.transforms import frame_name
 from swarm_consensus.ros.wire import read_numbers
 from swarm_consensus.safety.sensing.scan import Scan, ScanError
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.station.preflight.meter import ScanMeter
-from swarm_consensus.station.preflight.readiness import ScanStats
+from swarm_consensus.utilities.cdr import ODOMETRY
 from swarm_consensus.vehicles.scanners import scan_topic
 from swarm_consensus.vehicles.scanners.beams import MOST_BYTES
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose

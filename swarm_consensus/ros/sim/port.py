@@ -14,7 +14,6 @@ from rclpy.node import Node
 from sensor_msgs.msg import BatteryState
 from std_msgs.msg import Float64MultiArray, UInt8MultiArray
 
-from swarm_consensus.cdr import WORLD_FRAME, pack_texts
 from swarm_consensus.network.frame import MTU
 from swarm_consensus.network.tick_batch import bundle
 from swarm_consensus.robot.messages import STOP, Status, TickInput, VehicleState, VelocityCommand
@@ -31,6 +30,7 @@ from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.ticks import read_stamp
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.safety.vehicle import ScannerModel
+from swarm_consensus.utilities.cdr import WORLD_FRAME, pack_texts
 
 if TYPE_CHECKING:
     from swarm_consensus.ros.sim.scan_topics import ScanTopics

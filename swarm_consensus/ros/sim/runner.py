@@ -9,9 +9,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.installed import outdated_rclpy
 from swarm_consensus.ros.environment import local_domain, middleware, simulation_warning
 from swarm_consensus.run.options import Pace, Processes
+from swarm_consensus.utilities.installed import outdated_rclpy
 
 if TYPE_CHECKING:
     from swarm_consensus.run.disks import Disks

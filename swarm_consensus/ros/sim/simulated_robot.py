@@ -22,7 +22,6 @@ from rclpy.node import Node
 from rclpy.parameter import Parameter
 from std_msgs.msg import UInt8MultiArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE, try_decode
 from swarm_consensus.flight_record.events import decoder, encode
 from swarm_consensus.network.frame import FASTEST, MTU
@@ -34,6 +33,7 @@ from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.robot_parameters import PARAMETERS, Pace
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.scenario.systems import read_reports
+from swarm_consensus.utilities.arrays import Array
 
 TICK, ANSWER = "tick", "answer"  # topics
 LEAVE = b"leave"  # precedes the inputs of a robot that is being shut down

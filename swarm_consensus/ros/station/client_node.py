@@ -12,6 +12,10 @@ from typing import Any, TypeAlias
 from diagnostic_msgs.msg import DiagnosticArray
 from rclpy.clock import Clock, ClockType
 
+from swarm_consensus.ground_station.client.errors import UnconfirmedError
+from swarm_consensus.ground_station.client.swarm_client import Submitted, SwarmClient
+from swarm_consensus.ground_station.relay.collector import ReportCollector
+from swarm_consensus.ground_station.relay.packets import STATUS
 from swarm_consensus.ros.conversions import status_from_ros
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session, visit
@@ -21,10 +25,6 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.reports import status_from_report
 from swarm_consensus.ros.station.console_files import Additions, ConsoleFiles, ConsoleOptions, read_files
 from swarm_consensus.ros.station.query_topics import QueryTopics
-from swarm_consensus.station.client.errors import UnconfirmedError
-from swarm_consensus.station.client.swarm_client import Submitted, SwarmClient
-from swarm_consensus.station.relay.collector import ReportCollector
-from swarm_consensus.station.relay.packets import STATUS
 from swarm_consensus.systems.operators.public import Ruling, said
 
 POLL_S = 0.02

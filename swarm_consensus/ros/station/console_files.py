@@ -12,14 +12,14 @@ from pathlib import Path
 import numpy as np
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.ground_station.preflight.checks import digest, settings_digest
+from swarm_consensus.ground_station.preflight.live import LocalWorld
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.link_settings import LinkSettings
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import PlacedRobot, place
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.station.preflight.checks import digest, settings_digest
-from swarm_consensus.station.preflight.live import LocalWorld
 from swarm_consensus.systems.operators.public import OperatorStation, Order, Seal, desk, listener
 
 

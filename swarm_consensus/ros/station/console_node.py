@@ -34,8 +34,20 @@ from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 from std_msgs.msg import String
 
-from swarm_consensus.cdr import WORLD_FRAME
 from swarm_consensus.errors import UNREADABLE, SwarmError
+from swarm_consensus.ground_station.console.actions import Action, ActionField, ActionRequest
+from swarm_consensus.ground_station.console.background import Background
+from swarm_consensus.ground_station.console.journal_reader import JournalReader
+from swarm_consensus.ground_station.console.picture import SILENT_S
+from swarm_consensus.ground_station.console.server import ConsoleServer, ServerThread, new_code
+from swarm_consensus.ground_station.console.station import ConsoleStation
+from swarm_consensus.ground_station.fleet.changes import add, note_retired, open_fleet
+from swarm_consensus.ground_station.fleet.courier import AGAIN_S, Courier
+from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, WORLD
+from swarm_consensus.ground_station.fleet.starter import HOME, START, copy_command
+from swarm_consensus.ground_station.preflight.live import LivePreflight
+from swarm_consensus.ground_station.relay.collector import ReportCollector
+from swarm_consensus.ground_station.relay.packets import STATUS
 from swarm_consensus.motion.mapping.grid import Grid
 from swarm_consensus.network import key_files
 from swarm_consensus.robot.admission.notices import FLEET, WordKind
@@ -55,22 +67,10 @@ from swarm_consensus.ros.station.ground_station import PARAMETERS
 from swarm_consensus.ros.station.preflight import PreflightFeed, reported
 from swarm_consensus.ros.station.query_topics import QueryTopics
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.station.console.actions import Action, ActionField, ActionRequest
-from swarm_consensus.station.console.background import Background
-from swarm_consensus.station.console.journal_reader import JournalReader
-from swarm_consensus.station.console.picture import SILENT_S
-from swarm_consensus.station.console.server import ConsoleServer, ServerThread, new_code
-from swarm_consensus.station.console.station import ConsoleStation
-from swarm_consensus.station.fleet.changes import add, note_retired, open_fleet
-from swarm_consensus.station.fleet.courier import AGAIN_S, Courier
-from swarm_consensus.station.fleet.record import GROUND, KEYS, WORLD
-from swarm_consensus.station.fleet.starter import HOME, START, copy_command
-from swarm_consensus.station.preflight.live import LivePreflight
-from swarm_consensus.station.relay.collector import ReportCollector
-from swarm_consensus.station.relay.packets import STATUS
 from swarm_consensus.systems.operators.public import Body, Order, Ruling, includes, listener, said
 from swarm_consensus.systems.shared_log.public import Call, call
 from swarm_consensus.systems.tasks.public import PREFIX, REPLY
+from swarm_consensus.utilities.cdr import WORLD_FRAME
 
 POLL_S = 0.02  # s, polling period for orders, which bounds the latency of a halt
 EVALUATE_S = 0.1  # s between the preflight evaluations of two robots

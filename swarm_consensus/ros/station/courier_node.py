@@ -12,10 +12,10 @@ from collections.abc import Callable
 
 from rclpy.node import Node
 
+from swarm_consensus.ground_station.fleet.courier import AGAIN_S, Courier
 from swarm_consensus.network.link_settings import LinkSettings
 from swarm_consensus.ros.executor import visit
 from swarm_consensus.ros.link.radio_link import station_radio
-from swarm_consensus.station.fleet.courier import AGAIN_S, Courier
 
 
 class CourierNode(Node):

@@ -24,8 +24,9 @@ from geometry_msgs.msg import PoseStamped
 from rclpy.clock import Clock, ClockType
 from std_msgs.msg import String
 
-from swarm_consensus.cdr import WORLD_FRAME
 from swarm_consensus.errors import SwarmError, nearest
+from swarm_consensus.ground_station.client.requester import AGAIN_S, Requester
+from swarm_consensus.ground_station.fleet.record import station_link
 from swarm_consensus.network import key_files
 from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings
 from swarm_consensus.ros.environment import client_environment
@@ -35,9 +36,8 @@ from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.station.client.requester import AGAIN_S, Requester
-from swarm_consensus.station.fleet.record import station_link
 from swarm_consensus.systems.operators.public import Body, Goto, OperatorStation, Ruling, Seal, desk, order, said
+from swarm_consensus.utilities.cdr import WORLD_FRAME
 
 PARAMETERS = {
     "scenario": (str, "World file with placed robots, the same as on the robots"),

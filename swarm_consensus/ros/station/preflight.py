@@ -20,6 +20,11 @@ from rclpy.node import Node
 from rclpy.parameter import Parameter
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.ground_station.preflight.live import LivePreflight
+from swarm_consensus.ground_station.preflight.readiness import Readiness, decode
+from swarm_consensus.ground_station.preflight.report import gone
+from swarm_consensus.ground_station.relay.collector import Delivery, ReportCollector
+from swarm_consensus.ground_station.relay.packets import STATUS
 from swarm_consensus.network.link_settings import LinkSettings
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.ros.conversions import status_from_ros
@@ -29,11 +34,6 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.reports import expand, status_from_report
 from swarm_consensus.ros.robot.preflight_probe import MEASURED, TOPIC
 from swarm_consensus.ros.stopwatch import Stopwatch
-from swarm_consensus.station.preflight.live import LivePreflight
-from swarm_consensus.station.preflight.readiness import Readiness, decode
-from swarm_consensus.station.preflight.report import gone
-from swarm_consensus.station.relay.collector import Delivery, ReportCollector
-from swarm_consensus.station.relay.packets import STATUS
 
 POLL_S = 0.1  # s, polling period
 

@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import STOP, Status, TickOutput
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.systems.external.public import ExternalControl, GoalProgress
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(frozen=True, slots=True, eq=False)

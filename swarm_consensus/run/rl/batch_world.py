@@ -18,7 +18,6 @@ from librt.random import Random
 from librt.vecs import vec
 from mypy_extensions import i64, mypyc_attr
 
-from swarm_consensus.arrays import Vector, norm, spatial
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tracking.following import Traits, admitted_share, eased, tracking_command
@@ -30,6 +29,7 @@ from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.trail import pursue
 from swarm_consensus.safety.travel import Odometer
 from swarm_consensus.safety.wall_margin import WallMargin
+from swarm_consensus.utilities.arrays import Vector, norm, spatial
 
 TRUTH: Final = 6  # numbers per robot: position, intervention, contacts that began, lost links
 # `Odometer` limits no speed for a robot that is farther away than this many times the unacknowledged travel.

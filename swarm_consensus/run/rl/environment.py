@@ -11,7 +11,6 @@ import numpy as np
 from gymnasium.spaces import Box
 from pettingzoo import ParallelEnv
 
-from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.errors import InputError, SwarmError, nearest
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
@@ -21,6 +20,7 @@ from swarm_consensus.run.rl.ranges import NO_SCANNER
 from swarm_consensus.run.rl.reward import Reward, Transition
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.roster import names_of, robot_names
+from swarm_consensus.utilities.arrays import Array, Vector
 
 Infos = dict[str, dict[str, Any]]
 

@@ -13,7 +13,6 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, Vector, length
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity
 from swarm_consensus.network.walls import cut_by_walls
 from swarm_consensus.robot.agent import Agent
@@ -34,6 +33,7 @@ from swarm_consensus.safety.shield import Shield
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import blocking
 from swarm_consensus.simulation.engine import Engine
+from swarm_consensus.utilities.arrays import Array, Vector, length
 
 STILL: Vector = (0.0, 0.0, 0.0)
 _NO_GOAL = [math.nan] * 3

@@ -13,10 +13,10 @@ import numpy as np
 from librt.vecs import vec
 from mypy_extensions import i64
 
-from swarm_consensus.arrays import Array, Vector, norm, spatial
 from swarm_consensus.motion.behaviour import Briefing
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.planning.lazy_situation import LazySituation
+from swarm_consensus.utilities.arrays import Array, Vector, norm, spatial
 
 OWN: Final = 10  # numbers about the robot itself
 PER_NEIGHBOUR: Final = 9

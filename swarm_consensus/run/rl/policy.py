@@ -9,11 +9,11 @@ from typing import Any, NamedTuple, TypeAlias
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity
 from swarm_consensus.run.rl.observation import OWN, PER_NEIGHBOUR, ObservationBuilder, velocity_of
 from swarm_consensus.run.rl.ranges import NO_SCANNER, SectorRanges
+from swarm_consensus.utilities.arrays import Vector
 
 Observation: TypeAlias = NDArray[np.float32]
 Policy: TypeAlias = Callable[[Observation], ArrayLike]

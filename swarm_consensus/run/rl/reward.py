@@ -9,7 +9,7 @@ from typing import TypeAlias
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Array, length
+from swarm_consensus.utilities.arrays import Array, length
 
 INTERVENTION_COST = 0.5  # per metre of motion that the filter changes
 CONTACT_COST = 10.0

@@ -17,7 +17,6 @@ from librt.vecs import vec
 from msgspec import NODEFAULT, Struct, structs
 from numpy.typing import ArrayLike, NDArray
 
-from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.run.rl.batch_world import TRUTH, BatchPeers, BatchRobot, BatchWorld
@@ -26,6 +25,7 @@ from swarm_consensus.run.rl.reward import Reward, Transition
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place, require_starts, start_links
+from swarm_consensus.utilities.arrays import Array, spatial
 
 Mask: TypeAlias = NDArray[np.bool_]  # (worlds,)
 MOST_AGENTS = 50_000  # in all worlds

@@ -19,13 +19,13 @@ import numpy as np
 import shapely
 from mypy_extensions import i64
 
-from swarm_consensus.arrays import Vector, dot
 from swarm_consensus.safety.config import PeopleModel, SafetyConfig
 from swarm_consensus.safety.sensing.outline import offset_from_edge
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.sensing.shared_views import SharedViews, first_entry
 from swarm_consensus.safety.sensing.view import SEEN, ScanView
 from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.utilities.arrays import Vector, dot
 
 _CREEP: Final = 0.95  # share of the contact speed that is always allowed; the rest covers the drive's speed error
 _AIM: Final = 0.01  # rad, heading error that a return on a wall may have

@@ -8,7 +8,6 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Hold, Reason
@@ -21,6 +20,7 @@ from swarm_consensus.safety.sensing.sectors import Sectors
 from swarm_consensus.safety.sensing.view import ScanView
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import RESERVE
+from swarm_consensus.utilities.arrays import Vector, norm
 
 _PEOPLE: Final = Limit("people")
 _LATENCY: Final = 0.1  # s, of a scan, that the horizon allows for; a later scan slows the robot

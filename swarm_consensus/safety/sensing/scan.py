@@ -9,8 +9,8 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.safety.vehicle import ScannerModel
+from swarm_consensus.utilities.arrays import Array
 
 MOST_BEAMS: Final = 8192
 _MOST_PAIRS: Final = 60_000  # of a return and a beam near it, in `widened`

@@ -39,12 +39,12 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.safety.limits import Limits
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.sight.pairs import Pairs
 from swarm_consensus.safety.sight.trails import TrailPairs
 from swarm_consensus.safety.tangents import nearest, pieces_of
+from swarm_consensus.utilities.arrays import Array, length
 
 _NUDGE = 1e-6  # m, by which one end of a link is moved, since GEOS finds no distance to a line without length
 

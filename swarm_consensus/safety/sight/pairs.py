@@ -5,9 +5,9 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, inner, length
 from swarm_consensus.safety.limits import Limits
 from swarm_consensus.safety.tangents import Pieces, from_segments, nearest, separating, unit, wrapped
+from swarm_consensus.utilities.arrays import Array, inner, length
 
 EPSILON = 1e-6  # rad or m, numerical tolerance
 MAX_DRIFT = 1e-4  # m, violation that a constraint accumulates in a day at the QP tolerance of 1e-9 m/s

@@ -12,13 +12,13 @@ from collections.abc import Iterable
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.corridor import MOUTH
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.teammate_model import TeammateModel, TeammateShape
 from swarm_consensus.safety.teammates.hiding_places import TOLERANCE, centre_of
 from swarm_consensus.safety.teammates.sweep import passing_smear
+from swarm_consensus.utilities.arrays import Array, length
 
 GAP = 0.12  # m
 NOISE = 0.02  # m, bound on the error of a range relative to its neighbours

@@ -15,7 +15,6 @@ from itertools import combinations
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.graph import components
 from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.safety.obstacles import fence_corners
@@ -28,6 +27,7 @@ from swarm_consensus.scenario.checks.starts import nearest_parted
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import blocking, link_length, separation, start_gap
 from swarm_consensus.scenario.roster import goal_named, is_worker, led_by, names_of, shapes_of
+from swarm_consensus.utilities.arrays import Array, length
 
 _TURN = np.linspace(0.0, 2.0 * math.pi, 720, endpoint=False)
 _NORMALS = np.stack((np.cos(_TURN), np.sin(_TURN)), axis=1)

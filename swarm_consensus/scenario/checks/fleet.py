@@ -7,7 +7,6 @@ from collections.abc import Iterator
 
 import shapely
 
-from swarm_consensus.plugins import PluginError, guarded
 from swarm_consensus.robot.admission.membership import LEAVE_S
 from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.safety.filter import CLEARANCE
@@ -29,6 +28,7 @@ from swarm_consensus.scenario.placement import start_gap
 from swarm_consensus.scenario.roster import is_listed, names_of, robot_names
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.scenario.world import FAULT_STARTS, starts_of, stop_of
+from swarm_consensus.utilities.plugins import PluginError, guarded
 
 _ANYWHERE = "control.starts is 'file'; set it to 'anywhere'"
 _MEASURES = "your robot's outer radius R in m and its top speed V in m/s"

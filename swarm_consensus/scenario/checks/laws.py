@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import nearest
 from swarm_consensus.graph.rates import influence, predicted_rate, sampled_rate
 from swarm_consensus.graph.schedule import GraphSchedule
@@ -18,6 +17,7 @@ from swarm_consensus.scenario.checks.fields import unknown_problems
 from swarm_consensus.scenario.graphs import fixed_graphs, gain_of, graph_nodes, is_consensus, schedule_of
 from swarm_consensus.scenario.placement import distances, place
 from swarm_consensus.scenario.roster import is_located, robot_names
+from swarm_consensus.utilities.arrays import Array
 
 MOST_GRAPHS = 32
 _PLANNED = ("coverage", "explore", "patrol", "seek", "tasks")  # behaviours that cannot do without paths

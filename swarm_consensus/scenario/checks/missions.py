@@ -14,7 +14,6 @@ import shapely
 
 from swarm_consensus.motion.behaviours import SHIPPED
 from swarm_consensus.motion.behaviours.loading import maker_of
-from swarm_consensus.plugins import PluginError
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Mission, Point, Robot, Scenario
@@ -29,6 +28,7 @@ from swarm_consensus.scenario.placement import cruise_altitude, link_length, sep
 from swarm_consensus.scenario.roster import is_worker, led_by, members, names_of, robot_names, route_named, shapes_of
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import top_of
+from swarm_consensus.utilities.plugins import PluginError
 
 NEAR = 0.5  # m; no behaviour needs a robot nearer to its target than this
 READS = {  # fields that each behaviour reads; an unlisted behaviour accepts any
@@ -236,7 +236,7 @@ def sight_problems(scenario: Scenario) -> Iterator[str]:
     sight = scenario.mission.sight_m
     if sight is None:
         return
-    from swarm_consensus.motion.behaviours.common.survey import min_sensing_range  # noqa: PLC0415 - seldom needed
+    from swarm_consensus.motion.behaviours.common.search_grid import min_sensing_range  # noqa: PLC0415 - seldom needed
 
     clearance = max(map(start_gap, models_of(scenario)), default=0.0)
     least = math.ceil(100.0 * min_sensing_range(fence_corners(scenario.bounds_m), clearance)) / 100.0

@@ -14,7 +14,6 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.graph import components
 from swarm_consensus.network.walls import cut_by_walls
@@ -41,6 +40,7 @@ from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import blocking, cruise_altitude, distances, place
 from swarm_consensus.scenario.roster import goal_named, group_of, is_located, is_worker, members, names_of, robot_names
 from swarm_consensus.scenario.world import stop_of, top_of
+from swarm_consensus.utilities.arrays import Array
 
 _Links = NDArray[np.bool_]  # (n, n), which robots receive each other
 _NAMED = 5  # robots that a sentence lists

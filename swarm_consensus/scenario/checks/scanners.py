@@ -8,7 +8,6 @@ from collections.abc import Iterator
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviours.common.partition import free_samples
 from swarm_consensus.robot.presets import SCANNERS
 from swarm_consensus.safety.obstacles import fence_corners
@@ -21,6 +20,7 @@ from swarm_consensus.scenario.checks.vehicles import rounded_down, rounded_up
 from swarm_consensus.scenario.models import blank_scan, model_of, pace_of, scanners_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import prisms, solids, start_gap
+from swarm_consensus.utilities.arrays import Array
 
 MOST_SCANNERS = 8
 _SAMPLES = 4000  # of the free space

@@ -9,7 +9,6 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.graph import components, cut_nodes
 from swarm_consensus.safety.obstacles import fence_corners
@@ -34,6 +33,7 @@ from swarm_consensus.scenario.placement import (
 from swarm_consensus.scenario.systems import link_problems
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_present, top_of
+from swarm_consensus.utilities.arrays import Array
 
 _TOLERANCE = 1e-9  # m, rounding tolerance: a start exactly at a bound is valid
 _LISTED = 20  # overlapping pairs that are listed; the rest are counted

@@ -8,7 +8,6 @@ from collections.abc import Iterator, Mapping
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import length
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.planning.passage import clearances, passage_width, scan_margin
 from swarm_consensus.robot.presets import presets
@@ -22,6 +21,7 @@ from swarm_consensus.scenario.checks.paths import SiteConfig
 from swarm_consensus.scenario.models import FIELDS, ahead_at, fastest, model_of, speed_of_rest, tracking_for
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import link_length, separation, start_gap
+from swarm_consensus.utilities.arrays import length
 
 _MAX_YAW_RATE = 20.0  # rad/s, about three turns per second: no real vehicle is faster
 _TOLERANCE = 1e-9  # m, rounding tolerance

@@ -12,13 +12,13 @@ import shapely
 from msgspec import Meta, inspect
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.geodesy import GeoPlace, from_origin
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.maps.features import Features, Role
 from swarm_consensus.scenario.maps.limits import CORNERS, SHAPES, at_most
 from swarm_consensus.scenario.maps.missions import add_mission, listed, mapping
 from swarm_consensus.scenario.syntax.form import problems, spell
 from swarm_consensus.scenario.vehicles import Origin
+from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
 
 _NUMBER = r"[-+]?\d+(?:[.,]\d+)?"
 POINT_LIST = re.compile(

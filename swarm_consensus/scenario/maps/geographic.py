@@ -15,7 +15,6 @@ import shapely
 from msgspec import inspect
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.geodesy import GeoPlace, apart, from_origin
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario.basics import Point
 from swarm_consensus.scenario.maps.corridors import corridor
@@ -36,6 +35,7 @@ from swarm_consensus.scenario.maps.surveys import margin_for
 from swarm_consensus.scenario.syntax.degrees import FARTHEST, InMetres
 from swarm_consensus.scenario.syntax.form import problems, spell
 from swarm_consensus.scenario.vehicles import Origin
+from swarm_consensus.utilities.geodesy import GeoPlace, apart, from_origin
 
 AROUND = 10.0  # m, between the shapes and the geofence, if the map has none
 THICKNESS = 0.2  # m, of a wall that is drawn as a line

@@ -10,10 +10,10 @@ from itertools import pairwise
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.scenario import ZoneSpec
 from swarm_consensus.scenario.maps.outlines import Place, corners_of, grown, polygons_of
 from swarm_consensus.scenario.maps.traffic import MapLane, MapTraffic
+from swarm_consensus.utilities.arrays import Array
 
 _NEAR = 0.05  # m, within which two lines count as one
 _SPOT = 0.5  # m, half the side of the square around a single vertex

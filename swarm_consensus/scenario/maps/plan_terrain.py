@@ -14,9 +14,9 @@ from typing import Any
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.scenario.maps.outlines import FieldOutline, Place, polygons_of
 from swarm_consensus.scenario.maps.surveys import DEFAULTS
+from swarm_consensus.utilities.arrays import Array
 
 NOTE = (
     "terrain is estimated from the plan's waypoints and home position, so it is a guess away from the lanes, also on "

@@ -16,13 +16,13 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import MapFile, ZoneSpec
 from swarm_consensus.scenario.maps.occupancy import UNKNOWN_VALUE, ValueGrid, read_values, traced
 from swarm_consensus.scenario.maps.outlines import corners_of, grown, without_holes
 from swarm_consensus.scenario.maps.traffic import LEAST_SHARE, SLOWEST
 from swarm_consensus.scenario.vehicles import FASTEST
+from swarm_consensus.utilities.arrays import Array
 
 _CELLS = 4_000_000  # that are traced; those of a larger mask are merged first
 _TRACED = 20_000  # corners in the outlines of one limit

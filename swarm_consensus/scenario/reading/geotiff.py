@@ -20,13 +20,13 @@ from rasterio.errors import CRSError, NotGeoreferencedWarning, RasterioError
 from rasterio.windows import Window
 from scipy import ndimage
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
-from swarm_consensus.geodesy import GeoPlace, to_degrees
 from swarm_consensus.scenario import TerrainGrid
 from swarm_consensus.scenario.limits import TERRAIN_PIXELS, TERRAIN_POINTS
 from swarm_consensus.scenario.maps.reference_systems import Conversion
 from swarm_consensus.scenario.reading.terrain_fill import CONTEXT, fill_problems
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.geodesy import GeoPlace, to_degrees
 
 _LOG = logging.getLogger(__name__)
 MISMATCH = 5.0  # m, largest difference between origin.altitude_m and the file's height at the origin

@@ -11,7 +11,6 @@ from msgspec import inspect
 from msgspec.structs import replace
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.plugins import PluginError, use_copies
 from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import staged
@@ -26,6 +25,7 @@ from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
 from swarm_consensus.scenario.syntax.text import line_of, read, write
 from swarm_consensus.scenario.systems import ORIGINAL_KEYS, system_type
+from swarm_consensus.utilities.plugins import PluginError, use_copies
 
 VERSION = 1
 BUILT_IN = "swarm/"  # before a key, it names the built-in one although a user's system declares that key too

@@ -12,7 +12,6 @@ from typing import Any, TypeVar
 import msgspec
 
 from swarm_consensus.errors import InputError, nearest
-from swarm_consensus.plugins import guarded
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.vehicle import VehicleModel
@@ -25,6 +24,7 @@ from swarm_consensus.scenario.placement import separation, start_gap
 from swarm_consensus.scenario.roster import names_of
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.scenario.world import stop_of
+from swarm_consensus.utilities.plugins import guarded
 
 _Part = TypeVar("_Part", bound=msgspec.Struct)
 

@@ -11,7 +11,6 @@ from typing import Any
 import msgspec
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.site import fence_problems
@@ -19,6 +18,7 @@ from swarm_consensus.scenario.limits import TERRAIN_BYTES
 from swarm_consensus.scenario.partly import Unread
 from swarm_consensus.scenario.reading.inclusion import missing_file
 from swarm_consensus.scenario.syntax.form import spell, valid_part
+from swarm_consensus.utilities.geodesy import GeoPlace
 
 _NEEDED = ("bounds_m", "origin")
 

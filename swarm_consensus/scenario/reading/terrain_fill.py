@@ -13,8 +13,8 @@ import numpy as np
 from numpy.typing import NDArray
 from scipy import ndimage
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.scenario.syntax.form import spell
+from swarm_consensus.utilities.arrays import Array
 
 SEA, DROP = "REAL_SEA", "REAL_DROP_M"  # tags: that level areas are real, and the deepest real step or hollow
 CONTEXT = 32  # pixels around the geofence that are needed

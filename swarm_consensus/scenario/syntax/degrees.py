@@ -13,10 +13,10 @@ from typing import Annotated, Any
 import msgspec
 from msgspec import Meta, inspect
 
-from swarm_consensus.geodesy import GeoPlace, apart, from_origin
 from swarm_consensus.scenario.basics import Number, Strict
 from swarm_consensus.scenario.syntax.form import form_of, problems
 from swarm_consensus.scenario.vehicles import Origin
+from swarm_consensus.utilities.geodesy import GeoPlace, apart, from_origin
 
 FARTHEST = 50.0  # km from the origin, where the tangent plane is off by half a metre
 RELATIVE = {"slots_m", "heights_m"}  # offsets from a formation's centre and rows of heights, not positions

@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.simulation.autopilots.estimator import ZERO, EstimatorTraits
 from swarm_consensus.simulation.autopilots.firmware import (
     ACCEPTED,
@@ -23,6 +22,7 @@ from swarm_consensus.simulation.autopilots.firmware import (
     MavlinkMessage,
     limited,
 )
+from swarm_consensus.utilities.arrays import Vector
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 

@@ -9,9 +9,9 @@ from functools import partial
 
 import numpy as np
 
-from swarm_consensus.arrays import Vector
-from swarm_consensus.geodesy import GeoPlace, from_origin
 from swarm_consensus.scenario import Sortie
+from swarm_consensus.utilities.arrays import Vector
+from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
 from swarm_consensus.vehicles.mavlink.frames import Projection
 
 ZERO: Vector = (0.0, 0.0, 0.0)

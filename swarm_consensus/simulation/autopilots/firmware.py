@@ -10,12 +10,12 @@ from types import SimpleNamespace
 
 import numpy as np
 
-from swarm_consensus.arrays import Vector
-from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Sortie
 from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator, EstimatorTraits, LocalFrame, SensorDrift
 from swarm_consensus.simulation.physics.ground import TOUCHING, resting_height
+from swarm_consensus.utilities.arrays import Vector
+from swarm_consensus.utilities.geodesy import GeoPlace
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.link import AUTOPILOT
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track

@@ -9,7 +9,6 @@ import math
 import struct
 from collections.abc import Sequence
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.simulation.autopilots.estimator import ZERO, EstimatorTraits
 from swarm_consensus.simulation.autopilots.firmware import (
     ACCEPTED,
@@ -28,6 +27,7 @@ from swarm_consensus.simulation.autopilots.firmware import (
     MavlinkMessage,
     limited,
 )
+from swarm_consensus.utilities.arrays import Vector
 from swarm_consensus.vehicles.mavlink.px4 import PX4
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 

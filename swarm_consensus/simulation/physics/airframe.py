@@ -11,8 +11,8 @@ import math
 from dataclasses import dataclass
 from typing import Final
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.utilities.arrays import Vector
 
 GRAVITY: Final = 9.81  # m/s^2
 

@@ -10,12 +10,12 @@ import pybullet
 from shapely import Polygon
 from shapely.geometry.polygon import orient
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import airframe_of, hull_of
 from swarm_consensus.simulation.physics.looks import FLOOR, KERB, KERB_SIZE, STONE, parts_of, prism
 from swarm_consensus.simulation.physics.rotation import upright
 from swarm_consensus.simulation.physics.rover import build_of
+from swarm_consensus.utilities.arrays import Array
 
 _SKIN = 0.5  # friction coefficient of robots; PyBullet multiplies those of a pair
 _SMALLEST = 0.2  # m, least radius of a multirotor in the window: a Crazyflie would be invisible

@@ -9,7 +9,6 @@ import numpy as np
 import shapely
 from shapely import Polygon
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.safety.obstacles import Prism, convex_pieces, decomposed, fence_corners
 from swarm_consensus.scenario import LARGEST, Obstacle, Scenario
@@ -20,6 +19,7 @@ from swarm_consensus.simulation.physics.camera import PITCH, Camera
 from swarm_consensus.simulation.physics.driving import Tyres
 from swarm_consensus.simulation.physics.multirotor import Wrench
 from swarm_consensus.simulation.physics.rigid import PHYSICS_HZ, RigidWorld
+from swarm_consensus.utilities.arrays import Array
 
 FEW = 300  # pieces of a map that is built at once
 _STRIDE = 0.5  # m that a robot moves between two searches

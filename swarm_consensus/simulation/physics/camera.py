@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 PITCH = math.radians(55.0)  # below the horizon
 VIEW = math.radians(25.0)  # vertical field of view; in a narrow one, equal distances look nearly equal

@@ -8,10 +8,10 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.scenario import Obstacle
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.world import is_present, is_temporary
+from swarm_consensus.utilities.arrays import Array, length
 
 _ROUNDED = 1e-9  # m, allowance for rounding errors in accumulated distances
 

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.utilities.arrays import Array
 
 
 def outlives(model: VehicleModel) -> bool:

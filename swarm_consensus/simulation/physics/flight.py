@@ -12,11 +12,11 @@ from swarm_consensus.simulation.physics.multirotor import MultirotorControl, Wre
 from swarm_consensus.simulation.physics.wind import position_gain, velocity_gain
 
 if TYPE_CHECKING:
-    from swarm_consensus.arrays import Vector
     from swarm_consensus.safety.vehicle import VehicleModel
     from swarm_consensus.scenario.placement import PlacedRobot
     from swarm_consensus.simulation.physics.airframe import Airframe
     from swarm_consensus.simulation.physics.wind import Wind
+    from swarm_consensus.utilities.arrays import Vector
 
 _TILT: Final = GRAVITY  # m/s^2, maximum horizontal acceleration: a tilt of 45 degrees
 _CLIMB: Final = 6.0  # m/s^2, maximum vertical acceleration

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import hull_of
+from swarm_consensus.utilities.arrays import Array
 
 HARD = 1.5  # m/s: about twice the default landing speed of PX4, and three times that of ArduCopter
 TOUCHING = 0.02  # m above its resting height, below which a body is on the ground

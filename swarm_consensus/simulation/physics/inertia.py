@@ -15,8 +15,8 @@ import math
 from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
-    from swarm_consensus.arrays import Vector
     from swarm_consensus.safety.vehicle import VehicleModel
+    from swarm_consensus.utilities.arrays import Vector
 
 DEAD: Final = 0.5  # dead time as a fraction of the lag: best fit to ArduCopter's 10, 50 and 90 % rise times
 

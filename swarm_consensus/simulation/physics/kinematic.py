@@ -15,7 +15,6 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.safety.rectangle.shape import outline_at
 from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.scenario import Obstacle, Scenario
@@ -27,6 +26,7 @@ from swarm_consensus.simulation.physics.ground import TakeOff, Touchdowns
 from swarm_consensus.simulation.physics.point_bodies import move_all, point_body, state_all
 from swarm_consensus.simulation.physics.wind import Wind
 from swarm_consensus.simulation.physics.world import Contact, Truth
+from swarm_consensus.utilities.arrays import Array, length
 
 
 class KinematicWorld:

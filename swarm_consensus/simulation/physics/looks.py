@@ -8,10 +8,10 @@ from typing import Literal, TypeAlias
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.simulation.physics.rotation import rotate, upright
 from swarm_consensus.simulation.physics.rover import build_of
+from swarm_consensus.utilities.arrays import Array
 
 Rgb: TypeAlias = tuple[float, float, float]  # red, green and blue, from 0 to 1
 BLUE: Rgb = (0.0, 0.45, 0.7)

@@ -10,8 +10,8 @@ from __future__ import annotations
 import math
 from typing import Final, TypeAlias
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.simulation.physics.airframe import GRAVITY, Airframe
+from swarm_consensus.utilities.arrays import Vector
 
 _TILT: Final = 5.5  # m/s^2, maximum horizontal acceleration: a tilt of 29 degrees
 _CLIMB: Final = 5.0  # m/s^2, maximum vertical acceleration

@@ -7,15 +7,15 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.inertia import Response, RoverResponse
 from swarm_consensus.simulation.physics.wind import GustDisplacement, Wind
+from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
-    from swarm_consensus.arrays import Vector
     from swarm_consensus.scenario.placement import PlacedRobot
+    from swarm_consensus.utilities.arrays import Vector
 
 LAG: Final = 0.15  # s, time constant of a multirotor's velocity, as in the PyBullet world
 ACCELERATION: Final = 5.0  # m/s^2, of a multirotor: a tilt of 27 degrees

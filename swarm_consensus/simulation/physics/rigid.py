@@ -8,7 +8,6 @@ from typing import Protocol
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -24,6 +23,7 @@ from swarm_consensus.simulation.physics.rover import GEAR_FRICTION, TORQUE, whee
 from swarm_consensus.simulation.physics.scenery import Scenery
 from swarm_consensus.simulation.physics.wind import Wind
 from swarm_consensus.simulation.physics.world import Contact, Truth
+from swarm_consensus.utilities.arrays import Array
 
 PHYSICS_HZ = 240
 _STOPPED = (0.0, 0.0)  # rad/s, of a rover's wheels

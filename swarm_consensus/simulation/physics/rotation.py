@@ -6,7 +6,7 @@ import math
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 _NEXT, _LAST = np.array([1, 2, 0]), np.array([2, 0, 1])
 

@@ -15,7 +15,6 @@ import shapely
 from numpy.typing import NDArray
 from shapely.geometry.polygon import orient
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.walls import Wall, cut_by_walls
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
@@ -26,6 +25,7 @@ from swarm_consensus.simulation.physics.camera import Camera
 from swarm_consensus.simulation.physics.looks import FLOOR, KERB, STONE, Rgb, parts_of, prism
 from swarm_consensus.simulation.physics.rotation import rotate
 from swarm_consensus.simulation.physics.world import Truth
+from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
     from PIL.Image import Image

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
-    from swarm_consensus.arrays import Vector
     from swarm_consensus.safety.vehicle import VehicleModel
     from swarm_consensus.scenario import Gust
+    from swarm_consensus.utilities.arrays import Vector
 
 HOLD: Final = 1.0  # 1/s, maximum position-hold gain: ArduCopter's default
 QUICKEST: Final = 0.15  # s, minimum time constant of the velocity loop

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Protocol, runtime_checkable
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.scenario import Obstacle
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(frozen=True, slots=True)

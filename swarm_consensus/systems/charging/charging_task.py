@@ -20,7 +20,6 @@ import shapely
 
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.agreement.semaphore import PermitGrant
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, Way
 from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_planner import planner_for
@@ -39,6 +38,7 @@ from swarm_consensus.systems.charging.occupancy import Occupancy
 from swarm_consensus.systems.charging.reserve import AWAY, DETOUR, SLACK, leave_s, reserve
 from swarm_consensus.systems.charging.status import Permit
 from swarm_consensus.systems.charging.supply import AGAIN, FULL, SupplyMonitor
+from swarm_consensus.utilities.arrays import Array
 
 EARLY = 0.15  # state of charge below full from which an idle robot charges early
 PAUSE_S = 5.0  # between two early visits; up to twice as long, by robot index

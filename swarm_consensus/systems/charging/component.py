@@ -10,7 +10,6 @@ from msgspec import Raw
 
 from swarm_consensus.agreement.machines import PERMITS
 from swarm_consensus.agreement.semaphore import Semaphores
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
@@ -22,12 +21,13 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanner, ChargingTask, packed_token
-from swarm_consensus.systems.charging.corridor import DockCorridor
 from swarm_consensus.systems.charging.dock_claims import CLAIM, DockClaims
+from swarm_consensus.systems.charging.dock_excursion import DockExcursion
 from swarm_consensus.systems.charging.docks import DockConfig, Rights
 from swarm_consensus.systems.charging.permits import DockPermits, check_stored
 from swarm_consensus.systems.charging.status import lease_reports
 from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.utilities.arrays import Array
 
 
 class ChargingComponent(SystemComponent):
@@ -66,7 +66,7 @@ class ChargingComponent(SystemComponent):
         self.charging = ChargingPlanner(
             robot.config, rights, robot.fleet, planner.ahead, planner.cut_off, robot.clearance, planner.past_walls
         )
-        self._fence, self._corridor = robot.geofence.corners, DockCorridor(robot, self.charging)
+        self._fence, self._excursion = robot.geofence.corners, DockExcursion(robot, self.charging)
 
     def _permits(self) -> DockPermits:
         log = self._robot.components.find(LogComponent)
@@ -113,7 +113,7 @@ class ChargingComponent(SystemComponent):
             self.charging.keep_to(fence)
         self._place, self.charging.is_idle = context.reference[:2], self.is_idle
         self.charging.occupancy.territories = self._robot.territories.table.entries
-        self._corridor.update(context)
+        self._excursion.update(context)
         self.errand = self.charging.tick(context.tick, context.reference, charge, context.neighbours, context.view)
         self._follow_trip(context)
 

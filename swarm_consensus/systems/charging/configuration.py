@@ -6,7 +6,6 @@ from math import cos, pi, sin
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import beyond_links
 from swarm_consensus.scenario.models import models_of
@@ -17,6 +16,7 @@ from swarm_consensus.systems.charging.reserve import SLACK
 from swarm_consensus.systems.charging.schema import Dock
 from swarm_consensus.systems.shared_log.configuration import lease_of
 from swarm_consensus.systems.shared_log.schema import Permits
+from swarm_consensus.utilities.arrays import Array
 
 TOGETHER = "docks"  # name of the queue, if all docks share one
 

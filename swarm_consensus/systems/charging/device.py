@@ -18,7 +18,6 @@ from numpy.typing import NDArray
 
 from swarm_consensus.agreement.claim import NOBODY, Arbiter, Held
 from swarm_consensus.agreement.lease import LeaseSettings, TokenGate
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Frame, notes_of
 from swarm_consensus.robot.devices import Voice, dock_device, plain
@@ -30,6 +29,7 @@ from swarm_consensus.systems.charging.charging_task import TOPIC, Token
 from swarm_consensus.systems.charging.configuration import claims_of
 from swarm_consensus.systems.charging.dock_claims import CLAIM, pack_answer, read_note
 from swarm_consensus.systems.charging.schema import Dock
+from swarm_consensus.utilities.arrays import Array
 
 _decoder = msgspec.msgpack.Decoder(Token)
 HEIGHT = 0.3  # m, height of a dock's antenna

@@ -6,7 +6,7 @@ import math
 from collections import deque
 from collections.abc import Callable
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 PER_TICK = 2  # paths that are measured again
 

@@ -12,7 +12,7 @@ from typing import Protocol
 
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.semaphore import PermitGrant
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 Berth = tuple[int, int]  # a charging slot: dock number and slot number
 

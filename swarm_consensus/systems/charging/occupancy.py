@@ -13,12 +13,12 @@ from collections.abc import Collection, Mapping
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours, View
 from swarm_consensus.safety.ledger import Ledger, Stage
 from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.systems.charging.docks import DockModel, Rights
+from swarm_consensus.utilities.arrays import Array
 
 
 class Occupancy:

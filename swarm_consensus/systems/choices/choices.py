@@ -15,7 +15,6 @@ from typing import TypeAlias
 import numpy as np
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Choices, Message, packed
 from swarm_consensus.optimization.field import Basis, Survey
 from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettings, point_of
@@ -23,6 +22,7 @@ from swarm_consensus.optimization.terms import Term
 from swarm_consensus.robot.messages import Odometry, Value
 from swarm_consensus.systems.choices.power import Power, RunningPower, read_share
 from swarm_consensus.systems.choices.settling import ChoiceInput, RunningChoice, Settling, read_offer
+from swarm_consensus.utilities.arrays import Array
 
 MOST = 2  # choices per scenario
 ROOM = 600  # bytes of a frame for all choices

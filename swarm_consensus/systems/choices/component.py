@@ -7,12 +7,12 @@ from typing import Any
 
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Choices, Message
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.choices.choices import Choice, Chooser
+from swarm_consensus.utilities.arrays import Array
 
 
 class ChoicesComponent(SystemComponent):

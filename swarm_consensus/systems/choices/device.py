@@ -11,7 +11,6 @@ from typing import Any
 
 import numpy as np
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.network.frame import Choices, Frame, messages_of
 from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.simulation.device import Device, Now
@@ -21,6 +20,7 @@ from swarm_consensus.systems.choices.choices import chosen_in
 from swarm_consensus.systems.choices.power import read_share
 from swarm_consensus.systems.choices.schema import Choice
 from swarm_consensus.systems.estimates.configuration import strength
+from swarm_consensus.utilities.arrays import Array, length
 
 
 class Charger(Device):

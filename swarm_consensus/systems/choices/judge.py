@@ -16,7 +16,6 @@ import numpy as np
 from numpy.typing import NDArray
 from scipy.optimize import brentq, minimize_scalar
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.drawing import Plot, bars, log_plot, time_axes
 from swarm_consensus.evaluation.judge import Expectation, Judge
@@ -31,6 +30,7 @@ from swarm_consensus.systems.choices.configuration import choices_of, cruise_of,
 from swarm_consensus.systems.choices.power import Power
 from swarm_consensus.systems.choices.schema import Choice
 from swarm_consensus.systems.estimates.configuration import strength
+from swarm_consensus.utilities.arrays import Array, length
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -13,13 +13,13 @@ import msgspec
 import numpy as np
 from msgspec import Meta, Raw
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
 from swarm_consensus.optimization.charging import Charging
 from swarm_consensus.optimization.loans import LARGEST, Loans, Purse, potential
 from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettings, Offer
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.systems.choices.settling import ChoiceInput, Settling
+from swarm_consensus.utilities.arrays import Array
 
 RENEW = 4  # ticks between loan renewals
 NEAR = 0.25  # m; a robot draws power only this far inside the charger's range

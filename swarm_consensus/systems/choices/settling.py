@@ -9,10 +9,10 @@ from typing import Protocol
 import msgspec
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
 from swarm_consensus.optimization.negotiator import Negotiator, Offer, offers_in
 from swarm_consensus.robot.messages import Odometry
+from swarm_consensus.utilities.arrays import Array
 
 _encoder = msgspec.msgpack.Encoder()
 _offer_decoder = msgspec.msgpack.Decoder(Offer)

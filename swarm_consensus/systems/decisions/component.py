@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.keys import KeyFault
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.decisions.decisions import Decisions, DecisionsConfig, Keys
 from swarm_consensus.systems.shared_log.relay import relay_of
+from swarm_consensus.utilities.arrays import Array
 
 
 class DecisionsComponent(SystemComponent):

@@ -19,12 +19,10 @@ from msgspec import Meta
 from swarm_consensus.agreement.byzantine.decision import Timing
 from swarm_consensus.agreement.byzantine.votes import KeyRing, KeySigner
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE, try_decode
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.network.mesh_parts import LARGEST, FragmentBuffer
-from swarm_consensus.receipts import Receipt, is_durable
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.systems.decisions.replicas import (
@@ -42,6 +40,8 @@ from swarm_consensus.systems.decisions.replicas import (
     spell,
 )
 from swarm_consensus.systems.decisions.status import Decided
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.receipts import Receipt, is_durable
 
 WAITING = 256  # fragments queued for the mesh; the oldest are dropped, and retransmitted later
 AROUND = 40  # maximum overhead of a fragment, bytes

@@ -19,8 +19,8 @@ from swarm_consensus.agreement.byzantine.decision import Decider, Timing
 from swarm_consensus.agreement.byzantine.messages import DecisionState, Message, ProvenDecision, Rules
 from swarm_consensus.agreement.byzantine.votes import Conflict, Poll, Ring, SignedVote, Signer
 from swarm_consensus.agreement.quorum import byzantine_quorum
-from swarm_consensus.arrays import Array
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.utilities.arrays import Array
 
 COMMIT, ABORT = b"commit", b"abort"
 _PLACE = struct.Struct(">2d")

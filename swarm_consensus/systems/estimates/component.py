@@ -7,13 +7,13 @@ from typing import Any
 
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Message, Values
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.estimates.quantities import Quantities
 from swarm_consensus.systems.estimates.rounds import QuantityConfig
+from swarm_consensus.utilities.arrays import Array
 
 
 class EstimatesComponent(SystemComponent):

@@ -6,13 +6,13 @@ from collections.abc import Mapping, Sequence
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.integral import Gains
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import group_of
 from swarm_consensus.systems.estimates import rounds
 from swarm_consensus.systems.estimates.schema import Field, Quantity
+from swarm_consensus.utilities.arrays import Array
 
 EXTREMES = ("maximum", "minimum")  # update rules that do not converge to a mean
 SENSED = ("field", "altitude")  # sources that a sensor reads

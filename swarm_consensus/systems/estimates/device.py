@@ -9,7 +9,6 @@ import msgspec
 import numpy as np
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.adversaries import Adversary, Constant, Divider, Oscillating, Ramp, Silent, TwoFaced
 from swarm_consensus.network.frame import (
     COMPACT,
@@ -31,6 +30,7 @@ from swarm_consensus.simulation.sensors import messages_in
 from swarm_consensus.systems.estimates.configuration import inputs, of, sizes
 from swarm_consensus.systems.estimates.quantities import ValueEntry, read, values_in, write
 from swarm_consensus.systems.estimates.schema import Lie, Quantity
+from swarm_consensus.utilities.arrays import Array
 
 _SILENCE = Raw(b"\xc0")  # nil
 

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.drawing import Plot, log_plot, time_axes, tooltip
 from swarm_consensus.evaluation.judge import Expectation, Judge
@@ -26,6 +25,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.estimates.configuration import EXTREMES, inputs, sizes
 from swarm_consensus.systems.estimates.schema import Quantity
+from swarm_consensus.utilities.arrays import Array, length
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

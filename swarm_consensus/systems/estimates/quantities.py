@@ -15,12 +15,12 @@ import msgspec
 import numpy as np
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.census import LARGEST, Amount, Input
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Index, Message, Values, packed
 from swarm_consensus.robot.messages import Value
 from swarm_consensus.systems.estimates.rounds import LAWS, AveragingRounds, NeighbourValues, QuantityConfig
+from swarm_consensus.utilities.arrays import Array
 
 MOST = 3  # quantities per scenario
 ROOM = 274  # bytes of a frame for all quantities, after the beacon, relayed states and the longest note

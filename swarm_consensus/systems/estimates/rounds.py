@@ -13,10 +13,10 @@ from typing import Protocol, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.consensus import average, extremes, integral, resilient, tracking
 from swarm_consensus.consensus.census import Census, Input
 from swarm_consensus.network.frame import ROBOTS
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,7 +13,6 @@ from typing import Any
 import msgspec
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
@@ -27,6 +26,7 @@ from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.external.goals import REPLACED, GoalProgress, GoalState, trip_to, unreachable
 from swarm_consensus.systems.external.status import ExternalStatus
+from swarm_consensus.utilities.arrays import Array
 
 DOCKING = "docking"  # topic
 _NO_INPUT = Hold(Reason.NO_INPUT, "waiting for input")

@@ -9,13 +9,13 @@ from msgspec import Raw
 
 from swarm_consensus.agreement.activation import Activations
 from swarm_consensus.agreement.machines import pack
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.files.distribution import TOPIC, FileConfig, FileDistribution
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.utilities.arrays import Array
 
 
 class FilesComponent(SystemComponent):

@@ -27,10 +27,10 @@ from swarm_consensus.agreement.trigger import (
     Times,
     Triggers,
 )
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.frame import Note, packed
 from swarm_consensus.robot.devices import EXECUTOR, Devices
+from swarm_consensus.utilities.arrays import Array
 
 AGAIN_S = 0.5  # retransmission interval
 HAND_OVER_S = 1.0  # for which a robot that shuts down waits for the executor

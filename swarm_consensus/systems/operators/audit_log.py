@@ -19,10 +19,10 @@ from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.merkle import MerkleTree
-from swarm_consensus.receipts import Receipt, is_durable
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.systems.operators.commands import read_line
 from swarm_consensus.systems.operators.merkle_journal import ORIGIN, Head, JournalCheckpoint, JournalShelf
+from swarm_consensus.utilities.receipts import Receipt, is_durable
 
 PURPOSE = b"swarm journal"
 SPAN = 1000  # rulings per segment

@@ -8,7 +8,6 @@ from typing import Any
 
 from msgspec import Raw
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours import SHIPPED, load_solvers, shipped
 from swarm_consensus.network.frame import Message
@@ -27,6 +26,7 @@ from swarm_consensus.systems.operators.roles import ALL, Order
 from swarm_consensus.systems.operators.status import RecentRulings
 from swarm_consensus.systems.operators.zone_orders import ZoneFollower
 from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.utilities.arrays import Array
 
 RETRY_S = 5  # s between attempts to write the journal to a disk that fails
 

@@ -18,7 +18,6 @@ from numpy.typing import NDArray
 from swarm_consensus.agreement.claim import Held
 from swarm_consensus.agreement.machines import JOBS
 from swarm_consensus.agreement.trigger import JobRuling, pack_ruling
-from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import COMPACT, MTU, Frame, FrameError, decode, encode, notes_of
 from swarm_consensus.network.seal import HEADER, Kind, Sealer, by_group, by_identity, inside, with_other
 from swarm_consensus.robot.devices import plain, voice
@@ -34,6 +33,7 @@ from swarm_consensus.systems.operators.orders import RULING, packet_of, read_ans
 from swarm_consensus.systems.operators.roles import ONCE, Body, Ruling, sign
 from swarm_consensus.systems.operators.schema import Attacker, CommandSpec
 from swarm_consensus.systems.operators.scripted import scripted_body
+from swarm_consensus.utilities.arrays import Array
 
 MEMORY = 2000  # packets that each attacker stores
 FAR = 4.0  # m, position error of a forged beacon

@@ -15,7 +15,6 @@ from typing import NamedTuple
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import nearest
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.config import Peer
@@ -34,6 +33,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     waypoints,
 )
 from swarm_consensus.systems.operators.roles import Body, Order, concerns
+from swarm_consensus.utilities.arrays import Array
 
 _ROUND_OFF = 1e-6  # m
 

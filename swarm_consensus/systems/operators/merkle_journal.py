@@ -14,7 +14,7 @@ import msgspec
 
 from swarm_consensus.agreement.errors import AgreementError
 from swarm_consensus.network.merkle import MerkleTree, leaf_hash, verify_consistency, verify_inclusion
-from swarm_consensus.receipts import Receipt
+from swarm_consensus.utilities.receipts import Receipt
 
 
 class JournalShelf(Protocol):

@@ -12,7 +12,6 @@ import numpy as np
 from msgspec import Meta
 
 from swarm_consensus.agreement.renumbering import Renumbering
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE, nearest
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.motion.behaviours import SHIPPED, WITH_GOAL
@@ -30,6 +29,7 @@ from swarm_consensus.systems.operators.roles import (
     StandingOrder,
     addressed,
 )
+from swarm_consensus.utilities.arrays import Array
 
 FARTHEST = 1e6  # m
 NOWHERE = np.zeros((0, 2))

@@ -19,7 +19,6 @@ from msgspec import Raw
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.raft.messages import Count
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.making_way import making_way
@@ -34,6 +33,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.order_syntax import ON_ROUTE, args_of, waypoints
 from swarm_consensus.systems.operators.roles import StandingOrder
+from swarm_consensus.utilities.arrays import Array
 
 FILE = "route"  # of `_Progress`
 VERSION = 1  # of that file

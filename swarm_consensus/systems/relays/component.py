@@ -15,7 +15,6 @@ from collections.abc import Iterator
 import numpy as np
 from scipy.optimize import linear_sum_assignment
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.behaviours.go_to import GAIN
@@ -28,6 +27,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.topology_control import FORM
 from swarm_consensus.systems.relays.placement import Placement, RadioWalls
+from swarm_consensus.utilities.arrays import Array
 
 EVERY_S = 0.5  # between two plans
 SHARES = (0.8, 0.9, 1.0)  # of the longest link: the hops to try, until the relays suffice

@@ -15,9 +15,9 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
-from swarm_consensus.motion.planning.guidance import PathGuide
+from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.utilities.arrays import Array, length
 
 _STEPS = np.arange(1, 19) / 8.001  # samples of the path, in hops; the eighth is just within reach
 _ROOMY = 1.3  # margins from the walls, at which a link forms readily under packet loss

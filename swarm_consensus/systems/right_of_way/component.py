@@ -16,7 +16,6 @@ import numpy as np
 from msgspec import Raw
 from msgspec.structs import replace
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.planning.budget import Resumable
 from swarm_consensus.motion.planning.progress import ProgressWatch
@@ -35,6 +34,7 @@ from swarm_consensus.systems.right_of_way.ranking import MOVED, THERE, RankedTri
 from swarm_consensus.systems.right_of_way.reservations import NOBODY
 from swarm_consensus.systems.right_of_way.shared_control import SharedControl
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, resumed, timed
+from swarm_consensus.utilities.arrays import Array
 
 EVERY: Final = 0.5  # s between decisions
 PENDING: Final = 2.5  # s after which a decision whose searches have not ended starts again, from fresh data

@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviours.go_to import GAIN
 from swarm_consensus.motion.potential import saturate
+from swarm_consensus.utilities.arrays import Array
 
 _HAIR = 1e-6  # m
 

@@ -19,7 +19,7 @@ from typing import Any, Final
 import numpy as np
 
 from swarm_consensus.motion.planning.budget import Budget, Resumable, finish
-from swarm_consensus.motion.planning.guidance import PathGuide
+from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, MotionPlan
 from swarm_consensus.systems.right_of_way.plan_field import PlanField

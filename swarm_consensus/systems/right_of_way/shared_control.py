@@ -12,11 +12,11 @@ from typing import Final, NamedTuple
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
-from swarm_consensus.motion.planning.guidance import PathGuide
+from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.systems.right_of_way.plan_field import SPACING
 from swarm_consensus.systems.right_of_way.ranking import THERE
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at
+from swarm_consensus.utilities.arrays import Array
 
 _LENGTH: Final = 50.0  # m of a plan that are announced
 _ON_PLAN: Final = 0.25  # m from the plan, within which the program gets the robot back

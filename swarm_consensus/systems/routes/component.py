@@ -7,7 +7,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation, Task
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.destination import Destination
@@ -20,6 +19,7 @@ from swarm_consensus.scenario.configuration import place_for
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import route_named
 from swarm_consensus.systems.routes.status import SkippedWaypoints
+from swarm_consensus.utilities.arrays import Array
 
 COVERED, COVERED_S = 2.0, 10.0  # m and s: an obstacle that stops a robot this near a waypoint for this long covers it
 

@@ -9,7 +9,6 @@ from typing import Any
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import length
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import free_regions
@@ -17,6 +16,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.routes.component import Route, route_of
 from swarm_consensus.systems.routes.status import SkippedWaypoints
+from swarm_consensus.utilities.arrays import length
 
 WITHIN = 0.5  # m, arrival tolerance, which allows for tracking error
 

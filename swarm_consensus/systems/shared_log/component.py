@@ -14,8 +14,6 @@ from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.renumbering import Renumbered, Renumbering
 from swarm_consensus.agreement.replica import LogStorage
 from swarm_consensus.agreement.sessions import Machine
-from swarm_consensus.arrays import Array
-from swarm_consensus.plugins import PluginError, where
 from swarm_consensus.robot.devices import Devices
 from swarm_consensus.robot.plugins.component import Switch, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -23,6 +21,8 @@ from swarm_consensus.systems.shared_log.fleet_log import FleetLog
 from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
 from swarm_consensus.systems.shared_log.query_server import QueryServer, SectionReader
 from swarm_consensus.systems.shared_log.relay import relay_of
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.plugins import PluginError, where
 
 
 class GuardedMachine:

@@ -10,7 +10,6 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.discovered import final_map
 from swarm_consensus.evaluation.drawing import Plot
@@ -29,6 +28,7 @@ from swarm_consensus.scenario.world import is_present
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.shared_map.messages import MapNote
 from swarm_consensus.systems.shared_map.replica import MapReplica
+from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

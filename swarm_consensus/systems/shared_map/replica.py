@@ -11,7 +11,6 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.grid import Grid, grid_of
 from swarm_consensus.motion.mapping.merge import Layer, SharedLayers, Tile, unpack
 from swarm_consensus.motion.mapping.tiles import SIDE, Cells, Key
@@ -19,6 +18,7 @@ from swarm_consensus.network.frame import Note
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.shared_map.messages import LIVES, Digest, MapNote, VersionSpan, read
+from swarm_consensus.utilities.arrays import Array
 
 MOST_TILES = 300_000  # of all layers together, divided evenly; one takes at most 1 kB
 STORED, REMOVED = 16, 32  # tiles of teammates that a robot stores and withdrawn ones that it removes in one tick

@@ -29,8 +29,8 @@ from swarm_consensus.agreement.quorum import has_majority
 from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.merkle import MerkleTree
+from swarm_consensus.systems.squads.global_state import KEYS, LEAST, TERM, GlobalChange, GlobalState, SquadConfig, Title
 from swarm_consensus.systems.squads.ledger import Summary
-from swarm_consensus.systems.squads.orders import KEYS, LEAST, TERM, GlobalChange, GlobalState, SquadConfig, Title
 
 BARRIERS = "barriers"  # name of the state machine
 PENDING = 128  # changes that may wait for the next barrier

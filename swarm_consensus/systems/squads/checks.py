@@ -13,9 +13,9 @@ from swarm_consensus.systems.charging.configuration import permits_of
 from swarm_consensus.systems.shared_log.configuration import mesh_of
 from swarm_consensus.systems.shared_log.log_node import SESSION
 from swarm_consensus.systems.shared_log.schema import Agreement, Permits
+from swarm_consensus.systems.squads.global_state import TERM, GlobalState, Title
 from swarm_consensus.systems.squads.ledger import SQUAD, Adopt, pack
 from swarm_consensus.systems.squads.logs import AROUND
-from swarm_consensus.systems.squads.orders import TERM, GlobalState, Title
 from swarm_consensus.systems.squads.schema import Squads
 
 LEAST = 3  # squads; fewer cannot tolerate the loss of one

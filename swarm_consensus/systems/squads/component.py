@@ -12,17 +12,17 @@ import msgspec
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.lease_client import RELEASED, lock_reply
 from swarm_consensus.agreement.machines import JOBS, LOCKS, PERMITS, REPORTS
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.plugins.component import Switch
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.systems.squads.global_state import SquadConfig
 from swarm_consensus.systems.squads.ledger import SQUAD, CommonMachine
 from swarm_consensus.systems.squads.logs import log_config
 from swarm_consensus.systems.squads.member import SquadMember
-from swarm_consensus.systems.squads.orders import SquadConfig
 from swarm_consensus.systems.squads.permits import LOCK
+from swarm_consensus.utilities.arrays import Array
 
 FILE = "squads"
 VERSION = 2  # version 1, of 0.2.0, has the same files but no manifest

@@ -12,7 +12,6 @@ from scipy.optimize import linear_sum_assignment
 from scipy.sparse.csgraph import shortest_path
 
 from swarm_consensus.agreement.raft.settings import LARGEST_MESSAGE
-from swarm_consensus.arrays import Array
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, start_links
 from swarm_consensus.systems.charging.configuration import permits_of
@@ -20,9 +19,10 @@ from swarm_consensus.systems.charging.docks import DockConfig
 from swarm_consensus.systems.jobs.configuration import job_config_of
 from swarm_consensus.systems.shared_log.configuration import log_config_of
 from swarm_consensus.systems.shared_log.replacement import SILENCE
+from swarm_consensus.systems.squads.global_state import LEAST, SquadConfig, SquadLogConfig
 from swarm_consensus.systems.squads.logs import AROUND
-from swarm_consensus.systems.squads.orders import LEAST, SquadConfig, SquadLogConfig
 from swarm_consensus.systems.squads.permits import LOCK
+from swarm_consensus.utilities.arrays import Array
 
 Links = NDArray[np.bool_]  # (n, n), symmetric
 ROUNDS = 20  # maximum k-means iterations

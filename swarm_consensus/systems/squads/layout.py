@@ -18,8 +18,8 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.shared_log.layout import LogLayout
 from swarm_consensus.systems.squads.configuration import squads_of
+from swarm_consensus.systems.squads.global_state import SquadConfig
 from swarm_consensus.systems.squads.ledger import SQUAD, OwnJobs, OwnPermits, SquadLedger, describe_squad_command
-from swarm_consensus.systems.squads.orders import SquadConfig
 
 
 class SquadLogs(LogLayout):

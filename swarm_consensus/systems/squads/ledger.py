@@ -28,7 +28,7 @@ from swarm_consensus.agreement.trigger import Triggers
 from swarm_consensus.agreement.trigger import read as read_job
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.merkle import MerkleTree
-from swarm_consensus.systems.squads.orders import EPOCH, KEYS, GlobalChange, GlobalState, SquadConfig
+from swarm_consensus.systems.squads.global_state import EPOCH, KEYS, GlobalChange, GlobalState, SquadConfig
 
 SQUAD = "squad"  # name of the state machine
 WISHES = 32  # maximum pending change requests

@@ -25,7 +25,6 @@ from swarm_consensus.agreement.sessions import Command, Machine, Open, Outcome
 from swarm_consensus.agreement.sessions import pack as pack_request
 from swarm_consensus.agreement.trigger import Triggers
 from swarm_consensus.errors import try_decode
-from swarm_consensus.receipts import Receipt
 from swarm_consensus.robot.devices import Devices
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.systems.charging.permits import check_stored
@@ -33,6 +32,7 @@ from swarm_consensus.systems.jobs.worker import JobClient
 from swarm_consensus.systems.shared_log.log_node import SESSION, LogConfig, LogNode, Post
 from swarm_consensus.systems.shared_log.replacement import VoterReplacement, next_config
 from swarm_consensus.systems.squads.barriers import BARRIERS, Barriers
+from swarm_consensus.systems.squads.global_state import GlobalChange, SquadConfig
 from swarm_consensus.systems.squads.ledger import (
     SQUAD,
     CommonMachine,
@@ -43,8 +43,8 @@ from swarm_consensus.systems.squads.ledger import (
     Wish,
 )
 from swarm_consensus.systems.squads.ledger import pack as pack_entry
-from swarm_consensus.systems.squads.orders import GlobalChange, SquadConfig
 from swarm_consensus.systems.squads.permits import SquadPermits
+from swarm_consensus.utilities.receipts import Receipt
 
 VOTERS = 5  # per squad; with fewer non-delegates, the largest possible odd number
 GUESTS = 2**40  # ticks added to the nonce of the guest session, to keep it unique

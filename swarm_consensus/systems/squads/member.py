@@ -31,6 +31,7 @@ from swarm_consensus.robot.disk import Disk
 from swarm_consensus.systems.jobs.worker import Values, nothing
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 from swarm_consensus.systems.squads import barriers, ledger, logs
+from swarm_consensus.systems.squads.global_state import TERM, GlobalChange, GlobalState, SquadConfig
 from swarm_consensus.systems.squads.ledger import CommonMachine
 from swarm_consensus.systems.squads.logs import RootLog, SmallLog, SquadLog, log_config, root_config, small
 from swarm_consensus.systems.squads.messages import (
@@ -45,7 +46,6 @@ from swarm_consensus.systems.squads.messages import (
     SquadMesh,
     read_word,
 )
-from swarm_consensus.systems.squads.orders import TERM, GlobalChange, GlobalState, SquadConfig
 from swarm_consensus.systems.squads.permits import SquadPermits
 
 FILE, ROOT_FILE = "squad", "root"  # file names: the robot's current squad, and the root log

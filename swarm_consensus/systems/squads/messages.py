@@ -15,7 +15,7 @@ from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.semaphore import PermitGrant
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.frame import Bitmap
-from swarm_consensus.systems.squads.orders import Title
+from swarm_consensus.systems.squads.global_state import Title
 
 MARK = b"\xc1"  # never used in MessagePack
 ROOT, WORDS = 255, 254  # channels of the root log and of messages outside any log; squads use their numbers

@@ -17,9 +17,9 @@ from swarm_consensus.agreement.machines import PERMITS, pack
 from swarm_consensus.agreement.semaphore import Place, Reclaim, Request, Semaphores
 from swarm_consensus.systems.charging.docks import DockConfig
 from swarm_consensus.systems.charging.permits import DockPermits
+from swarm_consensus.systems.squads.global_state import SquadConfig
 from swarm_consensus.systems.squads.ledger import SquadLedger
 from swarm_consensus.systems.squads.messages import QueueView
-from swarm_consensus.systems.squads.orders import SquadConfig
 
 LOCK = "lock "  # prefix of lock queues; no dock name can start with it
 FAR = 1.0  # cost of using another squad's dock, in waiting robots

@@ -13,7 +13,6 @@ from itertools import pairwise
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.work import Work, resume
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -25,6 +24,7 @@ from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.task import EXTENT, UNLOAD, StoredTask
 from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.utilities.arrays import Array
 
 CANDIDATES = 8  # tasks for which a round computes the path
 BIDS = 4  # in one update

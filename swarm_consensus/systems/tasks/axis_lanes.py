@@ -8,8 +8,8 @@ from itertools import pairwise
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.systems.tasks.task import MITRE, SurveyArea
+from swarm_consensus.utilities.arrays import Array
 
 _SHORTEST = 0.1  # m, of a lane
 

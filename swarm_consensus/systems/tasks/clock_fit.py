@@ -13,9 +13,9 @@ from functools import cache
 import numpy as np
 from scipy.special import ndtr
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.systems.tasks.clock_search import Clock, usual_interval
 from swarm_consensus.systems.tasks.image_times import RESOLUTIONS, ImageTimes, Indices
+from swarm_consensus.utilities.arrays import Array
 
 PAIR = 8.0  # evidence for a pair, against a missing file together with an image that has no picture
 _UNLISTED = 4.5  # evidence against a missing file beside an image whose confirmation was lost

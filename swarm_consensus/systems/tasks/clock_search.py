@@ -8,8 +8,8 @@ from dataclasses import dataclass
 import numpy as np
 from scipy import fft
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.systems.tasks.image_times import PAUSE_S, RESOLUTIONS, ImageTimes
+from swarm_consensus.utilities.arrays import Array
 
 _STEP_S = 0.125  # between two offsets
 _NEAR_S, _FAR_S = 0.15, 0.65  # beyond its resolution, an image coincides fully and not at all with a trigger

@@ -12,7 +12,6 @@ import msgspec
 from msgspec import Raw
 
 from swarm_consensus.agreement.lease import LeaseSettings
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.decoded_frame import note
@@ -48,6 +47,7 @@ from swarm_consensus.systems.tasks.task import NAME, StoredTask, centimetres
 from swarm_consensus.systems.tasks.topics import TaskTopics
 from swarm_consensus.systems.tasks.validation import TaskValidator
 from swarm_consensus.systems.tasks.worker import TaskWorker
+from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.pictures import CONFIRM_S, PictureTaken, Trigger
 
 AGAIN_S = 0.2  # between two requests for one action

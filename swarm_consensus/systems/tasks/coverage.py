@@ -8,11 +8,11 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.terrain import terrain_of
 from swarm_consensus.systems.tasks.task import SurveyArea
+from swarm_consensus.utilities.arrays import Array
 
 WITHIN = 1.0  # m from the altitude, beyond which a flight covers nothing, unless the area tolerates more
 CELLS = 1_000_000  # most cells of the grid

@@ -11,11 +11,11 @@ from msgspec.structs import replace
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import try_decode
-from swarm_consensus.receipts import Receipt, is_durable
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.systems.tasks.actions import ActionResult, TaskAction
 from swarm_consensus.systems.tasks.task import LOAD, UNLOAD, handling_of
+from swarm_consensus.utilities.receipts import Receipt, is_durable
 
 FILE = "deck"
 VERSION = 2  # of that file; version 1 lacks `is_load_assumed`

@@ -11,8 +11,8 @@ import math
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.progress import ProgressWatch
+from swarm_consensus.utilities.arrays import Array
 
 SLOWER = 0.5  # share of the speed on lanes
 _PATIENCE_S = 15.0  # without progress, after which it gives up

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import math
 
-from swarm_consensus.arrays import Array
-from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -19,6 +17,8 @@ from swarm_consensus.systems.tasks.shutter import Shutter
 from swarm_consensus.systems.tasks.status import Activity
 from swarm_consensus.systems.tasks.surveying import LaneFollower
 from swarm_consensus.systems.tasks.task import STOPS
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.geodesy import GeoPlace
 
 LEAST_S = 5.0  # of a survey, that are worth a round
 

@@ -11,8 +11,8 @@ import math
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.systems.tasks.task import SurveyArea
+from swarm_consensus.utilities.arrays import Array
 
 TOLERANCE = 0.05  # share of a picture's side by which its overlap may be less than requested
 _UNKNOWN = 4.0  # cells in a picture's side, for that tolerance, if the camera is not known

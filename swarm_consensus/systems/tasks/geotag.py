@@ -16,13 +16,13 @@ from pathlib import Path
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.systems.tasks.image_files import read_card
 from swarm_consensus.systems.tasks.image_matching import LeftOut, MatchedFlight, Matching, match_images
 from swarm_consensus.systems.tasks.picture_files import TABLE, image_name
 from swarm_consensus.systems.tasks.signed import printable
-from swarm_consensus.whole_file import replacing
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.whole_file import replacing
 
 IMAGES = "images"  # the folder in which OpenDroneMap looks for them
 _LATEST_S = 1e11

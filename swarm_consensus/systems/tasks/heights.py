@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.systems.tasks.task import SurveyArea
+from swarm_consensus.utilities.arrays import Array
 
 
 class FlightHeight:

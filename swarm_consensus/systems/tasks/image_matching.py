@@ -15,11 +15,11 @@ from enum import Enum, auto
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.systems.tasks.clock_fit import PAIR, Fit, beyond_a_step, certain_pairs, fit_clocks
 from swarm_consensus.systems.tasks.clock_search import CardStretch, Clock, stretches, usual_interval
 from swarm_consensus.systems.tasks.image_times import PAUSE_S, ImageTimes, Indices, Stamp, image_times
+from swarm_consensus.utilities.arrays import Array
 
 _DECISIVE = 7.0  # evidence that rules out an alternative: about 1,000 to 1
 _MOST_FLIGHTS = 100  # with more, those with the shortest pauses between them share a clock

@@ -9,7 +9,7 @@ from typing import TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 Indices: TypeAlias = NDArray[np.intp]
 Stamp: TypeAlias = tuple[int, str]  # whole seconds by the camera's clock, and the digits of their fraction or ''

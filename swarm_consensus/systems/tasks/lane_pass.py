@@ -6,12 +6,12 @@ import math
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.systems.tasks.footprints import Footprints
 from swarm_consensus.systems.tasks.gaps import Gaps
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.shutter import Shutter, picture_counts
 from swarm_consensus.systems.tasks.task import SurveyArea
+from swarm_consensus.utilities.arrays import Array
 
 _SAMPLES = (np.arange(8) + 0.5) / 8 - 0.5  # shares of a side, at which the ground of one picture is tested
 

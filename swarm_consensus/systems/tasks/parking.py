@@ -6,7 +6,6 @@ from collections.abc import Container
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.destination import Destination
@@ -16,6 +15,7 @@ from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.tasks.deck import Deck
+from swarm_consensus.utilities.arrays import Array
 
 _KEPT = 1.0  # m by which another parking place must be nearer before a robot changes its mind
 

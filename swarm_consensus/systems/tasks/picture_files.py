@@ -10,8 +10,8 @@ from typing import Any
 
 import numpy as np
 
-from swarm_consensus.geodesy import GeoPlace, to_degrees
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.utilities.geodesy import GeoPlace, to_degrees
 
 TABLE, POSITIONS = "pictures.csv", "geo.txt"
 COLUMNS = ("task", "robot", "number", "time_s", "x", "y", "z", "latitude", "longitude", "altitude", "heading")

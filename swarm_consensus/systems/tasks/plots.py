@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any, get_args
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.drawing import LETTER, rows_of, tooltip
 from swarm_consensus.evaluation.plots import (
     BLUE,
@@ -26,6 +25,7 @@ from swarm_consensus.evaluation.plots import (
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.tasks.coverage import OUTSIDE
 from swarm_consensus.systems.tasks.status import Activity
+from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

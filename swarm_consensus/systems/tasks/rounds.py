@@ -11,7 +11,6 @@ import math
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.excursion import PACE, SPARE_S, ExcursionPhase, ExcursionPlan
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -20,6 +19,7 @@ from swarm_consensus.systems.tasks.allocation import Bidder
 from swarm_consensus.systems.tasks.board import TaskBoard
 from swarm_consensus.systems.tasks.execution import Execution
 from swarm_consensus.systems.tasks.parts import Part
+from swarm_consensus.utilities.arrays import Array
 
 GATHER_S = 3.0  # between the plan and the request, so that all who leave can still reach the log
 CLAIM_S = 10.0  # allowed for the log's record, and again for the claim

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 
-from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.trip import THERE, Trip, TripOutcome
@@ -21,6 +20,7 @@ from swarm_consensus.systems.tasks.keep_alive import newer_place
 from swarm_consensus.systems.tasks.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.task import LOAD, handling_of
 from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.utilities.arrays import Array, Vector
 
 ACTION_S = 300.0  # without a result, after which an action counts as blocked
 RETRY_S = 30.0  # after an error of the station

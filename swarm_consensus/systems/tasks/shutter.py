@@ -9,8 +9,8 @@ from dataclasses import dataclass
 import msgspec
 import numpy as np
 
-from swarm_consensus.arrays import Array
-from swarm_consensus.geodesy import GeoPlace, from_origin, to_degrees
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.geodesy import GeoPlace, from_origin, to_degrees
 from swarm_consensus.vehicles.pictures import CONFIRM_S, PictureTaken, Trigger
 
 MISSES = 3  # pictures in a row that are not confirmed, after which the camera counts as broken

@@ -8,7 +8,6 @@ from itertools import pairwise
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -17,6 +16,7 @@ from swarm_consensus.systems.tasks.edge_flight import SLOWER, EdgeFlight
 from swarm_consensus.systems.tasks.heights import FlightHeight
 from swarm_consensus.systems.tasks.lanes import Lanes
 from swarm_consensus.systems.tasks.turns import LaneEntry, Turns
+from swarm_consensus.utilities.arrays import Array
 
 FACING = 0.2  # rad from the lane's direction, within which a drone begins it
 _YAW = 0.5  # share of its yaw rate with which a drone turns to face a lane

@@ -13,7 +13,6 @@ from itertools import pairwise
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.planning.progress import ProgressWatch
@@ -35,6 +34,7 @@ from swarm_consensus.systems.tasks.retakes import OBSTRUCTION
 from swarm_consensus.systems.tasks.shutter import Shutter
 from swarm_consensus.systems.tasks.steering import FACING, LaneSteering, LaneStretch
 from swarm_consensus.systems.tasks.task import SurveyArea
+from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.pictures import Trigger as Trigger  # noqa: PLC0414 (its place up to 0.4.0)
 
 PASS_S = 3.0  # without progress, beyond the time to turn round, after which it aims further along the lane

@@ -13,11 +13,11 @@ import shapely
 from msgspec import Meta
 from msgspec.structs import astuple, replace
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
 from swarm_consensus.systems.tasks.camera import footprint, height_of, spacing
 from swarm_consensus.systems.tasks.schema import SearchSpec, StopSpec, SurveySpec, TaskSpec
 from swarm_consensus.systems.tasks.task_data import pack_data, read_data
+from swarm_consensus.utilities.arrays import Array
 
 NAME = 64  # most characters of a task's, an action's or a robot's name
 STOPS = 32  # most stops of a task

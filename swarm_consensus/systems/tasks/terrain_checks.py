@@ -8,7 +8,6 @@ from itertools import islice
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.guidance.ground_avoidance import look_ahead
 from swarm_consensus.safety.terrain import SPARE, GroundRule, Terrain
 from swarm_consensus.scenario import Robot, Scenario
@@ -17,6 +16,7 @@ from swarm_consensus.scenario.models import model_of, pace_of
 from swarm_consensus.scenario.placement import cruise_altitude
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.systems.tasks.task import SurveyArea
+from swarm_consensus.utilities.arrays import Array
 
 _SAMPLES = 24  # points along each side of an area's bounding box
 

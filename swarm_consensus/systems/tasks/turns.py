@@ -13,9 +13,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.tracking.following import APPROACH, EASE
 from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.utilities.arrays import Array
 
 _GAIN = 1.5  # 1/s, of the last part of an approach
 _SHORTEST = 0.5  # m, of a run-out or a run-in that is worth its time

@@ -16,7 +16,6 @@ import shapely
 from msgspec.structs import replace
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.motion.excursion import round_trip
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.motion.planning.passage import planning_walls
@@ -59,6 +58,7 @@ from swarm_consensus.systems.tasks.task import (
 )
 from swarm_consensus.systems.tasks.task_data import pack_data
 from swarm_consensus.systems.tasks.terrain_checks import height_problems, stop_objection
+from swarm_consensus.utilities.geodesy import GeoPlace
 
 REACHED = 0.9  # least share of a survey's area that its lanes must cover
 _ENTRY = 48  # bytes that a log entry adds to a task that is not signed

@@ -6,7 +6,6 @@ import math
 
 from msgspec.structs import replace
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.messages import Descent
@@ -28,6 +27,7 @@ from swarm_consensus.systems.tasks.serving import StopsExecution
 from swarm_consensus.systems.tasks.shutter import MISSES
 from swarm_consensus.systems.tasks.status import Activity
 from swarm_consensus.systems.tasks.task import LOAD, centimetres, handling_of
+from swarm_consensus.utilities.arrays import Vector
 
 BEHAVIOUR = "tasks"
 BID_S = 1.0  # between two rounds of bids of an idle robot

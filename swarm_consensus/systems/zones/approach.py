@@ -11,7 +11,6 @@ from typing import Final
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -19,6 +18,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.zones.access import ZoneAccess
 from swarm_consensus.systems.zones.crossing import Crossing, next_crossing, place_to_wait
 from swarm_consensus.systems.zones.retreat import ZoneRetreat
+from swarm_consensus.utilities.arrays import Array, length
 
 EVERY_S: Final = 0.3  # between two reviews
 _MARGIN: Final = 0.2  # m beyond their separation, at which robots pass each other

@@ -8,7 +8,6 @@ from functools import cached_property
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.circuit import Circuit
 from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for
@@ -23,6 +22,7 @@ from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.roster import is_listed, names_of
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.zones import zones_of
+from swarm_consensus.utilities.arrays import Array
 
 
 class LaneMap:

@@ -13,7 +13,6 @@ import numpy as np
 from msgspec import Raw
 from msgspec.structs import asdict, replace
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.go_to import GAIN
@@ -31,6 +30,7 @@ from swarm_consensus.systems.zones.approach import EVERY_S, ZoneApproach
 from swarm_consensus.systems.zones.doors import ACTION, RESULT, TOPIC, DoorResult
 from swarm_consensus.systems.zones.leases import ZONES, ZoneLeases
 from swarm_consensus.systems.zones.status import ZoneStatus
+from swarm_consensus.utilities.arrays import Array
 
 _ASKS_DOOR_S: Final = 5.0  # before it could reach a door, at which a robot asks it to open
 _PUSHES_S: Final = 3.0  # for which a robot without a path wants a zone after it was held at its border

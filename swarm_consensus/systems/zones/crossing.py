@@ -11,9 +11,9 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
-from swarm_consensus.motion.planning.guidance import PathGuide
+from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout
+from swarm_consensus.utilities.arrays import Array, length
 
 _STEP: Final = 0.25  # m between the points at which a path is examined
 _POINTS: Final = 1000  # of those, at most

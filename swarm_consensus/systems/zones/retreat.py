@@ -8,12 +8,12 @@ from typing import Final
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.zones.access import ZoneAccess
+from swarm_consensus.utilities.arrays import Array, length
 
 _DEADLOCKED_S: Final = 4.0  # in a circular wait for leases
 _BLOCKED_S: Final = 15.0  # without progress, as when a robot that waits for the zone has no room to make way

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 BEHIND, BESIDE = 0.1, 1.0 / 6.0  # fractions of the length
 SPEED_UP_S = 3.0  # s, minimum acceleration time

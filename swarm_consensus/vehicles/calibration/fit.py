@@ -20,8 +20,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.utilities.arrays import Array
 
 STANDARD_ERRORS = 2.0  # standard errors added to each stopping distance
 CAUTION = 1.05  # safety factor on stopping distances: the next stop will differ from the measured ones

@@ -14,12 +14,12 @@ from itertools import cycle, islice
 
 import numpy as np
 
-from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.robot.tracking.following import Traits, eased, lead, rest_point
 from swarm_consensus.robot.vehicle import VEHICLES, pace
 from swarm_consensus.safety.trail import distance_to_segment, pursue
 from swarm_consensus.safety.vehicle import CREEP, LEASH, VehicleModel
+from swarm_consensus.utilities.arrays import Array, spatial
 from swarm_consensus.vehicles.calibration.area import CalibrationArea
 from swarm_consensus.vehicles.calibration.fit import (
     MAX_COMMAND_TIMEOUT_S,

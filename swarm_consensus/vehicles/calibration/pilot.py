@@ -11,8 +11,8 @@ from typing import Literal, TypeAlias, TypeVar
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import STOP, VelocityCommand
+from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.calibration.area import CRUISE_S, SPEED_UP_S, CalibrationArea, minimum_test_area
 from swarm_consensus.vehicles.calibration.fit import MAX_COMMAND_TIMEOUT_S, CalibrationError, Stop, measure_stop
 from swarm_consensus.vehicles.calibration.track import OdometryTrack, Reading

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.calibration.fit import CalibrationError
 
 STALE_S = 0.5  # s without a message, after which odometry counts as lost

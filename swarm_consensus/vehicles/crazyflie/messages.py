@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import IntFlag
 from typing import TypeAlias
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.utilities.arrays import Array
 
 LOW = (3, 4)  # power states: low, and about to switch off
 

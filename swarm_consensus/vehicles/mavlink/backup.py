@@ -9,7 +9,7 @@ from pathlib import Path
 import numpy as np
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.whole_file import write_durably
+from swarm_consensus.utilities.whole_file import write_durably
 
 _LINE = re.compile(r"(\w{1,16}),(-?\d+(?:\.\d*)?(?:e[-+]\d\d)?)", re.ASCII)
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import shapely
 
-from swarm_consensus.geodesy import GeoPlace, from_origin
+from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
 from swarm_consensus.vehicles.mavlink.requests import FENCE, FenceRead, Request
 
 INCLUSION, EXCLUSION, INCLUSION_CIRCLE, EXCLUSION_CIRCLE = 5001, 5002, 5003, 5004  # MAV_CMD_NAV_FENCE_*

@@ -13,7 +13,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 
-from swarm_consensus.geodesy import GeoPlace, from_origin
+from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
 
 __all__ = [
     "ARDUPILOT_DEGREE",

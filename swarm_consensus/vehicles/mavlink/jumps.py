@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import math
 
-from swarm_consensus.arrays import Vector
+from swarm_consensus.utilities.arrays import Vector
 
 MIN_RESET = 0.3  # m; smaller steps are ordinary corrections by the estimator
 MIN_GLITCH = 1.0  # m; smaller steps are the receiver's noise

@@ -29,10 +29,10 @@ from typing import Any
 
 import shapely
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.messages import Fix, LifeState, VehicleState, VelocityCommand
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.utilities.arrays import Vector
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.camera import CameraTrigger
 from swarm_consensus.vehicles.mavlink.fence import AutopilotFence

@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.messages import Fix
 from swarm_consensus.safety.terrain import Terrain
+from swarm_consensus.utilities.arrays import Vector
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin, into_body, to_world
 from swarm_consensus.vehicles.mavlink.jumps import HORIZONTAL_95, LATENCY_S, RECOVERY_S

@@ -6,8 +6,8 @@ import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.safety.vehicle import CALM, RESERVE, VehicleModel
+from swarm_consensus.utilities.arrays import Vector
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import px4_projection
 from swarm_consensus.vehicles.mavlink.parameters import (

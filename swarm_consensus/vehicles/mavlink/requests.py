@@ -6,7 +6,7 @@ import struct
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from swarm_consensus.arrays import Vector
+from swarm_consensus.utilities.arrays import Vector
 
 TAKE_OFF, SET_MODE, ARM, RUN_CHECKS, SET_INTERVAL, REQUEST_MESSAGE = 22, 176, 400, 401, 511, 512  # MAV_CMD
 TAKE_PICTURE = 203  # MAV_CMD_DO_DIGICAM_CONTROL

@@ -10,8 +10,8 @@ from __future__ import annotations
 
 import math
 
-from swarm_consensus.arrays import Vector
 from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.utilities.arrays import Vector
 
 _SHORTEST_LAG = 0.1  # s
 _AT_REST = 0.01  # m/s

@@ -33,7 +33,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from swarm_consensus.arrays import Vector
+from swarm_consensus.utilities.arrays import Vector
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin

@@ -8,10 +8,10 @@ from typing import Any
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.presets import HOKUYO_NO_ECHO
 from swarm_consensus.safety.sensing.scan import MOST_BEAMS, Scan, ScanError
 from swarm_consensus.safety.vehicle import ScannerModel
+from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.scanners.poses import RigidPose
 
 MOST_TILT = 0.35  # rad; seen from above, a beam is then displaced by at most tilt^2 / 4 = 0.03 rad

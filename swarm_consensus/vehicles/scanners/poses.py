@@ -10,10 +10,10 @@ from operator import itemgetter
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.tracking.following import in_world
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
+from swarm_consensus.utilities.arrays import Array
 
 EXTRAPOLATE_S = 0.06  # s beyond the last odometry; at 5 m/s^2 the error is 9 mm
 _SAMPLES = 1024  # 2 s of odometry at 500 Hz

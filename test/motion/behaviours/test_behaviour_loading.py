@@ -15,10 +15,10 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, law
 from swarm_consensus.motion.behaviours import BEHAVIOURS, SHIPPED, loading
 from swarm_consensus.motion.behaviours.loading import asked, checked, made, maker_of, topic_of
-from swarm_consensus.plugins import PluginError
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.utilities.plugins import PluginError
 
 MODULE = """
 from swarm_consensus.motion.behaviour import Wish, behaviour, law

@@ -15,7 +15,7 @@ from situations import SQUARE, brief, seen
 from swarm_consensus.evaluation.exploration import Exploration
 from swarm_consensus.motion.behaviour import PreferredVelocity, Task
 from swarm_consensus.motion.behaviours.common.home import HOME
-from swarm_consensus.motion.behaviours.common.survey import SIGHT, AreaSurvey, in_sight
+from swarm_consensus.motion.behaviours.common.search_grid import SIGHT, SearchGrid, in_sight
 from swarm_consensus.motion.behaviours.explore import Explore
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.network.decoded_frame import WORDS
@@ -40,9 +40,9 @@ def note(words: object) -> tuple[int, Raw]:
 
 
 def everything() -> tuple[int, Raw]:
-    survey = AreaSurvey(SQUARE, (), 0.3)
-    survey.seen[:] = True
-    return note(survey.encode())
+    grid = SearchGrid(SQUARE, (), 0.3)
+    grid.seen[:] = True
+    return note(grid.encode())
 
 
 def asked(law: Explore, position: np.ndarray, places: np.ndarray, **changes: object) -> PreferredVelocity:
@@ -63,13 +63,13 @@ def test_grids_merge_alike_in_any_order_and_with_duplicates(order: list[int], ag
     spots = np.array([[-3.0, -3.0], [3.0, 3.0], [0.0, 0.0], [3.0, -3.0]])
     words = []
     for spot in spots:
-        survey = AreaSurvey(SQUARE, (), 0.3)
-        survey.observe(spot, SIGHT)
-        words.append(survey.encode())
-    whole = AreaSurvey(SQUARE, (), 0.3)
+        grid = SearchGrid(SQUARE, (), 0.3)
+        grid.observe(spot, SIGHT)
+        words.append(grid.encode())
+    whole = SearchGrid(SQUARE, (), 0.3)
     for spot in spots:
         whole.observe(spot, SIGHT)
-    merged = AreaSurvey(SQUARE, (), 0.3)
+    merged = SearchGrid(SQUARE, (), 0.3)
     for index in [*again, *order]:
         assert merged.merge(words[index])
     np.testing.assert_array_equal(merged.seen, whole.seen)
@@ -77,28 +77,28 @@ def test_grids_merge_alike_in_any_order_and_with_duplicates(order: list[int], ag
 
 @pytest.mark.parametrize("words", [b"", b"\xff", b"\xff" * 900])
 def test_bitmap_of_another_grid_is_ignored(words: bytes) -> None:
-    survey = AreaSurvey(SQUARE, (), 0.3)
-    assert not survey.merge(words)
-    assert not survey.seen.any()
+    grid = SearchGrid(SQUARE, (), 0.3)
+    assert not grid.merge(words)
+    assert not grid.seen.any()
 
 
 def test_the_survey_of_a_large_area_fits_into_a_note() -> None:
     # 5600 cells at most are 700 bytes; msgpack adds 3
-    survey = AreaSurvey(60.0 * SQUARE, (), 0.3)
-    assert len(msgspec.msgpack.encode(survey.encode())) <= WORDS
+    grid = SearchGrid(60.0 * SQUARE, (), 0.3)
+    assert len(msgspec.msgpack.encode(grid.encode())) <= WORDS
 
 
 def test_grid_distance_accounts_for_walls() -> None:
-    survey = AreaSurvey(SQUARE, (WALL,), 0.3)
-    cell = survey.nearest_traversable(np.array([3.0, 0.0]))
+    grid = SearchGrid(SQUARE, (WALL,), 0.3)
+    cell = grid.nearest_traversable(np.array([3.0, 0.0]))
     # the wall's end, (1, 4), and back: at least 2 sqrt(1 + 16) less what the grid's middles differ
-    assert survey.distances(np.zeros((1, 2)))[0, cell] > 8.0
+    assert grid.distances(np.zeros((1, 2)))[0, cell] > 8.0
 
 
 def test_grid_distances_of_any_number_of_robots_take_two_rows() -> None:
-    survey, places = AreaSurvey(SQUARE, (), 0.3), np.random.default_rng(0).uniform(-4.0, 4.0, (9, 2))
-    own, *others = [survey.distances(place[None])[0] for place in places]
-    np.testing.assert_array_equal(survey.distances(places), [own, np.min(others, axis=0)])
+    grid, places = SearchGrid(SQUARE, (), 0.3), np.random.default_rng(0).uniform(-4.0, 4.0, (9, 2))
+    own, *others = [grid.distances(place[None])[0] for place in places]
+    np.testing.assert_array_equal(grid.distances(places), [own, np.min(others, axis=0)])
 
 
 def test_robot_passes_a_door_narrower_than_a_cell() -> None:
@@ -106,11 +106,11 @@ def test_robot_passes_a_door_narrower_than_a_cell() -> None:
     walls = [Prism(np.array([[1.0, a], [1.2, a], [1.2, b], [1.0, b]]), 2.0) for a, b in ((-5, 0.0), (0.61, 5))]
     ways = planner_for([wall.polygon for wall in walls], SQUARE, 0.3)
     briefing = replace(brief(TASK, index=1, obstacles=tuple(walls)), guidance=ways, way=ways.waypoint)
-    survey = AreaSurvey(SQUARE, walls, 0.3)
-    survey.seen[survey.centres[:, 0] < 1.2] = True
+    grid = SearchGrid(SQUARE, walls, 0.3)
+    grid.seen[grid.centres[:, 0] < 1.2] = True
     here = np.array([-3.0, 4.0])
-    assert np.isinf(survey.distances(here[None], survey.viewpoints())[0, survey.viewpoints()]).all()
-    preferred = asked(Explore(briefing), here, np.array([[-4.0, 0.0]]), notes=(note(survey.encode()),))
+    assert np.isinf(grid.distances(here[None], grid.viewpoints())[0, grid.viewpoints()]).all()
+    preferred = asked(Explore(briefing), here, np.array([[-4.0, 0.0]]), notes=(note(grid.encode()),))
     door = np.array([1.1, 0.305]) - here
     assert preferred.velocity @ door > 0.99 * np.linalg.norm(preferred.velocity) * np.linalg.norm(door) > 0.1
 
@@ -119,9 +119,9 @@ def test_base_stays_and_reports_what_it_sees() -> None:
     preferred = Explore(brief(TASK))(seen(np.zeros(2), np.zeros((0, 2))))
     assert not preferred.velocity.any()
     assert preferred.note is not None
-    survey = AreaSurvey(SQUARE, (), 0.3)
-    assert survey.merge(msgspec.msgpack.decode(preferred.note, type=bytes))
-    assert survey.seen.any()
+    grid = SearchGrid(SQUARE, (), 0.3)
+    assert grid.merge(msgspec.msgpack.decode(preferred.note, type=bytes))
+    assert grid.seen.any()
 
 
 def test_robot_returns_to_the_base_when_done() -> None:
@@ -156,9 +156,9 @@ def test_robot_stays_when_done_if_the_base_is_lost() -> None:
 def test_two_robots_take_their_nearer_sides() -> None:
     base = np.array([0.0, -4.0])
     left, right = np.array([-1.0, 0.0]), np.array([1.0, 0.0])
-    survey = AreaSurvey(SQUARE, (), 0.3)
-    survey.observe(np.zeros(2), 3.5)
-    known = note(survey.encode())
+    grid = SearchGrid(SQUARE, (), 0.3)
+    grid.observe(np.zeros(2), 3.5)
+    known = note(grid.encode())
     west = asked(Explore(brief(TASK, index=1)), left, np.array([base, right]), notes=(known,))
     east = asked(Explore(brief(TASK, index=1)), right, np.array([base, left]), notes=(known,))
     assert west.velocity[0] < 0 < east.velocity[0]
@@ -193,24 +193,24 @@ def test_robot_follows_the_path_planner() -> None:
 def test_paths_avoid_lost_robots_where_possible() -> None:
     """A wall has two doors, and a lost robot blocks the nearer one."""
     walls = [Prism(np.array([[0, a], [0.2, a], [0.2, b], [0, b]]), 2.0) for a, b in ((-5, -4), (-2.5, 2.5), (4, 5))]
-    survey, places = AreaSurvey(SQUARE, walls, 0.3), np.array([[-2.0, 3.0]])
-    cell = np.array([survey.nearest_traversable(np.array([2.0, 3.0]))])
-    straight = survey.distances(places, cell)[0, cell[0]]
+    grid, places = SearchGrid(SQUARE, walls, 0.3), np.array([[-2.0, 3.0]])
+    cell = np.array([grid.nearest_traversable(np.array([2.0, 3.0]))])
+    straight = grid.distances(places, cell)[0, cell[0]]
     doors = [Prism(np.array([[-1, y], [1, y], [1, y + 2.5], [-1, y + 2.5]], dtype=float), 2.0) for y in (2.0, -4.5)]
-    survey.avoid(doors[:1])
-    assert survey.distances(places, cell)[0, cell[0]] > straight + 5.0
-    survey.avoid(doors)
-    assert survey.distances(places, cell)[0, cell[0]] == straight
+    grid.avoid(doors[:1])
+    assert grid.distances(places, cell)[0, cell[0]] > straight + 5.0
+    grid.avoid(doors)
+    assert grid.distances(places, cell)[0, cell[0]] == straight
 
 
 @pytest.mark.parametrize("sight", [1.2, 2.0, 4.0])
 def test_explored_area_matches_the_sensing_range_and_the_evaluator(sight: float) -> None:
     words = Explore(brief(Task("explore", base=0, sight=sight)))(seen(np.zeros(2), np.zeros((0, 2)))).note
     assert words is not None
-    survey = AreaSurvey(SQUARE, (), 0.3)
-    assert survey.merge(msgspec.msgpack.decode(words, type=bytes))
+    grid = SearchGrid(SQUARE, (), 0.3)
+    assert grid.merge(msgspec.msgpack.decode(words, type=bytes))
     # of 100 m^2 in cells of 0.4 m, less the tracking error allowance of 0.25 m
-    assert survey.seen.mean() == pytest.approx(np.pi * (sight - 0.25) ** 2 / 100.0, abs=0.015)
+    assert grid.seen.mean() == pytest.approx(np.pi * (sight - 0.25) ** 2 / 100.0, abs=0.015)
     judge = Exploration(replace(parse(PLAIN, "plain"), mission=Mission(behaviour="explore", base="a", sight_m=sight)))
     judge.see(np.zeros((1, 3)))
     assert judge.share == pytest.approx(np.pi * sight**2 / 100.0, abs=0.005)

@@ -9,10 +9,10 @@ import pytest
 import shapely
 from shapely.affinity import rotate
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.kept_corner import WaypointCache
 from swarm_consensus.motion.planning.path_planner import COMPLETE, ShortestPaths
+from swarm_consensus.utilities.arrays import Array
 
 FENCE = np.array([[-3.0, -3.0], [66.0, -3.0], [66.0, 66.0], [-3.0, 66.0]])
 LIMIT = 500  # units per tick; small, so that searches take many ticks

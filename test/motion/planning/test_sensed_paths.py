@@ -11,13 +11,13 @@ import shapely
 from scanned import look
 from shapely import affinity
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.site_map import DOUBT, SiteMap
 from swarm_consensus.motion.mapping.tiles import OCCUPIED, TILE, Cells, Key
 from swarm_consensus.motion.planning.budget import PER_TICK, Budget
 from swarm_consensus.motion.planning.lattice import TILE_COST, distances
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.planning.sensed_paths import SensedPaths
+from swarm_consensus.utilities.arrays import Array
 
 CLEARANCE = 0.35
 PERIOD = 0.2

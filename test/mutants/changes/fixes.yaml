@@ -183,7 +183,7 @@ an action counts as published once it is durable:
   new: self._tasks.action if tick
   origin: a write that ends between two ticks
 a lagging robot may deny a task:
-  file: station/client/swarm_client.py
+  file: ground_station/client/swarm_client.py
   old: self._look_up(name, (yield from self._questions.commit_index()))
   new: self._look_up(name, index)
   origin: a cancellation just after a submission

@@ -542,13 +542,13 @@ a proposer ignores old names:
   origin: docs/specification/gateway.md
   guarantee: orders run once
 other content counts as a repetition:
-  file: station/client/swarm_client.py
+  file: ground_station/client/swarm_client.py
   old: found.content != content_of(task)
   new: 'False'
   origin: docs/specification/gateway.md
   guarantee: orders run once
 the gateway takes any token:
-  file: station/gateway/server.py
+  file: ground_station/gateway/server.py
   old: hmac.compare_digest(token.encode(errors="replace"), self._token)
   new: 'True'
   origin: docs/specification/gateway.md

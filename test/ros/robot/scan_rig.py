@@ -13,7 +13,6 @@ from nav_msgs.msg import Odometry
 from scipy.spatial.transform import Rotation
 from sensor_msgs.msg import LaserScan
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.ros.qos import CLOCK
@@ -23,6 +22,7 @@ from swarm_consensus.ros.robot.scan_input import ScanInput
 from swarm_consensus.ros.robot.transforms import Pose
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
+from swarm_consensus.utilities.arrays import Array
 
 START = 1.7e9  # s, a Unix time, so that rounding errors are as on a robot
 WALLS = np.array([[-2.0, -3.0], [4.0, 2.5]])  # m, opposite corners of the room

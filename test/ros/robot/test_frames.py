@@ -23,6 +23,9 @@ from rclpy.serialization import serialize_message
 from scan_rig import START, stamped
 from scipy.spatial.transform import Rotation
 
+from swarm_consensus.ground_station.preflight.checks import problems
+from swarm_consensus.ground_station.preflight.readiness import OdometryStats, Readiness, decode, encode
+from swarm_consensus.ground_station.preflight.report import check_list, page
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import TickInput, VelocityCommand
 from swarm_consensus.ros.conversions import command_from_ros
@@ -32,9 +35,6 @@ from swarm_consensus.ros.robot.frames import DISCOVERY_S, FrameNames, RobotFrame
 from swarm_consensus.ros.robot.inputs import COVARIANCE_S, DriverSettings, FromClock
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.transforms import DEEPEST, IDENTITY, MOST_FRAMES, OLD_S, Pose, Transforms
-from swarm_consensus.station.preflight.checks import problems
-from swarm_consensus.station.preflight.readiness import OdometryStats, Readiness, decode, encode
-from swarm_consensus.station.preflight.report import check_list, page
 
 
 class Rig:

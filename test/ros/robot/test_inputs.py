@@ -10,7 +10,6 @@ from hypothesis import strategies as st
 from sensor_msgs.msg import BatteryState
 from std_msgs.msg import Float64MultiArray
 
-from swarm_consensus.cdr import pack_texts
 from swarm_consensus.network.frame import FrameError
 from swarm_consensus.network.tick_batch import bundle, unbundle
 from swarm_consensus.robot.agent import Agent
@@ -21,6 +20,7 @@ from swarm_consensus.ros.qos import CLOCK, LOCKSTEP
 from swarm_consensus.ros.robot.inputs import DEADMAN_S, OLD_CHARGE_S, FromClock, FromWorld
 from swarm_consensus.ros.ticks import tick_nanoseconds
 from swarm_consensus.ros.wire import frame_to_ros
+from swarm_consensus.utilities.cdr import pack_texts
 
 FRAMES = pack_texts("map", "r0/base_link")
 

@@ -13,12 +13,12 @@ from fakes import FakeClock, FakeNode, orders
 from nav_msgs.msg import Odometry as OdometryMessage
 from sensor_msgs.msg import BatteryState
 
+from swarm_consensus.ground_station.preflight.readiness import decode
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.ros.robot import preflight_probe
 from swarm_consensus.ros.robot.preflight_probe import BATTERY_WAIT_S, FIRST, MEASURED, PreflightProbe
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
 from swarm_consensus.ros.station.preflight import PreflightNode
-from swarm_consensus.station.preflight.readiness import decode
 
 TWIST, STAMPED = "geometry_msgs/msg/Twist", "geometry_msgs/msg/TwistStamped"
 

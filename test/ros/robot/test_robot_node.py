@@ -29,7 +29,6 @@ from std_msgs.msg import UInt8MultiArray
 from std_srvs.srv import SetBool, Trigger
 from visualization_msgs.msg import MarkerArray
 
-from swarm_consensus.cdr import pack_texts
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.network.frame import Frame, decode, encode
 from swarm_consensus.network.tick_batch import bundle
@@ -49,6 +48,7 @@ from swarm_consensus.ros.wire import frame_to_ros
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.shared_log.log_node import LogConfig
+from swarm_consensus.utilities.cdr import pack_texts
 
 BOUND_S = 30.0  # of wall time, for what takes a fraction of a second
 ALONE = Path(__file__).parents[3] / "worlds" / "alone.yaml"

@@ -13,7 +13,6 @@ from rclpy.serialization import serialize_message
 from scan_rig import START, ScanRig, laser, off_walls, to_walls
 from scipy.spatial.transform import Rotation
 
-from swarm_consensus.cdr import pack_texts
 from swarm_consensus.network.tick_batch import bundle
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import TickInput, TickOutput
@@ -26,6 +25,7 @@ from swarm_consensus.ros.wire import frame_to_ros
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.sensing.scan import Scan, cleaned
 from swarm_consensus.safety.vehicle import ScannerModel
+from swarm_consensus.utilities.cdr import pack_texts
 
 ANGLES = np.radians(np.arange(360.0))
 MODEL = ScannerModel()

@@ -17,13 +17,13 @@ from rich.console import Console
 from scan_rig import ScanRig, laser
 from test_preflight_probe import STAMPED, Graphed, computer  # noqa: F401 - an automatic fixture
 
+from swarm_consensus.ground_station.preflight.checks import Problem, problems
+from swarm_consensus.ground_station.preflight.readiness import Readiness, decode, encode
+from swarm_consensus.ground_station.preflight.report import page
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.ros.robot.preflight_probe import PreflightProbe
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
 from swarm_consensus.safety.vehicle import ScannerModel
-from swarm_consensus.station.preflight.checks import Problem, problems
-from swarm_consensus.station.preflight.readiness import Readiness, decode, encode
-from swarm_consensus.station.preflight.report import page
 
 MODEL = ScannerModel()
 

@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.ground_station.console.actions import ActionRequest
+from swarm_consensus.ground_station.fleet.folders import GROUND, make
+from swarm_consensus.ground_station.fleet.record import read_record
+from swarm_consensus.ground_station.fleet.starter import Starting
 from swarm_consensus.ros.station.console_node import FleetActions, fleet_of
-from swarm_consensus.station.console.actions import ActionRequest
-from swarm_consensus.station.fleet.folders import GROUND, make
-from swarm_consensus.station.fleet.record import read_record
-from swarm_consensus.station.fleet.starter import Starting
 
 WORLD = """\
 file_version: 1

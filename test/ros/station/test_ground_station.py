@@ -9,13 +9,13 @@ import pytest
 from geometry_msgs.msg import PoseStamped
 from msgspec import Raw
 
+from swarm_consensus.ground_station.client.requester import AHEAD
+from swarm_consensus.ground_station.console import station as console_station
 from swarm_consensus.network.frame import Frame, Note, encode, packed
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.ros.station.ground_station import GroundStation
-from swarm_consensus.station.client.requester import AHEAD
-from swarm_consensus.station.console import station as console_station
 from swarm_consensus.systems.operators.commands import read_request
 from swarm_consensus.systems.operators.order_syntax import order
 from swarm_consensus.systems.operators.orders import MAGIC, RULING, OrderReply

@@ -13,11 +13,11 @@ import pytest
 import shapely
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.geodesy import GeoPlace, from_origin
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.maps.worlds import imported, origin_at
 from swarm_consensus.scenario.reading.inclusion import with_map
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
 
 SOUTH, WEST, NORTH, EAST = 47.3970, 8.5450, 47.3985, 8.5470
 FIELD = [[WEST, SOUTH], [EAST, SOUTH], [EAST, NORTH], [WEST, NORTH], [WEST, SOUTH]]

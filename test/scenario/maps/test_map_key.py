@@ -17,6 +17,8 @@ from robot.yard_rig import Yard
 from swarm_consensus import Simulation
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
+from swarm_consensus.ground_station.console.background import Background
+from swarm_consensus.ground_station.preflight.checks import settings_digest
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.fingerprint import fingerprint_of
 from swarm_consensus.scenario.maps.worlds import imported
@@ -24,8 +26,6 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.reading.refit import with_robots, with_vehicle
-from swarm_consensus.station.console.background import Background
-from swarm_consensus.station.preflight.checks import settings_digest
 
 MAPS = Path(__file__).parents[3] / "examples" / "maps"
 ROBOTS = [{"name": f"r{i}", "vehicle": "rover", "position_m": [1, 1 + 2 * i]} for i in range(2)]

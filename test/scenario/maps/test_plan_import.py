@@ -15,7 +15,6 @@ from scipy.interpolate import RegularGridInterpolator
 
 from swarm_consensus import Simulation
 from swarm_consensus.errors import InputError
-from swarm_consensus.geodesy import GeoPlace, to_degrees
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.fleet import placeholders
 from swarm_consensus.scenario.maps.worlds import imported, origin_at
@@ -23,6 +22,7 @@ from swarm_consensus.scenario.models import fastest
 from swarm_consensus.scenario.reading.inclusion import with_map
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.tasks.camera import spacing
+from swarm_consensus.utilities.geodesy import GeoPlace, to_degrees
 
 HOME = GeoPlace(52.0, 4.0, 250.0)
 MANUAL = {"AdjustedFootprintSide": 20, "AdjustedFootprintFrontal": 10, "DistanceToSurface": 40, "DistanceMode": 1}

@@ -11,7 +11,6 @@ import numpy as np
 import shapely
 
 from campaign.draft import CALM_S, SURVEY
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.judge import Expectation
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.pedestrians import PedestrianJudge
@@ -22,6 +21,7 @@ from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.shared_log.configuration import log_config_of
 from swarm_consensus.systems.shared_log.status import LogStatus
+from swarm_consensus.utilities.arrays import Array
 
 JAM = "jam"  # arrival is not guaranteed, so this kind of finding is counted, and fails no run
 SETTLE_S = 7.0  # after the faults: a robot that rejoins waits for lost_after_s, which is at most 5 s

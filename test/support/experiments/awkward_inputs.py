@@ -19,11 +19,11 @@ import msgspec
 from experiments import awkward_json
 from experiments.awkward_json import exactly, spoilt
 from experiments.gateway import Depot, delivery, depot
+from swarm_consensus.ground_station.console.server import ServerThread
+from swarm_consensus.ground_station.gateway.server import GatewayServer
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
-from swarm_consensus.station.console.server import ServerThread
-from swarm_consensus.station.gateway.server import GatewayServer
 from swarm_consensus.systems.shared_log.queries import RADIO_ROOM, LogQuestion, QueriedSection, pack_question
 from swarm_consensus.systems.tasks.component import TasksComponent
 from swarm_consensus.systems.tasks.listing import rows, tasks_table

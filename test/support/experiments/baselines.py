@@ -16,7 +16,6 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from swarm_consensus.arrays import spatial
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.run.rl.episode import NoShield
@@ -26,6 +25,7 @@ from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import ActiveStop
 from swarm_consensus.safety.shield import MotionRequest, SetpointFollower, ShieldStep
 from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.utilities.arrays import spatial
 
 
 class PlainShield(NoShield):

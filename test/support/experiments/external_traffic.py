@@ -15,7 +15,6 @@ import numpy as np
 from follower import GridPlanner, PurePursuit
 
 from experiments.buildings import box
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import ExternalInput, Odometry, Status, VelocityCommand
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.tracking.following import heading_of
@@ -25,6 +24,7 @@ from swarm_consensus.scenario import External, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
+from swarm_consensus.utilities.arrays import Array
 
 LAYOUTS = ("door", "aisle", "open")
 VEHICLES = ("rover", "turtlebot", "jackal", "multirotor")

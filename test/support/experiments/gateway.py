@@ -9,11 +9,11 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import Any
 
+from swarm_consensus.ground_station.client.errors import BusyError, UnconfirmedError
+from swarm_consensus.ground_station.client.swarm_client import SwarmClient
+from swarm_consensus.ground_station.gateway.simulated import SimulatedSwarm
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
-from swarm_consensus.station.client.errors import BusyError, UnconfirmedError
-from swarm_consensus.station.client.swarm_client import SwarmClient
-from swarm_consensus.station.gateway.simulated import SimulatedSwarm
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.tasks.device import TaskExecutor
 from swarm_consensus.systems.tasks.events import TaskEvent

@@ -10,11 +10,11 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.graph.families import cycle, grid, path, random_geometric, star, twin_cliques
 from swarm_consensus.network.decoded_frame import DecodedFrame, wants_note
 from swarm_consensus.network.frame import Frame, LinkClaim, decode, encode, pack_ids, read
 from swarm_consensus.robot.peers.link_state import LinkState
+from swarm_consensus.utilities.arrays import Array
 
 EPOCH = EVERY = 20  # ticks
 LOST_AFTER = 100  # ticks

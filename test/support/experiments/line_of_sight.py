@@ -12,8 +12,8 @@ from typing import Any
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.run.api.simulation import Simulation
+from swarm_consensus.utilities.arrays import Array
 
 Box = tuple[float, float, float, float]  # m: west, south, east, north
 START = [[0.0, 0.0], [-1.4, 0.1], [-0.1, -1.4], [-1.5, -1.3]]

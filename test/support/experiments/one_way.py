@@ -13,7 +13,6 @@ from typing import Any
 import numpy as np
 from scipy.sparse.csgraph import minimum_spanning_tree
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.network.channel import Outage
@@ -24,6 +23,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import distances
+from swarm_consensus.utilities.arrays import Array
 
 # The vehicles that a fleet's pairs have in turn. The fleet `sortie` starts on the ground, with autopilots.
 FLEETS = {

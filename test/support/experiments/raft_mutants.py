@@ -32,7 +32,7 @@ from swarm_consensus.agreement.raft.messages import (
 )
 from swarm_consensus.agreement.raft.node import Node
 from swarm_consensus.agreement.sessions import Outcome, Sessions
-from swarm_consensus.receipts import Receipt
+from swarm_consensus.utilities.receipts import Receipt
 
 FSYNC = 4  # ticks; 200 ms at 20 Hz
 

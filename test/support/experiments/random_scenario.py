@@ -11,7 +11,6 @@ from typing import Literal
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.safety.link_obstruction import STRAY
@@ -34,6 +33,7 @@ from swarm_consensus.scenario.checks.robots import SPARE
 from swarm_consensus.scenario.placement import NOISE
 from swarm_consensus.scenario.vehicles import Vehicle
 from swarm_consensus.simulation.sensors import FARTHEST
+from swarm_consensus.utilities.arrays import Array
 
 _SIDE = 24.0  # m, side length of the square world
 _ALTITUDE = (0.3, 6.0)  # m

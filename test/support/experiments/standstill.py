@@ -15,7 +15,6 @@ from numpy.typing import NDArray
 from swarm_consensus.run.run import resolve
 
 from experiments.records import Crossed
-from swarm_consensus.arrays import Array
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Control, Expect, Mission, Radio, Robot, Scenario, Vehicle
@@ -24,6 +23,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.utilities.arrays import Array
 
 NEAR = 0.5  # m, in the plane
 MOVED = 0.1  # m

@@ -11,12 +11,12 @@ from swarm_consensus.agreement.machines import pack
 from swarm_consensus.systems.jobs.worker import Values, nothing
 from swarm_consensus.systems.squads import barriers, ledger
 from swarm_consensus.systems.squads.barriers import Barriers
+from swarm_consensus.systems.squads.global_state import GlobalChange
 from swarm_consensus.systems.squads.ledger import SQUAD, Adopt, SquadLedger
 from swarm_consensus.systems.squads.ledger import pack as pack_entry
 from swarm_consensus.systems.squads.logs import RootLog, SquadLog
 from swarm_consensus.systems.squads.member import SquadMember
 from swarm_consensus.systems.squads.messages import Placed
-from swarm_consensus.systems.squads.orders import GlobalChange
 from swarm_consensus.systems.squads.permits import SquadPermits
 
 

@@ -23,10 +23,10 @@ from swarm_consensus.network.mesh_parts import UNKNOWN
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.systems.charging.docks import DockConfig
 from swarm_consensus.systems.jobs.worker import JobConfig, read_effort
+from swarm_consensus.systems.squads.global_state import TERM, GlobalState, SquadConfig, SquadLogConfig
 from swarm_consensus.systems.squads.logs import log_config
 from swarm_consensus.systems.squads.member import SquadMember
 from swarm_consensus.systems.squads.messages import MARK, ROOT, WORDS
-from swarm_consensus.systems.squads.orders import TERM, GlobalState, SquadConfig, SquadLogConfig
 
 
 @dataclass(frozen=True)

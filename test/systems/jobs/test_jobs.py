@@ -21,8 +21,8 @@ from swarm_consensus.agreement.trigger import (
     read,
     read_ruling,
 )
-from swarm_consensus.arrays import Array
 from swarm_consensus.systems.jobs.worker import AGAIN_S, Condition, Jobs, Values, nothing, read_effort
+from swarm_consensus.utilities.arrays import Array
 
 RATE, PATIENCE, QUIET = 20, 30, 100
 AGAIN = round(AGAIN_S * RATE)

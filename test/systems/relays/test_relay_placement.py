@@ -8,10 +8,10 @@ from itertools import pairwise
 import numpy as np
 import shapely
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.systems.relays.placement import Placement, RadioWalls
+from swarm_consensus.utilities.arrays import Array
 
 HOP, BASE = 10.0, np.zeros((1, 3))
 WALL = Prism(np.array([[3.0, -20.0], [4.0, -20.0], [4.0, 5.0], [3.0, 5.0]]), 3.0)

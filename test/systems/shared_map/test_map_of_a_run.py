@@ -119,7 +119,7 @@ def test_the_recording_ends_with_the_saved_map(run: Run) -> None:
 @pytest.mark.slow
 def test_the_report_replays_the_map_and_the_pedestrian(run: Run) -> None:
     pytest.importorskip("aiohttp")
-    from station.console.browser import CHROMIUM, Browser
+    from ground_station.console.browser import CHROMIUM, Browser
 
     assert run.scenario is not None
     assert [wall["unmapped"] for wall in replay(run.scenario, run.verdict, run.series)["map"]["walls"]] == [

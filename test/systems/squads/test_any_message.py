@@ -13,8 +13,8 @@ from simulator.squads import SquadCluster, squad_config
 from swarm_consensus.agreement.machines import PERMITS, pack
 from swarm_consensus.agreement.semaphore import Ask, GiveBack, PermitGrant, Reclaim, Renew
 from swarm_consensus.systems.squads import barriers, ledger
+from swarm_consensus.systems.squads.global_state import GlobalChange, GlobalState, Title
 from swarm_consensus.systems.squads.messages import MARK, ROOT, WORDS, Lost, PermitRequest, Placed, QueueView
-from swarm_consensus.systems.squads.orders import GlobalChange, GlobalState, Title
 
 COUNT = st.sampled_from([0, 1, 2, 3, 4, 17, 18, 19, 255, 2**40, 2**53])
 ROBOT = st.sampled_from([0, 1, 2, 3, 4, 8, 11, 12, 255])

@@ -9,9 +9,9 @@ from simulator.planted import PLANTED, planted
 from simulator.squads import HURRIED, SquadCluster, play, squad_config
 
 from swarm_consensus.systems.squads import barriers
+from swarm_consensus.systems.squads.global_state import TERM
 from swarm_consensus.systems.squads.logs import root_voters
 from swarm_consensus.systems.squads.member import SquadMember
-from swarm_consensus.systems.squads.orders import TERM
 
 BARRIER = 60  # ticks
 

@@ -10,8 +10,8 @@ from simulator.squads import squad_config
 from swarm_consensus.agreement import semaphore
 from swarm_consensus.agreement.semaphore import Ask, Renew, Semaphores
 from swarm_consensus.agreement.trigger import Triggers
+from swarm_consensus.systems.squads.global_state import GlobalChange
 from swarm_consensus.systems.squads.ledger import Adopt, Changes, Mark, SquadLedger, Wish, pack
-from swarm_consensus.systems.squads.orders import GlobalChange
 from swarm_consensus.systems.squads.permits import SquadPermits
 
 CONFIG = squad_config(squads=3, size=4, docks=3, jobs=0)

@@ -22,11 +22,11 @@ from swarm_consensus.network.mesh_parts import UNKNOWN
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.systems.squads.barriers import Barriers, Close, Plea, SquadReport, pack
 from swarm_consensus.systems.squads.configuration import LEAST, farther, form_squads, is_whole
+from swarm_consensus.systems.squads.global_state import EPOCH, TERM, GlobalState, SquadConfig, Title
 from swarm_consensus.systems.squads.ledger import Adopt, Mark, OwnJobs, OwnPermits, SquadLedger, Summary
 from swarm_consensus.systems.squads.ledger import pack as pack_mark
 from swarm_consensus.systems.squads.logs import SmallLog, root_config
 from swarm_consensus.systems.squads.member import HELPED, SILENT, TRIED, Reach
-from swarm_consensus.systems.squads.orders import EPOCH, TERM, GlobalState, SquadConfig, Title
 
 CONFIG = squad_config(squads=3, size=4, docks=3, jobs=1)
 

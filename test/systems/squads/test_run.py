@@ -8,7 +8,6 @@ import numpy as np
 import pytest
 import yaml
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.cli import main
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import judge
@@ -23,6 +22,7 @@ from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.jobs.outcomes import read_jobs
 from swarm_consensus.systems.shared_log.reading import read_log
 from swarm_consensus.systems.squads.judge import SquadsJudge
+from swarm_consensus.utilities.arrays import Array
 
 pytestmark = pytest.mark.usefixtures("unrendered_plots")
 

@@ -11,10 +11,10 @@ from PIL import Image
 from small_world import small_world
 
 from swarm_consensus.cli import main
-from swarm_consensus.geodesy import GeoPlace, from_origin
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.systems.tasks.picture_files import picture_files
+from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
 
 ORIGIN = {"latitude_deg": 47.0, "longitude_deg": 8.0, "altitude_m": 400.0}
 TIMES = [100.0 + 1.25 * k + 9.3 * (k // 7) for k in range(18)]  # three lanes, and the turns between them

@@ -18,11 +18,11 @@ from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 from standin import Body, Traits
 
-from swarm_consensus.cdr import pack_texts
 from swarm_consensus.ros.conversions import command_from_ros, odometry_to_ros
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.sim.fleet import SimClock
+from swarm_consensus.utilities.cdr import pack_texts
 
 RATE = 50  # Hz, of odometry
 LATE = 2  # ticks within one command period; after more it slows to real time, or a delayed sender would miss steps

@@ -12,8 +12,8 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import Odometry, VelocityCommand
+from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.calibration.flight import Ended, Flight
 from swarm_consensus.vehicles.calibration.track import Reading
 

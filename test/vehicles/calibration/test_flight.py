@@ -12,8 +12,8 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from standin import PERIOD, Body, Traits, calibrate, way_to_rest
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import STOP, Odometry, VelocityCommand
+from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.calibration.area import minimum_test_area
 from swarm_consensus.vehicles.calibration.fit import CAUTION
 from swarm_consensus.vehicles.calibration.flight import Ended, Flight

@@ -6,9 +6,9 @@ import math
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.motion.potential import saturate
+from swarm_consensus.utilities.arrays import Array
 
 GAIN = 1.0  # 1/s, attraction gain: full speed beyond about 1 m
 WIDTH = 0.5  # m, range of the repulsion beyond the separation

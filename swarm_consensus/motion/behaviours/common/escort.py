@@ -21,10 +21,10 @@ import numpy as np
 from scipy.sparse.csgraph import connected_components
 from scipy.spatial.distance import pdist, squareform
 
-from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.safety.topology_control import FORM
+from swarm_consensus.utilities.arrays import Array, spatial
 
 TAUT = 0.92  # share of the longest link from which it is about to block
 SHORTER = 0.05  # m by which one link is certainly shorter than another

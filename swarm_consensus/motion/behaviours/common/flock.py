@@ -19,7 +19,7 @@ import math
 
 import numpy as np
 
-from swarm_consensus.arrays import Array, inner
+from swarm_consensus.utilities.arrays import Array, inner
 
 EPSILON = 0.1  # 1/m^2, of the sigma-norm
 ALIGNED = 0.2  # h: fraction of the range (in the sigma-norm) within which a neighbour has full weight

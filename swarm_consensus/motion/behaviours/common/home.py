@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import numpy as np
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.utilities.arrays import Array, length
 
 HOME = 2.5  # m, horizontal distance from the base that counts as returned
 ROW = 0.4  # m per robot, added to HOME for a robot that is queued behind returned ones

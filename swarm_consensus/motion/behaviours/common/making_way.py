@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.potential import repulsion
+from swarm_consensus.utilities.arrays import Array
 
 WIDTH = 0.6  # m, range of the repulsion beyond the separation
 

@@ -21,7 +21,6 @@ import numpy as np
 from numpy.typing import NDArray
 from scipy.sparse.csgraph import connected_components
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.escort import Escort, Teammate
@@ -29,7 +28,7 @@ from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.behaviours.common.parting import Parting
 from swarm_consensus.motion.behaviours.common.roaming import Roaming
-from swarm_consensus.motion.behaviours.common.survey import unexplored_at
+from swarm_consensus.motion.behaviours.common.search_grid import unexplored_at
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.motion.mapping.frontiers import Frontiers, Work, advance
 from swarm_consensus.motion.mapping.site_map import SiteMap
@@ -37,6 +36,7 @@ from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, Points
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction, saturate
+from swarm_consensus.utilities.arrays import Array
 
 GAIN = 2.0  # 1/s
 NOTE_S, PLAN_S, KEPT_S = 0.2, 1.0, 2.0  # s between notes, between target selections, and for which a note is valid

@@ -19,9 +19,9 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, inner
 from swarm_consensus.motion.behaviour import Peak
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.utilities.arrays import Array, inner
 
 SAMPLES = 2000  # maximum number in the bounding box of the geofence
 ROUNDS = 200  # maximum number of Lloyd iterations

@@ -10,9 +10,9 @@ import math
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.motion.mapping.tiles import Points
+from swarm_consensus.utilities.arrays import Array
 
 _OFF_CENTRE = 0.6  # share of the way from the middle of the geofence to its edge
 _PULL = 0.8  # m of path that a robot accepts for a target that is 1 m nearer to its side

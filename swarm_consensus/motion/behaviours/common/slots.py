@@ -22,10 +22,10 @@ import numpy as np
 from msgspec import Meta, Raw
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, length
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.allocation.auction import Auction
 from swarm_consensus.motion.behaviour import Briefing, Situation
+from swarm_consensus.utilities.arrays import Array, length
 
 UNIT = 0.01  # m^2, of benefits and prices
 STEP = 20  # units; the total squared distance is within 0.2 m^2 per robot of the optimum

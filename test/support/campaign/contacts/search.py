@@ -17,7 +17,6 @@ from campaign.contacts.faults import FAULTS, Encounter, halt, last_change
 from campaign.draft import UnsuitableDrawError
 from campaign.interventions import late_ticks
 from campaign.judge import JAM, Finding
-from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import judge
@@ -27,6 +26,7 @@ from swarm_consensus.run.memory import TickLoop, infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
+from swarm_consensus.utilities.arrays import Array
 
 OUTSIDE = "contact outside the assumptions"  # counted, and fails no run
 _DUTIES = ("A6", "A11")  # the assumptions that a drawn world can break by itself

@@ -13,7 +13,6 @@ import shapely
 from campaign.cases import Case
 from campaign.judge import JAM, Finding
 from campaign.surveys.fields import draw_field
-from swarm_consensus.arrays import Array
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.experiment import make_engine
@@ -29,6 +28,7 @@ from swarm_consensus.systems.tasks.retakes import named_gaps
 from swarm_consensus.systems.tasks.simulated_cameras import TruePicture
 from swarm_consensus.systems.tasks.task import EXTENT
 from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.utilities.arrays import Array
 
 COVERED = 0.99
 HOME = 4.0  # m from its pad

@@ -1,0 +1,296 @@
+"""Per-robot preflight checks: compare measurements with the world file, and report each problem with its repair."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from hashlib import blake2b
+
+import numpy as np
+from msgspec import structs
+
+from swarm_consensus.ground_station.fleet.modules import module_digests
+from swarm_consensus.ground_station.preflight.readiness import LinkStats, Readiness, ScanStats
+from swarm_consensus.robot.admission.start_check import StartCheck
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.messages import Odometry
+from swarm_consensus.robot.presets import SCANNERS
+from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, astray
+from swarm_consensus.safety.vehicle import ScannerModel
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.emulation import emulation_notice
+from swarm_consensus.scenario.placement import as_placed, place
+from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.vehicles.scanners import scan_topic
+from swarm_consensus.vehicles.scanners.drivers import SHORTFALL
+
+SLOWEST_HZ = 2.0 / DEADMAN_S  # lowest odometry rate at which one lost message does not make it stale
+LOW, EMPTY = 0.3, 0.15  # state of charge
+MIN_FREE_BYTES = 50e6  # required free disk space
+SLOW_DISK_S = 0.1  # each commit of the log and each admission waits for a write
+MOST_INVALID = 0.3  # share of a scanner's beams
+
+
+@dataclass(frozen=True, slots=True)
+class Problem:
+    """A failed check."""
+
+    check: str  # name of the check
+    text: str  # message, including the repair
+    red: bool = True  # False: a warning that does not prevent flight
+
+
+def problems(measured: Readiness, config: AgentConfig) -> list[Problem]:
+    """Return all problems that one robot's own measurements show."""
+    return [problem for check in CHECKS.values() for problem in check(measured, config)]
+
+
+def reason_to_wait(measured: Readiness, config: AgentConfig) -> str:
+    """Return why a robot must not start moving yet, or ''.
+
+    This covers only what no other on-board check does. A robot without keys, neighbour data or a position does not move
+    anyway, and one with a low battery goes to its dock.
+    """
+    found = (problem for name in BLOCKING for problem in CHECKS[name](measured, config) if problem.red)
+    return next((problem.text for problem in found), "")
+
+
+def assumed_body(frame: str) -> str:
+    """Return the warning that the odometry's child frame counts as the body frame without evidence."""
+    return (
+        f"odometry describes '{frame}', which is assumed to be the robot's centre: if it is, set body_frame:={frame};"
+        " if it is a sensor, publish its transform from base_link"
+    )
+
+
+def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
+    odometry, vehicle = measured.odometer, config.vehicle
+    if measured.blind and not measured.stale:
+        yield Problem("odometry", measured.blind)
+        return
+    if odometry is None:
+        yield Problem("odometry", "no odometry received: start the vehicle's driver, or set the topic (odom:=...)")
+        return
+    if measured.assumed_body:
+        yield Problem("odometry", assumed_body(measured.assumed_body), red=False)
+    oldest = max(odometry.age or 0.0, 0.0) + 1.0 / max(odometry.rate, 1e-3)
+    bound = vehicle.reach / config.roster[config.index].speed  # s
+    if odometry.rate < SLOWEST_HZ:
+        text = f"odometry arrives at {odometry.rate:.1f} Hz, must be at least {SLOWEST_HZ:g}: raise the driver's rate"
+        yield Problem("odometry", text)
+    elif measured.blind:
+        yield Problem("odometry", "odometry is frozen: check the driver's link to the vehicle")
+    elif oldest > bound:
+        text = f"odometry age reaches {oldest:.2f} s; above {bound:.2f} s the tracking error bound can be exceeded"
+        yield Problem("odometry", text, red=False)
+    if odometry.jump > vehicle.reach:
+        text = (
+            f"odometry jumps by {odometry.jump:.2f} m, must stay below {vehicle.reach:.2f}: let the localisation settle"
+        )
+        yield Problem("odometry", text)
+    if measured.place is not None and not measured.set_out:
+        turn = np.array([0.0, 0.0, math.sin(measured.heading / 2.0), math.cos(measured.heading / 2.0)])
+        still = np.zeros(3)
+        pose = VehiclePose(Odometry(0, np.array(measured.place), turn, still, still))
+        elsewhere = StartCheck(config).place_fault(pose) if config.anywhere else astray(pose.odometry, config)
+        if elsewhere:
+            repair = "" if config.anywhere else ": move the robot there, or publish odometry in the world frame"
+            yield Problem("odometry", elsewhere + repair)
+
+
+def _scanner(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
+    # not strict: a robot with another world file has its own error
+    for index, (model, stats) in enumerate(zip(config.vehicle.scanners, measured.scanners, strict=False)):
+        topic = scan_topic(index)
+        if stats is None:
+            kind = "LaserScan" if model.cloud_heights is None else "PointCloud2"
+            yield Problem(
+                "scanner", f"no {kind} on {topic}: start the scanner's driver, or set the topic ({topic}:=...)"
+            )
+        elif stats.fault:
+            yield Problem("scanner", f"{topic} is unusable: {stats.fault}")
+        else:
+            yield from (Problem("scanner", f"{topic} {text}", red) for text, red in _scan_problems(stats, model))
+        if stats is not None and stats.like in SCANNERS and not model.like:
+            preset = SCANNERS[stats.like]
+            least = preset.model.min_range
+            vehicle = config.vehicle
+            body = 0.5 * min(vehicle.footprint) if vehicle.footprint else vehicle.radius
+            hidden = max(model.min_range, preset.limits[0]) <= body < least
+            why = f", which is blind within {least:g} m, but min_range_m is {model.min_range:g}" if hidden else ""
+            yield Problem("scanner", f"{topic} looks like a {stats.like}{why}: set like: {stats.like}", hidden)
+
+
+def _scan_problems(stats: ScanStats, model: ScannerModel) -> Iterator[tuple[str, bool]]:
+    """Yield each difference from the world file, and whether it is an error."""
+    oldest, view = max(stats.age, 0.0) + 1.0 / max(stats.rate, 1e-3), model.field_of_view
+    if oldest > model.timeout:
+        text = f"arrives at {stats.rate:.1f} Hz with a latency of {stats.age:.2f} s, so its age reaches {oldest:.2f} s"
+        yield f"{text}, must stay below timeout_s, {model.timeout:g}: raise the rate, or correct rate_hz", True
+    elif stats.rate < SHORTFALL * model.rate:
+        yield f"arrives at {stats.rate:.1f} Hz, but rate_hz is {model.rate:g}: correct one of them", False
+    if stats.field_of_view < view - 2.0 * stats.spacing - 0.1:
+        text = f"covers {stats.field_of_view:.2f} rad of field_of_view_rad, {view:.2f}"
+        yield f"{text}: correct that and heading_rad, or the driver's angles", stats.field_of_view < SHORTFALL * view
+    if SHORTFALL * stats.spacing > view / model.beams:
+        count = view / stats.spacing
+        yield f"has {count:.0f} beams in its field of view, but beams is {model.beams}: correct one of them", False
+    if math.dist(stats.position, model.position) > model.error:
+        text = "is at [{:.2f}, {:.2f}], but position_m is [{:g}, {:g}]".format(*stats.position, *model.position)
+        yield f"{text}: correct that, or the scan's frame", False
+    if stats.invalid > MOST_INVALID:
+        text = f"has {stats.invalid:.0%} invalid beams, in whose directions the robot will not move"
+        yield f"{text}: if they mean that nothing is in range, set no_return", False
+    if stats.body:
+        mask = [list(sector) for sector in (*model.mask, *stats.body)]
+        yield f"has returns on the robot itself: if nothing else is that close, set mask_rad: {mask}", True
+
+
+def _commands(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
+    if not measured.takers:
+        text = "cmd_vel has no subscriber: start the vehicle's driver, or set the topic (cmd_vel:=...)"
+        yield Problem("commands", text)
+    elif measured.commands not in measured.takers:
+        given, taken = measured.commands.rpartition("/")[2], measured.takers[0].rpartition("/")[2]
+        text = f"cmd_vel is a {given}, but the driver expects a {taken}: set stamped:={str(taken != 'Twist').lower()}"
+        yield Problem("commands", text)
+    elif len(measured.takers) > 1:
+        given = measured.commands.rpartition("/")[2]
+        taken = " and ".join(each.rpartition("/")[2] for each in measured.takers)
+        text = f"cmd_vel is a {given}, but has subscribers for {taken}"
+        yield Problem("commands", f"{text}: make sure that the driver takes a {given}, or set stamped", red=False)
+    for rival in measured.rivals:
+        yield Problem("commands", f"{rival} also commands the vehicle: stop it before this robot moves", red=False)
+
+
+def _battery(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
+    if measured.battery_pending:
+        yield Problem("battery", "the battery has not reported yet, which can take 10 s: run preflight again")
+    elif measured.charge is None:
+        if config.battery is not None:
+            yield Problem("battery", "battery charge unknown: publish `percentage`, 0 to 1, on `battery`")
+    elif measured.charge < LOW:
+        yield Problem("battery", f"battery is at {measured.charge:.0%}: charge it", red=measured.charge < EMPTY)
+
+
+def _vehicle(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
+    for text in measured.parameters:
+        yield Problem("vehicle", f"{text}; or start the driver with configure:=true")
+    if measured.vehicle and not measured.parameters:
+        yield Problem("vehicle", f"the driver reports: {measured.vehicle}", red=False)
+
+
+def _keys(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
+    """Report robots whose frames arrive on time and are rejected."""
+    causes = {cause: count for cause, count in measured.refused.items() if cause in _KEYS}
+    most = max(causes, key=causes.__getitem__, default="")
+    for name, link in measured.air.items():
+        if link.believed or link.frames < 2 or not most or not _timely(link, config):
+            continue
+        yield Problem("keys", f"rejects frames from {name} ({most}): {_KEYS[most].format(name=name)}")
+
+
+_KEYS = {
+    "forged": "copy {name}.pub from {name} again, and check that both world files have the same name",
+    "stranger": "the two robots have different world files; copy one to all robots",
+    "kind": "the parameter seal must be the same on all robots",
+    "expired": "the key of {name} has expired; generate a new one",
+    "replayed": "the file {name}.epoch is an old copy; generate a new key for {name}",
+    "garbage": "the parameter seal must be the same on all robots",
+}
+
+
+def _timely(link: LinkStats, config: AgentConfig) -> bool:
+    """Return whether frames arrive within the time window in which they can be accepted."""
+    return -config.period <= link.late < config.lost_after * config.period
+
+
+def _clock(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
+    """Report frames that arrive before they were sent, which proves a clock offset."""
+    for name, link in measured.air.items():
+        if -link.late > allowed_offset(config):
+            text = f"its clock is at least {-link.late:.2f} s behind {name}, limit {allowed_offset(config):.2f} s"
+            yield Problem("clock", f"{text}: synchronise all clocks with NTP, PTP or GPS")
+    if measured.synchronised is False:
+        yield Problem("clock", "clock is not synchronised: check 'timedatectl'", red=False)
+
+
+def allowed_offset(config: AgentConfig) -> float:
+    """Return the allowed offset between two clocks in s: what `control.margin_m` covers, and at most one tick."""
+    fastest = max(peer.speed for peer in config.roster)
+    return min(config.margin / fastest, config.period)
+
+
+def _radio(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
+    """Check reception from the robots to which a link is maintained from the start."""
+    if measured.emulation:
+        yield Problem("radio", emulation_notice(measured.emulation), red=False)
+    most = config.max_age * config.period
+    for robot in sorted(config.start_links):
+        name = config.roster[robot].name
+        link = measured.air.get(name)
+        if link is None:
+            yield Problem("radio", f"no frames from {name}: check its node, its odometry and the network")
+        elif link.oldest > most and _timely(link, config):
+            share = link.lost / (link.lost + link.frames)
+            text = f"data age of {name} reaches {link.oldest:.2f} s, must stay below control.max_age_s, {most:g}"
+            yield Problem("radio", f"{text}; packet loss {share:.0%}: move the robots closer or reduce network load")
+
+
+def _disk(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
+    if measured.store is None:
+        yield Problem("disk", "the storage folder is not writable: check permissions and free space")
+    elif measured.free < MIN_FREE_BYTES:
+        text = f"{measured.free / 1e6:.0f} MB are free on the disk, must be at least {MIN_FREE_BYTES / 1e6:.0f}"
+        yield Problem("disk", f"{text}: remove old files")
+    elif measured.store > SLOW_DISK_S:
+        text = f"a disk write takes {measured.store:.2f} s and delays the log: use a faster disk"
+        yield Problem("disk", text, red=False)
+
+
+def _tick(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
+    took, period = measured.longest_tick or 0.0, 1.0 / config.rate
+    if took > period:
+        text = f"a tick took {1e3 * took:.0f} ms, must stay below the period, {1e3 * period:.0f} ms"
+        repair = "stop other programs, install the full build (see 'swarm --version'), or lower control.rate_hz"
+        yield Problem("tick", f"{text}: {repair}", red=took > DEADMAN_S)
+    if measured.uncompiled:
+        repair = "see 'Builds' in docs/installation.md"
+        yield Problem("tick", f"the node is {measured.uncompiled}. Ticks can overrun: {repair}", red=False)
+
+
+CHECKS: dict[str, Callable[[Readiness, AgentConfig], Iterator[Problem]]] = {
+    "keys": _keys,
+    "clock": _clock,
+    "odometry": _odometry,
+    "scanner": _scanner,
+    "commands": _commands,
+    "vehicle": _vehicle,
+    "battery": _battery,
+    "radio": _radio,
+    "disk": _disk,
+    "tick": _tick,
+}
+# Checks that must pass before the robot moves. Their errors become its status.
+BLOCKING = ("odometry", "commands", "clock", "disk", "scanner")
+
+
+def settings_digest(scenario: Scenario) -> str:
+    """Return a digest of all that robots read from a world file. Comments and added robots do not change it.
+
+    If the world has local modules, a space and their digest follow.
+    """
+    # `swarm fleet make` lists the robots of a group one by one. The fingerprint covers starts that count.
+    listed = [each for each in as_placed(scenario, place(scenario, np.random.default_rng(0))).robots if not each.added]
+    founders = [structs.replace(each, position_m=(each.position_m or [])[2:], heading_rad=0.0) for each in listed]
+    # the fingerprint covers the founders' vehicles, and the parameter `seal` overrides `security`
+    compared = structs.replace(scenario, robots=founders, vehicles={}, security=None, floor_plan="", included_map=None)
+    settings, modules = digest(dump(compared).encode()), sorted(module_digests(scenario).items())
+    return f"{settings} {digest(repr(modules).encode())}" if modules else settings
+
+
+def digest(data: bytes) -> str:
+    """Return a short hash by which robots compare data."""
+    return blake2b(data, digest_size=8).hexdigest()
