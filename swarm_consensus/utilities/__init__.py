@@ -1,1 +1,1 @@
-"""Small modules that belong to no layer: arrays, geodesy, file and wire formats, and the loading of users' code."""
+"""Small modules that belong to no layer: arrays, geodesy, formats, pausable work, and the loading of users' code."""

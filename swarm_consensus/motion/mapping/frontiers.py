@@ -8,9 +8,9 @@ over one cell, about 10 ns. The result does not depend on where the pauses are.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Generator
-from itertools import accumulate, product
-from typing import Any, TypeAlias, TypeVar
+from collections.abc import Callable
+from itertools import product
+from typing import Any, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -23,9 +23,8 @@ from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, TILE, UNKNOWN, Cells, Points
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.work import Work
 
-_Result = TypeVar("_Result")
-Work: TypeAlias = Generator[int, None, _Result]
 Mask: TypeAlias = NDArray[np.bool_]
 
 BLOCK = 2.0 * CELL  # m, side of the squares on which paths are searched
@@ -37,11 +36,6 @@ _ATTACHED = 1.0  # m, from the start to the nearest passable cell
 _LEAST = 2.5 * CELL  # m of clearance, so that no move jumps over a wall
 _NOOK = 25  # cells; less unknown space that the robot would fit into is not reported as unreachable
 _RIM = 4  # cells around the mapped tiles, so that the frontier at their edge is found
-
-
-def advance(work: Work[None], budget: float) -> bool:
-    """Do one tick's part of some work, and return whether it has ended."""
-    return all(spent < budget for spent in accumulate(work))
 
 
 def window(site: SiteMap, borders: StaticLayer | None, low: NDArray[np.intp], high: NDArray[np.intp]) -> Work[Cells]:

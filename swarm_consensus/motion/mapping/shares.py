@@ -16,12 +16,13 @@ import shapely
 from numpy.typing import NDArray
 from scipy.optimize import linear_sum_assignment
 
-from swarm_consensus.motion.mapping.frontiers import BLOCK, Mask, Work, flood, open_blocks, window
+from swarm_consensus.motion.mapping.frontiers import BLOCK, Mask, flood, open_blocks, window
 from swarm_consensus.motion.mapping.merge import grown
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, UNKNOWN, Points
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.work import Work
 
 ROUTE = 12  # corners of a route, at most
 _ROOM = 0.55  # m on each side of a route, beyond the clearance

@@ -8,12 +8,13 @@ of them, as if it had been alone.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
-from typing import Final, TypeAlias, TypeVar
+from collections.abc import Callable
+from typing import Final, TypeVar
+
+from swarm_consensus.utilities.work import Work
 
 PER_TICK: Final = 5000  # units, for all searches together
 _Result = TypeVar("_Result")
-Resumable: TypeAlias = Generator[None, None, _Result]  # yields when it has to wait for the next tick
 
 
 class BudgetSpent(Exception):  # noqa: N818 - not an error
@@ -24,7 +25,8 @@ class Budget:
     """The units `spent` in this tick. They exceed the `limit` by at most one step; the default is no limit."""
 
     def __init__(self, limit: int = 2**58) -> None:
-        self.limit, self.spent = limit, 0
+        self.limit = limit
+        self.spent = 0
 
     @property
     def has_share(self) -> bool:
@@ -38,11 +40,20 @@ class Budget:
         self.spent += units
 
 
-def finish(search: Callable[[], _Result]) -> Resumable[_Result]:
-    """Call `search` once per tick until it returns."""
+def resume(work: Work[None], budget: Budget) -> bool:
+    """Do this tick's steps, and return whether the work has ended. One is always done, so that it cannot starve."""
+    for cost in work:
+        budget.spent += cost
+        if not budget.has_share:
+            return False
+    return True
+
+
+def finish(search: Callable[[], _Result]) -> Work[_Result]:
+    """Call `search` until it returns, and pause whenever the budget is spent. The search has paid for its own steps."""
     while True:
         try:
             return search()
         except BudgetSpent:
             pass
-        yield
+        yield 0

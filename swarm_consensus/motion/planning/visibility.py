@@ -15,8 +15,8 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.motion.planning.work import Work
 from swarm_consensus.utilities.arrays import Array, length
+from swarm_consensus.utilities.work import Work
 
 TOGETHER = 2048  # corners per batch, which bounds the memory
 ROUND_OFF: Final = 1e-9  # relative tolerance

@@ -14,8 +14,8 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.motion.planning.visibility import Corners, Places, VisibilityMesh, corners_of
-from swarm_consensus.motion.planning.work import Work
 from swarm_consensus.utilities.arrays import Array, length
+from swarm_consensus.utilities.work import Work
 
 WHOLE = 4096  # largest number of corners for which the whole graph is built at once
 _BATCH = 200  # vertices whose edges are tested in one step

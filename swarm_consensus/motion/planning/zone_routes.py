@@ -18,10 +18,10 @@ from scipy.sparse.csgraph import dijkstra
 
 from swarm_consensus.motion.planning.visibility import Places
 from swarm_consensus.motion.planning.visibility_graph import VisibilityGraph
-from swarm_consensus.motion.planning.work import Work
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 from swarm_consensus.safety.trail import distance_to_segment
 from swarm_consensus.utilities.arrays import Array, length
+from swarm_consensus.utilities.work import Work
 
 IsClear: TypeAlias = Callable[[float, float, float, float], bool]  # of the segment from (x, y) to (u, v)
 _SPACING: Final = 2.0  # m, least distance between the vertices along the side of a zone

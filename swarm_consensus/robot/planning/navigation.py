@@ -19,13 +19,12 @@ import shapely
 from swarm_consensus.motion.behaviour import Aside, Rise, Task, Way, level, straight
 from swarm_consensus.motion.deadlock.homotopy import HomotopyAlignment
 from swarm_consensus.motion.excursion import Excursion
-from swarm_consensus.motion.planning.budget import PER_TICK, Budget
+from swarm_consensus.motion.planning.budget import PER_TICK, Budget, resume
 from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
 from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_guide import PathGuide, forwarding
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.motion.planning.robot_planners import RobotPlanners
-from swarm_consensus.motion.planning.work import Work, at_once, resume
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
@@ -34,6 +33,7 @@ from swarm_consensus.safety.filter import parking_clearance
 from swarm_consensus.safety.obstacles import Prism, blocking_walls, convex_pieces
 from swarm_consensus.safety.zones import zone_clearance
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.work import Work, at_once
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.site_map import SiteMap

@@ -17,7 +17,6 @@ from msgspec import Raw
 from msgspec.structs import replace
 
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
-from swarm_consensus.motion.planning.budget import Resumable
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.decoded_frame import note
@@ -35,6 +34,7 @@ from swarm_consensus.systems.right_of_way.reservations import NOBODY
 from swarm_consensus.systems.right_of_way.shared_control import SharedControl
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, resumed, timed
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.work import Work
 
 EVERY: Final = 0.5  # s between decisions
 PENDING: Final = 2.5  # s after which a decision whose searches have not ended starts again, from fresh data
@@ -65,7 +65,7 @@ class RightOfWay(SystemComponent):
         self._heard: dict[int, tuple[int, bytes]] = {}  # by sender: tick and plan
         self._planner = PrioritisedPlanner(self._index, self._apart, robot.planner.guidance, robot.planner.budget)
         self._planner.known.prebuild()
-        self._decision: Resumable[MotionPlan | None] | None = None  # the one whose searches have not ended
+        self._decision: Work[MotionPlan | None] | None = None  # the one whose searches have not ended
         self._began = self._decided = 0  # ticks at which the last decision began and ended
         self._speed = _SLOW  # m/s, for which it plans
         self._trip: RankedTrip | None = None
@@ -111,7 +111,7 @@ class RightOfWay(SystemComponent):
         if self._decision is not None:
             self._resume(self._decision, context)
 
-    def _resume(self, decision: Resumable[MotionPlan | None], context: TickContext) -> None:
+    def _resume(self, decision: Work[MotionPlan | None], context: TickContext) -> None:
         """Continue a decision. Until it ends, the robot keeps its course and repeats its last message."""
         before, self._level, self._keeps_course = (self._level, self._keeps_course), None, False
         try:
@@ -172,7 +172,7 @@ class RightOfWay(SystemComponent):
             waits_for=None if self._yields_to == NOBODY else self._yields_to,
         )
 
-    def _decide(self, context: TickContext) -> Resumable[MotionPlan | None]:
+    def _decide(self, context: TickContext) -> Work[MotionPlan | None]:
         """Choose the course until the next decision, and return the plan to announce, if any."""
         now, preferred = context.tick / self._rate, self._preferred
         x, y, _ = context.here.numbers
@@ -227,9 +227,7 @@ class RightOfWay(SystemComponent):
         """Return whether the robot makes progress, and all robots that it touches announce plans."""
         return stalled < STALLED and all(limit.robot in plans for limit in self._limits if limit.kind == "near")
 
-    def _follow_plan(
-        self, context: TickContext, route: Array, preferred: PreferredVelocity
-    ) -> Resumable[MotionPlan | None]:
+    def _follow_plan(self, context: TickContext, route: Array, preferred: PreferredVelocity) -> Work[MotionPlan | None]:
         """Plan the trip along a user's plan, (k, 2) m, and decide who steers."""
         planner, control, now = self._planner, self._control, context.tick / self._rate
         ahead = control.ahead(route, planner.paths, self._robot.clearance)
@@ -274,7 +272,7 @@ class RightOfWay(SystemComponent):
         own: bool,
         stalled: float,
         plans: dict[int, MotionPlan],
-    ) -> Resumable[MotionPlan | None]:
+    ) -> Work[MotionPlan | None]:
         """Plan the trip to a target, (d,) m, which is the robot's `own` or inferred from its behaviour."""
         planner, now, speed = self._planner, context.tick / self._rate, max(situation.speed, _SLOW)
         x, y, z = context.here.numbers

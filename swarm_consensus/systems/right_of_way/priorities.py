@@ -18,7 +18,7 @@ from typing import Any, Final
 
 import numpy as np
 
-from swarm_consensus.motion.planning.budget import Budget, Resumable, finish
+from swarm_consensus.motion.planning.budget import Budget, finish
 from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, MotionPlan
@@ -29,6 +29,7 @@ from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap,
 from swarm_consensus.systems.right_of_way.search import Found, Search
 from swarm_consensus.systems.right_of_way.sensed_roadmap import SensedRoadmap
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, delayed, position_at, resumed, timed
+from swarm_consensus.utilities.work import Work
 
 MARGIN: Final = 0.15  # m, planned beyond the minimum separation, since states are stale and the filter brakes early
 HORIZON: Final = 60.0  # m, the longest trajectory
@@ -122,7 +123,7 @@ class PrioritisedPlanner:
 
     def plan(
         self, trip: RankedTrip, direct: Trajectory, speed: float, others: list[Other], displaces: bool
-    ) -> Resumable[MotionPlan]:
+    ) -> Work[MotionPlan]:
         """Choose `course`, and return the plan to announce.
 
         `direct` is the result of that method, or follows the user's plan. A robot that `displaces` asks one that rests
@@ -169,7 +170,7 @@ class PrioritisedPlanner:
 
     def _begin_escape(
         self, trip: RankedTrip, direct: Trajectory, speed: float, others: list[Other], reserved: Reservations
-    ) -> Resumable[MotionPlan | None]:
+    ) -> Work[MotionPlan | None]:
         """Return the plan of an escape, if a robot that cannot reach its target needs one and there is a refuge."""
         pushers = [other for other in others if other.robot in reserved.crossing]
         if not pushers or not self._must_escape(self._found, reserved, (direct[-1][1], direct[-1][2]), pushers):
@@ -233,7 +234,7 @@ class PrioritisedPlanner:
 
     def _fastest(
         self, field: DistanceField, reserved: Reservations, speed: float, stays: bool, bound: float
-    ) -> Resumable[Found | None]:
+    ) -> Work[Found | None]:
         """Return the result of `Search.fastest`."""
         search = yield from finish(lambda: Search(self._roadmap, field, reserved, speed))
         return (yield from finish(lambda: search.fastest(stays, bound)))
@@ -274,7 +275,7 @@ class PrioritisedPlanner:
         reserved.elastic = None
         return found if conflict == NOBODY else None
 
-    def _search(self, reserved: Reservations, direct: Trajectory, speed: float, stays: bool) -> Resumable[Found | None]:
+    def _search(self, reserved: Reservations, direct: Trajectory, speed: float, stays: bool) -> Work[Found | None]:
         """Search for a trajectory to the end of the direct one."""
         field, alone = (yield from finish(lambda: self._field_along(direct))), direct[-1][0] - reserved.now
         was_elastic, self._planned, self._elastic = self._elastic, reserved.now, False
@@ -299,7 +300,7 @@ class PrioritisedPlanner:
         stays: bool,
         shared: tuple[float, float] | None,
         found: Found,
-    ) -> Resumable[Found]:
+    ) -> Work[Found]:
         """Go ahead of other robots if that saves more time than it costs them, and return the trajectory to follow.
 
         This forms platoons in long aisles, and fills a dead end from its far end.
@@ -335,7 +336,7 @@ class PrioritisedPlanner:
 
     def _is_worth(
         self, saved: float, trajectory: Trajectory, stays: bool, behind: list[Other], others: list[Other], speed: float
-    ) -> Resumable[bool]:
+    ) -> Work[bool]:
         """Return whether avoiding a trajectory would cost the robots `behind` less than `saved` seconds in all.
 
         The estimate plans for each as if it had this robot's size and speed.
@@ -372,7 +373,7 @@ class PrioritisedPlanner:
 
     def _go_on_escaping(
         self, escape: _Escape, trip: RankedTrip, direct: Trajectory, speed: float, others: list[Other]
-    ) -> Resumable[bool]:
+    ) -> Work[bool]:
         """Set `course` to the nearest refuge. Return False if the robot is there, or the escape has failed."""
         now, x, y = direct[0]
         paths, bodies, ends = Reservations(now, x, y), Reservations(now, x, y), []

@@ -13,7 +13,7 @@ from itertools import pairwise
 import numpy as np
 import shapely
 
-from swarm_consensus.motion.planning.work import Work, resume
+from swarm_consensus.motion.planning.budget import resume
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import pace
@@ -25,6 +25,7 @@ from swarm_consensus.systems.tasks.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.task import EXTENT, UNLOAD, StoredTask
 from swarm_consensus.systems.tasks.validation import TaskValidator
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.work import Work
 
 CANDIDATES = 8  # tasks for which a round computes the path
 BIDS = 4  # in one update

@@ -14,10 +14,10 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.motion.planning.work import Work, at_once
 from swarm_consensus.systems.tasks.axis_lanes import axis_lanes, covered_share, line_count
 from swarm_consensus.systems.tasks.task import EXTENT, SurveyArea
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.work import Work, at_once
 
 MOST_LANES = 500
 OVERLAP = 0.04  # least share of the swath that neighbouring lanes have in common, against tracking errors

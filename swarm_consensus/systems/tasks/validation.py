@@ -19,7 +19,6 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.motion.excursion import round_trip
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.motion.planning.passage import planning_walls
-from swarm_consensus.motion.planning.work import SharedWork, Work, at_once
 from swarm_consensus.robot.guidance.trip import THERE
 from swarm_consensus.safety.filter import wall_clearance
 from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
@@ -59,6 +58,7 @@ from swarm_consensus.systems.tasks.task import (
 from swarm_consensus.systems.tasks.task_data import pack_data
 from swarm_consensus.systems.tasks.terrain_checks import height_problems, stop_objection
 from swarm_consensus.utilities.geodesy import GeoPlace
+from swarm_consensus.utilities.work import SharedWork, Work, at_once
 
 REACHED = 0.9  # least share of a survey's area that its lanes must cover
 _ENTRY = 48  # bytes that a log entry adds to a task that is not signed

@@ -23,13 +23,13 @@ from swarm_consensus.motion.behaviours.common.parting import RoundNote
 from swarm_consensus.motion.behaviours.explore import explore
 from swarm_consensus.motion.excursion import Excursion, ExcursionPhase
 from swarm_consensus.motion.mapping import shares as dividing
-from swarm_consensus.motion.mapping.frontiers import Work
 from swarm_consensus.motion.mapping.merge import SharedLayers
 from swarm_consensus.motion.mapping.shares import Shares
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.tiles import FREE, OCCUPIED
 from swarm_consensus.scenario.reading.find import find_world
 from swarm_consensus.systems.shared_map.status import MapStatus
+from swarm_consensus.utilities.work import at_once
 
 HALL = np.array([[-8.0, -6.0], [8.0, -6.0], [8.0, 6.0], [-8.0, 6.0]])  # the scanner sees 4 m
 ROOM = shapely.box(-2.7, -2.7, 2.7, 2.7) - shapely.box(-2.5, -2.5, 2.5, 2.5) - shapely.box(2.0, -0.6, 3.0, 0.6)
@@ -50,19 +50,11 @@ def mapped(*shapes: shapely.Polygon, fence: np.ndarray = HALL) -> SiteMap:
     return site
 
 
-def result(work: Work[Any]) -> Any:
-    while True:
-        try:
-            next(work)
-        except StopIteration as end:
-            return end.value
-
-
 def divided(site: SiteMap, robots: np.ndarray) -> tuple[np.ndarray, list[shapely.Geometry]]:
     shares = Shares(site, np.zeros(2), 20.0, HALL, CLEARANCE)
-    result(shares.read(None))
-    routes = result(shares.routes(robots, np.zeros(0, complex)))
-    return result(shares.divide(routes)), [shares.area(routes, number) for number in range(len(robots))]
+    at_once(shares.read(None))
+    routes = at_once(shares.routes(robots, np.zeros(0, complex)))
+    return at_once(shares.divide(routes)), [shares.area(routes, number) for number in range(len(robots))]
 
 
 def test_four_shares_of_a_hall_are_even_and_leave_room_for_their_borders() -> None:

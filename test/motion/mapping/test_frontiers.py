@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from typing import Any
 
 import numpy as np
 import pytest
@@ -12,19 +11,10 @@ from scanned import NO_FENCE, look
 from scipy.ndimage import distance_transform_edt, label
 
 from swarm_consensus.motion.mapping import frontiers
-from swarm_consensus.motion.mapping.frontiers import Frontiers, Work, travel_costs
+from swarm_consensus.motion.mapping.frontiers import Frontiers, travel_costs
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.tiles import CELL
-
-
-def finished(work: Work[Any]) -> Any:
-    results = []
-
-    def run() -> Work[None]:
-        results.append((yield from work))
-
-    list(run())
-    return results[0]
+from swarm_consensus.utilities.work import at_once
 
 
 def cluttered(side: int) -> SiteMap:
@@ -39,7 +29,7 @@ def cluttered(side: int) -> SiteMap:
 def test_travel_costs_lead_round_obstacles() -> None:
     site = SiteMap((), NO_FENCE, 0.3)
     look(site, [shapely.box(2.05, -0.6, 2.85, 0.6)], 0.0, 0.0, 0.0)
-    costs = finished(travel_costs(site.window(-50, -50, 100, 101), 50 * CELL, 50 * CELL, site.clearance))
+    costs = at_once(travel_costs(site.window(-50, -50, 100, 101), 50 * CELL, 50 * CELL, site.clearance))
     assert costs[20, 50] == pytest.approx(3.0, abs=0.3)
     assert costs[68, 50] == math.inf  # too near the face
     assert costs[80, 50] == pytest.approx(math.hypot(2.05, 1.0) + math.hypot(1.0, 1.0), abs=0.4)
@@ -48,7 +38,7 @@ def test_travel_costs_lead_round_obstacles() -> None:
 def test_no_cell_is_reached_from_inside_a_wall() -> None:
     cells = np.zeros((60, 61), np.uint8)
     cells[:40] = 2
-    assert np.isinf(finished(travel_costs(cells, 1.0, 3.0, 0.3))).all()
+    assert np.isinf(at_once(travel_costs(cells, 1.0, 3.0, 0.3))).all()
 
 
 @pytest.mark.parametrize("distance", [0.0, 0.1, 0.25, 0.5, 3.0])
@@ -58,7 +48,7 @@ def test_dilation_and_regions_match_scipy(distance: float, monkeypatch: pytest.M
     near = frontiers._near(mask, distance)
     np.testing.assert_array_equal(near, CELL * distance_transform_edt(~mask) < distance)
     regions = label(near)[0]
-    np.testing.assert_array_equal(finished(frontiers._region_sizes(near)), near * np.bincount(regions.ravel())[regions])
+    np.testing.assert_array_equal(at_once(frontiers._region_sizes(near)), near * np.bincount(regions.ravel())[regions])
 
 
 @pytest.mark.parametrize("slack", [0.0, CELL])
@@ -68,8 +58,8 @@ def test_the_result_does_not_depend_on_the_size_of_the_steps(slack: float, monke
         monkeypatch.setattr(frontiers, "STRIP", strip)
         monkeypatch.setattr(frontiers, "_FRONT", front)
         found = Frontiers(site, 0j, 20.0)
-        finished(found.search(slack))
-        place = finished(found.unexplored(np.array([3.0 + 3.0j]), np.array([0.6])))
+        at_once(found.search(slack))
+        place = at_once(found.unexplored(np.array([3.0 + 3.0j]), np.array([0.6])))
         results.append((found.places.tolist(), found.costs.tolist(), found.areas.tolist(), place))
     assert results[0] == results[1]
     assert len(results[0][0]) > 50

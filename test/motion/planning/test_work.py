@@ -3,10 +3,10 @@
 import numpy as np
 import pytest
 
-from swarm_consensus.motion.planning.budget import PER_TICK, Budget
+from swarm_consensus.motion.planning.budget import PER_TICK, Budget, resume
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.planning.robot_planners import RobotPlanners
-from swarm_consensus.motion.planning.work import SharedWork, at_once, resume
+from swarm_consensus.utilities.work import SharedWork, at_once
 
 SQUARE = np.array([(0.0, 0.0), (1.0, 0.0), (1.0, 1.0), (0.0, 1.0)])
 POSTS = [SQUARE + 3.0 * np.array((i, j)) for i in range(1, 9) for j in range(1, 9)]

@@ -30,13 +30,14 @@ from swarm_consensus.motion.behaviours.common.parting import Parting
 from swarm_consensus.motion.behaviours.common.roaming import Roaming
 from swarm_consensus.motion.behaviours.common.search_grid import unexplored_at
 from swarm_consensus.motion.excursion import ExcursionPhase
-from swarm_consensus.motion.mapping.frontiers import Frontiers, Work, advance
+from swarm_consensus.motion.mapping.frontiers import Frontiers
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, Points
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction, saturate
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.work import Work, advance
 
 GAIN = 2.0  # 1/s
 NOTE_S, PLAN_S, KEPT_S = 0.2, 1.0, 2.0  # s between notes, between target selections, and for which a note is valid

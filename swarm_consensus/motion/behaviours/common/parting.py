@@ -19,7 +19,6 @@ from msgspec import Meta
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation
 from swarm_consensus.motion.excursion import ExcursionPhase, round_trip
-from swarm_consensus.motion.mapping.frontiers import Work, advance
 from swarm_consensus.motion.mapping.observations import free_range
 from swarm_consensus.motion.mapping.shares import ROUTE, Shares
 from swarm_consensus.motion.mapping.site_map import SiteMap
@@ -27,6 +26,7 @@ from swarm_consensus.motion.mapping.static_layer import EVERYWHERE, StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL
 from swarm_consensus.motion.potential import repulsion, saturate
 from swarm_consensus.network.frame import Count, Index
+from swarm_consensus.utilities.work import Work, advance
 
 MOST = 8  # robots that part in one round, so that the plan fits into a note
 FARTHEST = 40.0  # m from the team, along both axes, up to which the site is divided

@@ -1,11 +1,14 @@
-"""Long computations as generators, which yield the cost of each step in the units of a `Budget`."""
+"""Long computations that can pause between ticks.
+
+`Work` is a generator that yields the cost of each step and returns its result. Whoever runs it decides how many steps a
+tick can afford, and in which unit they are counted.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Generator
+from itertools import accumulate
 from typing import Generic, TypeAlias, TypeVar
-
-from swarm_consensus.motion.planning.budget import Budget
 
 _Result = TypeVar("_Result")
 Work: TypeAlias = Generator[int, None, _Result]
@@ -21,13 +24,9 @@ def at_once(work: Work[_Result]) -> _Result:
             return result
 
 
-def resume(work: Work[None], budget: Budget) -> bool:
-    """Do this tick's steps, and return whether the work has ended. One is always done, so that it cannot starve."""
-    for cost in work:
-        budget.spent += cost
-        if not budget.has_share:
-            return False
-    return True
+def advance(work: Work[None], allowance: float) -> bool:
+    """Do steps until their costs reach `allowance`, and return whether the work has ended."""
+    return all(spent < allowance for spent in accumulate(work))
 
 
 class SharedWork(Generic[_Result]):
