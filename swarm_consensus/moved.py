@@ -59,7 +59,10 @@ MOVED = {
     **{name: f"ground_station.{name}" for name in ("console", "fleet", "play", "preflight")},
     **{name: f"utilities.{name}" for name in _UTILITIES.split()},
     "debrief": "flight_record.debrief",
-    "systems.tasks.pictures": "systems.tasks.plots",
+    "systems.tasks.pictures": "systems.tasks.evaluation.plots",
+    "systems.tasks.actions": "systems.tasks.model.actions",
+    "systems.tasks.listing": "systems.tasks.board.listing",
+    "systems.tasks.surveying": "systems.tasks.surveys.flight.surveying",
 }
 # modules that kept their names: (old package, new package, modules)
 _REGROUPED = (

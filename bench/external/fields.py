@@ -29,7 +29,7 @@ from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario.maps.worlds import imported
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 SWATHS = {"test.json": 12.0, "envelope1.xml": 40.0, "test_2_cell.json": 40.0}  # m
 HEADING = "file | area, ha | drones | time, s | speed-up | covered | flown twice | altitude error, m | failed"

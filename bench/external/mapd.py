@@ -23,7 +23,7 @@ from experiments.task_runs import unrecorded
 from grid_sites import STEP, GridSite
 from rich.console import Console
 
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 
 def rows(path: Path) -> list[list[int]]:

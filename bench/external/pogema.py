@@ -27,7 +27,7 @@ from grid_sites import CELL, GridSite
 from joblib import Parallel, delayed
 
 from swarm_consensus.run.memory import infrequent_collection
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 STEPS = 256
 GOALS = 20  # per robot; none reaches so many

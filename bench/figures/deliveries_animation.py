@@ -24,7 +24,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics.camera import Camera
 from swarm_consensus.simulation.physics.scenery import Scenery
-from swarm_consensus.systems.tasks.status import Activity
+from swarm_consensus.systems.tasks.model.status import Activity
 
 TARGET = Path(__file__).resolve().parents[2] / "docs" / "images" / "deliveries.webp"
 EVERY = 14  # frames of the video for each one of the animation

@@ -18,7 +18,7 @@ from ground_station.console.scripted_station import BusyStation
 from ground_station.console.task_world import long_queue
 
 from swarm_consensus.ground_station.console.server import LISTS_S, PICTURES_S, ConsoleServer
-from swarm_consensus.systems.tasks.board import OPEN
+from swarm_consensus.systems.tasks.board.board import OPEN
 
 ROBOTS = 100
 WARM_UP_S = 10.0  # until the trails are full

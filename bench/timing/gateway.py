@@ -20,11 +20,11 @@ from _support import store
 from experiments.gateway import Depot, delivery, depot
 
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.systems.tasks.board import TaskBoard
-from swarm_consensus.systems.tasks.commands import Bid, Submit, Update, pack
-from swarm_consensus.systems.tasks.events import KINDS, Milestone
-from swarm_consensus.systems.tasks.history import NAMES, TaskHistory
-from swarm_consensus.systems.tasks.task import StoredTask, TaskStop
+from swarm_consensus.systems.tasks.board.board import TaskBoard
+from swarm_consensus.systems.tasks.board.history import NAMES, TaskHistory
+from swarm_consensus.systems.tasks.model.commands import Bid, Submit, Update, pack
+from swarm_consensus.systems.tasks.model.events import KINDS, Milestone
+from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop
 
 _SERVED = {"arrived": "conveyor", "action_begun": "unload", "action_ended": "unload"}
 

@@ -1,6 +1,6 @@
 # The test that detected each mutant. These tests stay in CI. Written by the benchmark source_mutants.
 a barrier closes without a majority: test/systems/squads/test_parts.py::test_a_barrier_takes_more_than_half_of_the_squads
-a blocked robot gives its load back: test/systems/tasks/test_task_actions.py::test_a_robot_that_is_blocked_with_a_load_keeps_its_task
+a blocked robot gives its load back: test/systems/tasks/deliveries/test_task_actions.py::test_a_robot_that_is_blocked_with_a_load_keeps_its_task
 a border constrains nothing: test/safety/test_territory_rules.py::test_a_holder_moves_without_a_radio_up_to_its_border
 a broadcast delivers on echoes: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 a broadcast echoes every value: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
@@ -10,10 +10,10 @@ a claim ignores other claims: test/safety/test_territory_rules.py::test_a_claim_
 a claim ignores robots inside it: test/safety/test_territory_rules.py::test_a_claim_that_contains_another_robot_is_not_held
 a closed zone is no wall: test/systems/zones/test_capacity.py::test_a_joystick_leaves_a_closed_zone_but_does_not_enter_again
 a command passes without a check of its arc: test/robot/test_pass_through.py::test_arc_into_a_wall_is_slowed_although_the_heading_is_parallel_to_it
-a corridor has no sides and no end: test/systems/tasks/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
-a corridor has no speed limit: test/systems/tasks/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
+a corridor has no sides and no end: test/systems/tasks/deliveries/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
+a corridor has no speed limit: test/systems/tasks/deliveries/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
 a decision needs only a majority: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[small_quorum]
-a delayed submission is not checked again: test/systems/tasks/test_history.py::test_a_submission_that_was_delayed_beyond_the_boards_memory_is_refused
+a delayed submission is not checked again: test/systems/tasks/board/test_history.py::test_a_submission_that_was_delayed_beyond_the_boards_memory_is_refused
 a different world file is accepted: test/robot/test_world_check.py::test_both_sides_stay_and_name_the_robot_and_the_setting_until_the_file_is_corrected[open-file]
 a distance from before a placement allows travel: test/safety/test_travel.py::test_a_distance_from_before_a_placement_allows_no_travel
 a distance to an outdated state allows travel: test/safety/test_travel.py::test_the_travel_stays_within_its_bound_although_a_newer_state_of_the_lost_robot_arrives
@@ -28,8 +28,8 @@ a door closes on its holder: test/systems/zones/test_door_requests.py::test_a_jo
 a door is confirmed for ever: test/systems/zones/test_door_requests.py::test_a_robot_stops_in_a_door_that_is_no_longer_reported_open
 a drone arms at its boot: test/robot/test_arm_orders.py::test_a_drone_without_a_position_stays_disarmed
 a drone below the floor flies on: test/safety/test_terrain.py::test_drone_stops_before_a_cliff_and_goes_on_once_it_has_climbed
-a drone does not plan around one lost robot: test/systems/tasks/test_photographing.py::test_drone_with_a_low_battery_flies_home_around_a_lost_one
-a drone does not wait for a battery change: test/systems/tasks/test_survey_days.py::test_drone_without_a_territory_hovers_through_a_battery_change_that_outlasts_land_after_s
+a drone does not plan around one lost robot: test/systems/tasks/surveys/test_photographing.py::test_drone_with_a_low_battery_flies_home_around_a_lost_one
+a drone does not wait for a battery change: test/systems/tasks/surveys/test_survey_days.py::test_drone_without_a_territory_hovers_through_a_battery_change_that_outlasts_land_after_s
 a drone in failsafe hovers for ever: test/worlds/test_landings.py::test_a_drone_that_its_link_keeps_stopped_lands[False]
 a drone keeps no column: test/safety/test_columns.py::test_drone_passes_above_a_rover_only_with_stacked_flight[False]
 a drone leaves its column unheard: test/safety/test_shield_rules.py::test_a_drone_leaves_its_column_only_after_a_quorum_has_heard_a_later_state
@@ -41,16 +41,16 @@ a fleet restarts without a majority: test/robot/test_membership_ledger.py::test_
 a forged frame is accepted: test/network/test_seal.py::test_no_bit_may_change_and_no_byte_may_be_missing[identity]
 a forged journal head is accepted: test/systems/operators/test_run_journal.py::test_what_a_robot_wrote_is_sound_and_goes_on_after_a_restart
 a forged manifest is accepted: test/network/test_gossip.py::test_an_invalid_manifest_is_rejected_with_a_reason[change1-the signature does not fit]
-a former task holder keeps its execution: test/systems/tasks/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
+a former task holder keeps its execution: test/systems/tasks/deliveries/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
 a frame can be replayed: test/network/test_seal.py::test_what_was_sealed_comes_out_once[identity]
 a full zone is no wall: test/systems/zones/test_capacity.py::test_a_joystick_stops_at_a_full_zone
 a global change applies where it is asked for: test/systems/squads/test_ownership.py::test_a_global_change_applies_only_once_a_barrier_has_ordered_it
 a holder moves before its release is known: test/safety/test_territory_rules.py::test_a_former_holder_moves_only_once_its_release_is_known
-a holder of a territory bids for nothing: test/systems/tasks/test_survey_days.py::test_holder_of_a_territory_takes_over_the_lanes_of_the_drones_that_have_landed
+a holder of a territory bids for nothing: test/systems/tasks/surveys/test_survey_days.py::test_holder_of_a_territory_takes_over_the_lanes_of_the_drones_that_have_landed
 a job takes effect twice: test/agreement/test_trigger.py::test_executor_rejects_stale_tokens_and_done_occurrences
 a lagging robot may deny a task: test/ground_station/gateway/test_swarm_client.py::test_a_lagging_robot_does_not_deny_an_accepted_task[cancel]
-a lagging vehicle is slowed down: test/systems/tasks/test_photographing.py::test_drone_keeps_its_speed_on_a_straight_leg_and_stops_at_its_goal[3-10]
-a landing ends with its cause: test/systems/tasks/test_survey_days.py::test_drone_that_lands_after_its_work_keeps_its_column_until_it_is_down
+a lagging vehicle is slowed down: test/systems/tasks/surveys/test_photographing.py::test_drone_keeps_its_speed_on_a_straight_leg_and_stops_at_its_goal[3-10]
+a landing ends with its cause: test/systems/tasks/surveys/test_survey_days.py::test_drone_that_lands_after_its_work_keeps_its_column_until_it_is_down
 a late advertisement replaces a newer one: test/safety/test_shield_rules.py::test_a_link_is_released_only_on_the_report_of_this_epoch[False]
 a learner repeats a lost acknowledgement late: test/agreement/test_learner_turns.py::test_a_learner_whose_acknowledgement_was_lost_repeats_it_within_a_short_cycle
 a lease ignores clock drift: test/agreement/test_lease.py::test_inconsistent_lease_settings_are_rejected
@@ -61,18 +61,18 @@ a link crosses one wall at most: test/safety/test_shield_rules.py::test_a_link_t
 a link ignores the tails: test/safety/test_segment_distances.py::test_links_are_kept
 a link through walls has any length: test/safety/test_shield_rules.py::test_a_link_through_walls_stays_within_the_range_through_them[1-5.843]
 a link trusts old data: test/safety/test_shield_rules.py::test_old_data_ends_the_freedom_to_approach_a_robot_and_to_leave_it[1.5-False]
-a load is taken before the log knows: test/systems/tasks/test_loads.py::test_no_load_is_requested_while_the_log_cannot_record_it
-a loaded robot bids for another load: test/systems/tasks/test_loads.py::test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty[actions0-unsigned]
-a loaded task is given to another robot: test/systems/tasks/test_task_board.py::test_load_is_stranded_with_its_place_and_goes_on_when_the_robot_returns
+a load is taken before the log knows: test/systems/tasks/deliveries/test_loads.py::test_no_load_is_requested_while_the_log_cannot_record_it
+a loaded robot bids for another load: test/systems/tasks/deliveries/test_loads.py::test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty[actions0-unsigned]
+a loaded task is given to another robot: test/systems/tasks/board/test_task_board.py::test_load_is_stranded_with_its_place_and_goes_on_when_the_robot_returns
 a member commits without a prepare quorum: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[certificate_first]
 a member votes for every proposal: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[one_vote]
 a minority is a quorum: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
 a multirotor speeds up at any speed alike: test/robot/test_sudden_stops.py::test_vehicle_stays_near_its_segment[copter_450-8]
-a new disk forgets the load: test/systems/tasks/test_loads.py::test_a_load_outlasts_its_task_and_a_restart_and_a_task_can_unload_it[True]
+a new disk forgets the load: test/systems/tasks/deliveries/test_loads.py::test_a_load_outlasts_its_task_and_a_restart_and_a_task_can_unload_it[True]
 a newcomer gets no advertisement of a lost robot: test/worlds/test_returners.py::test_restarted_robot_goes_around_a_failed_robot
 a newcomer shrinks the region of a lost robot: test/safety/test_base_case.py::test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_travel
 a parcel that many have relayed does not yield: test/network/test_mesh.py::test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped[8-new]
-a path cannot end in the region of a lost drone: test/systems/tasks/test_survey_days.py::test_drone_whose_pad_a_lost_one_closes_lands_at_the_edge_that_is_nearest_to_the_pad
+a path cannot end in the region of a lost drone: test/systems/tasks/surveys/test_survey_days.py::test_drone_whose_pad_a_lost_one_closes_lands_at_the_edge_that_is_nearest_to_the_pad
 a patrol does not plan around one lost robot: test/worlds/test_dead_in_the_way.py::test_a_patrol_in_the_open_plans_around_a_single_failed_robot
 a placed robot moves at once: test/worlds/test_dead_spots.py::test_a_robot_that_restarts_in_a_dead_spot_stands_until_its_states_have_expired_and_then_returns
 a placement ignores borders: test/safety/test_territory_rules.py::test_holder_that_is_placed_too_near_its_border_retreats_or_stands[0.02-True]
@@ -105,13 +105,13 @@ a report with doubt locates a robot: test/safety/test_restarted_witness.py::test
 a restart presumes the near zone free: test/robot/test_near_zone_store.py::test_restarted_robot_stays_before_what_it_cannot_see_until_a_person_confirms_that_it_is_gone
 a restarted robot has no doubt: test/safety/test_restarted_witness.py::test_sign_of_life_from_before_the_stored_one_is_doubted
 a return place constrains nothing: test/safety/test_territory_rules.py::test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns
-a return times out during a radio outage: test/systems/tasks/test_survey_days.py::test_returning_drone_waits_out_a_radio_outage_unless_its_battery_is_at_the_reserve[0.26-True]
+a return times out during a radio outage: test/systems/tasks/surveys/test_survey_days.py::test_returning_drone_waits_out_a_radio_outage_unless_its_battery_is_at_the_reserve[0.26-True]
 a returned fix is trusted at once: test/vehicles/test_error_bound.py::test_report_between_a_returned_fix_and_the_next_tick_keeps_the_drone_stopped
 a returning voter campaigns: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
 a robot admits itself: test/robot/test_membership_ledger.py::test_a_robot_that_returns_is_a_member_only_once_it_is_admitted
-a robot delivers a load that was taken off: test/systems/tasks/test_loads.py::test_a_task_whose_load_was_taken_off_fails_instead_of_delivering_nothing
+a robot delivers a load that was taken off: test/systems/tasks/deliveries/test_loads.py::test_a_task_whose_load_was_taken_off_fails_instead_of_delivering_nothing
 a robot does not wait after its lease has lapsed: test/safety/test_shield_rules.py::test_a_robot_whose_lease_has_lapsed_waits_until_the_reports_of_its_silence_have_expired
-a robot drives off during an action: test/systems/tasks/test_loads.py::test_a_cancel_aborts_the_action_and_the_robot_stands_until_the_answer[True-a]
+a robot drives off during an action: test/systems/tasks/deliveries/test_loads.py::test_a_cancel_aborts_the_action_and_the_robot_stands_until_the_answer[True-a]
 a robot forgets that it left: test/robot/test_membership.py::test_a_robot_that_has_left_restarts_as_a_joiner
 a robot goes on before its mark is durable: test/robot/test_near_zone_store.py::test_nothing_enters_the_zone_before_the_mark_is_durable
 a robot grants one that its disk calls silent: test/safety/test_restarted_witness.py::test_robot_that_returns_gets_no_grant_while_the_disk_may_say_that_it_is_silent[slow]
@@ -127,9 +127,9 @@ a robot starts without a confirmed view: test/robot/test_roll_call.py::test_robo
 a robot stays below a descending drone: test/worlds/test_landings.py::test_the_column_below_a_failsafe_landing_is_cleared[-failures0]
 a robot takes the whole gap: test/safety/test_teammate_rule.py::test_both_nodes_may_fail_at_full_speed
 a robot that is behind keeps asking for reads: test/systems/shared_log/test_reads_while_behind.py::test_reads_that_cannot_be_served_are_asked_for_rarely[500-6]
-a robot that keeps failing stays in service: test/systems/tasks/test_loads.py::test_a_broken_robot_leaves_service_and_no_order_fails[False-3]
+a robot that keeps failing stays in service: test/systems/tasks/deliveries/test_loads.py::test_a_broken_robot_leaves_service_and_no_order_fails[False-3]
 a robot turns in a shut door: test/systems/zones/test_door_requests.py::test_a_robot_that_is_put_down_against_a_shut_door_does_not_even_turn
-a robot with holes vouches for names: test/systems/tasks/test_history.py::test_a_robot_that_lacks_endings_vouches_for_no_name
+a robot with holes vouches for names: test/systems/tasks/board/test_history.py::test_a_robot_that_lacks_endings_vouches_for_no_name
 a robot without a link stays where it is: test/worlds/test_known_contacts.py::test_link_that_was_taut_before_an_outage_forms_again[0]
 a robot without a quorum ignores one that had shut down: test/worlds/test_dead_spots.py::test_a_robot_in_a_dead_spot_allows_for_one_that_had_shut_down_and_is_admitted_again
 a robot without its gap keeps its speed: test/safety/test_teammate_rule.py::test_a_wall_hides_no_teammate_if_it_is_mapped_or_has_no_gap[True-None-0.17-pace3]
@@ -145,7 +145,7 @@ a speed limit allows for no braking: test/systems/zones/test_speed_limits.py::te
 a speed limit applies to the centre: test/systems/zones/test_speed_limits.py::test_no_source_of_motion_exceeds_a_limit[kinematic-joystick-ideal]
 a speed limit forgets the command timeout: test/systems/zones/test_speed_limits.py::test_a_vehicle_that_always_takes_the_fastest_command_has_slowed_down
 a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
-a stated load ends with its task: test/systems/tasks/test_loads.py::test_what_a_task_leaves_on_board_follows_from_the_executor_and_outlasts_a_restart[actions0-answers0-a]
+a stated load ends with its task: test/systems/tasks/deliveries/test_loads.py::test_what_a_task_leaves_on_board_follows_from_the_executor_and_outlasts_a_restart[actions0-answers0-a]
 a sweep has no seam: test/safety/test_teammate_rule.py::test_a_thin_post_can_be_a_teammate_only_at_the_seam_of_the_sweep[-9.9-True]
 a sweep ignores braking: test/safety/test_rectangle.py::test_a_vehicle_whose_node_dies_stays_within_the_travel_of_its_last_command[True]
 a sweep ignores reversing: test/safety/test_rectangle.py::test_the_sweep_contains_the_body_for_any_order_of_driving_and_turning
@@ -153,9 +153,9 @@ a sweep ignores the age of the odometry: test/safety/test_rectangle.py::test_old
 a sweep ignores the arcs between its headings: test/safety/test_rectangle.py::test_the_sweep_contains_the_body_for_any_order_of_driving_and_turning
 a sweep ignores the command timeout: test/safety/test_rectangle.py::test_a_vehicle_whose_node_dies_stays_within_the_travel_of_its_last_command[True]
 a system gets the live parts: test/robot/test_read_only.py::test_system_reaches_no_writable_part_of_the_shield
-a take-off ignores where a lost drone may be: test/systems/tasks/test_survey_days.py::test_drone_with_a_new_battery_does_not_take_off_where_a_lost_one_may_be
-a task holder acts without a lease: test/systems/tasks/test_task_actions.py::test_the_lease_of_a_task_ends_by_the_holders_own_clock
-a task update needs no token: test/systems/tasks/test_task_board.py::test_former_holder_cannot_finish_a_task_even_if_it_holds_it_again
+a take-off ignores where a lost drone may be: test/systems/tasks/surveys/test_survey_days.py::test_drone_with_a_new_battery_does_not_take_off_where_a_lost_one_may_be
+a task holder acts without a lease: test/systems/tasks/deliveries/test_task_actions.py::test_the_lease_of_a_task_ends_by_the_holders_own_clock
+a task update needs no token: test/systems/tasks/board/test_task_board.py::test_former_holder_cannot_finish_a_task_even_if_it_holds_it_again
 a task's data is rounded: test/ground_station/gateway/test_gateway_http.py::test_the_numbers_in_the_data_keep_their_digits
 a territory dates from its claim: test/safety/test_territory_rules.py::test_a_claim_is_held_only_once_it_is_granted_and_dates_from_then
 a territory grows by narrowing: test/safety/test_territory_rules.py::test_a_territory_can_only_be_narrowed[2.5-False]
@@ -166,28 +166,28 @@ a user's command accelerates a drone at once: test/robot/test_sudden_stops.py::t
 a view change omits its certificate: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
 a voter with a log is forgotten between its vote requests: test/systems/shared_log/test_fleet_log.py::test_log_names_a_repair_that_works_if_most_voters_run_with_new_disks[1]
 advertisements of any epoch count: test/safety/test_topology_control.py::test_link_graph_stays_connected_while_links_change[1]
-an action begins on the way: test/systems/tasks/test_loads.py::test_an_action_begins_at_rest_and_gets_the_data_and_the_name_of_the_place
+an action begins on the way: test/systems/tasks/deliveries/test_loads.py::test_an_action_begins_at_rest_and_gets_the_data_and_the_name_of_the_place
 an action counts as published once it is durable: test/flight_record/test_flight_replay.py::test_a_look_at_the_disk_between_two_ticks_does_not_shift_the_answers_of_the_next
 an echo has four reports at most: test/safety/test_motion_lease.py::test_the_echo_passes_on_many_different_reports
 an expired lease admits to a zone: test/systems/zones/test_capacity.py::test_a_holder_does_not_enter_once_its_lease_has_expired
 an idle robot keeps pushing towards its start: test/systems/tasks/test_task_runs.py::test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying
 an internal error in the tick does not stop the robot: test/robot/test_internal_errors.py::test_a_system_that_fails_once_in_the_tick_stops_the_robot_until_its_restart[begin]
-an interrupted action counts as not begun: test/systems/tasks/test_loads.py::test_after_a_restart_in_mid_action_the_executor_tells_what_has_happened[False-False-failed-1]
+an interrupted action counts as not begun: test/systems/tasks/deliveries/test_loads.py::test_after_a_restart_in_mid_action_the_executor_tells_what_has_happened[False-False-failed-1]
 an invalid beam counts as free: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
 an invisible teammate goes unnoticed: test/worlds/test_dead_spots.py::test_a_robot_that_looks_through_a_teammate_says_so_and_stands_without_the_radio
-an old order empties a later load: test/systems/tasks/test_loads.py::test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty[actions0-unsigned]
+an old order empties a later load: test/systems/tasks/deliveries/test_loads.py::test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty[actions0-unsigned]
 an old scan stays current: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[5.0-60-False]
 an old state outlasts a shutdown: test/safety/test_restarted_witness.py::test_place_of_a_clean_shutdown_replaces_an_older_state
 an order from before the landing arms a drone: test/robot/test_arm_orders.py::test_an_order_counts_only_if_it_is_newer_than_the_last_landing
 an order to arm lasts for two minutes: test/robot/test_arm_orders.py::test_an_order_is_valid_for_ten_seconds
-an unconfirmed picture counts: test/systems/tasks/test_retakes.py::test_pictures_beside_a_lane_replace_its_own_only_if_they_exist_and_show_its_whole_strip
+an unconfirmed picture counts: test/systems/tasks/surveys/test_retakes.py::test_pictures_beside_a_lane_replace_its_own_only_if_they_exist_and_show_its_whole_strip
 an unstored release hides its territory: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
 another log is reported at once: test/agreement/test_log_identity.py::test_no_member_reports_another_log_that_is_set_aside_promptly
 any answer opens a door: test/systems/zones/test_door_requests.py::test_only_a_plain_answer_to_its_key_lets_a_robot_enter[result1]
 any chunk of a bundle is accepted: test/network/test_gossip.py::test_a_wrong_length_index_or_proof_is_reported_as_forgery[change2]
 any copy is recovered: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
 any link with a witness is released: test/safety/test_topology_control.py::test_ends_that_disagree_about_walls_stay_connected_only_if_they_advertise_their_marks[True]
-any picture beside a lane replaces its own: test/systems/tasks/test_retakes.py::test_pictures_beside_a_lane_replace_its_own_only_if_they_exist_and_show_its_whole_strip
+any picture beside a lane replaces its own: test/systems/tasks/surveys/test_retakes.py::test_pictures_beside_a_lane_replace_its_own_only_if_they_exist_and_show_its_whole_strip
 any resume confirms the near zone: test/robot/test_near_zone_store.py::test_resume_that_ends_a_halt_confirms_nothing
 both robots of a pair win the tie: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_is_named_and_refused[UPDATE log SET data = x'93010161' WHERE place = 2-entry 2]
@@ -205,7 +205,7 @@ line of sight trusts old data: test/safety/test_shield_rules.py::test_a_robot_do
 links constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_at_the_end_of_its_link
 missing joiners are ignored: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it
 new entries outpace repairs: test/systems/shared_log/test_large_log.py::test_followers_catch_up_although_new_commands_could_take_the_whole_budget
-no pictures from the edge of a closed space: test/systems/tasks/test_photographing.py::test_space_around_a_lost_drone_is_photographed_from_its_edge
+no pictures from the edge of a closed space: test/systems/tasks/surveys/test_photographing.py::test_space_around_a_lost_drone_is_photographed_from_its_edge
 no teammate hides in a shadow: test/safety/test_teammate_rule.py::test_robots_meet_at_a_blind_corner_without_touching
 one clock sets the time of the log: test/agreement/test_clocks.py::test_time_reports_are_not_journalled_and_change_nothing_else
 one grant counts as that of a quorum: test/safety/test_restarted_witness.py::test_robot_counts_its_travel_from_a_grant_of_the_neighbour_or_of_a_quorum
@@ -282,16 +282,16 @@ random 1.34: test/agreement/test_semaphore.py::test_malformed_request_or_unknown
 random 1.35: test/agreement/test_byzantine.py::test_message_counts_are_those_of_the_formulas[4-36-24]
 random 1.36: test/agreement/test_pipeline.py::test_full_queue_and_oversized_command_are_rejected
 random 1.37: test/systems/tasks/test_task_rounds.py::test_rover_serves_a_stop_within_range_without_a_round
-random 1.38: test/systems/tasks/test_surveying.py::test_drone_holds_the_altitude_faces_along_the_lanes_and_triggers_by_distance
-random 1.39: test/systems/tasks/test_task_validation.py::test_bad_task_is_refused_in_the_file_and_at_submission[content0-.stops[0].at_m is [4.5, 3], inside obstacles[0]]
-random 1.40: test/systems/tasks/test_task_actions.py::test_the_timeline_of_a_run_covers_each_robot_from_start_to_end
-random 1.41: test/systems/tasks/test_lanes.py::test_an_area_narrower_than_the_swath_has_one_lane_along_its_middle
+random 1.38: test/systems/tasks/surveys/test_surveying.py::test_drone_holds_the_altitude_faces_along_the_lanes_and_triggers_by_distance
+random 1.39: test/systems/tasks/board/test_task_validation.py::test_bad_task_is_refused_in_the_file_and_at_submission[content0-.stops[0].at_m is [4.5, 3], inside obstacles[0]]
+random 1.40: test/systems/tasks/deliveries/test_task_actions.py::test_the_timeline_of_a_run_covers_each_robot_from_start_to_end
+random 1.41: test/systems/tasks/surveys/test_lanes.py::test_an_area_narrower_than_the_swath_has_one_lane_along_its_middle
 random 1.42: test/systems/tasks/test_task_runs.py::test_verdict_rejects_a_task_that_only_the_log_has_as_done
 random 1.44: test/systems/operators/test_signed_tasks.py::test_endings_finds_and_stranded_loads_are_journalled_alike_from_a_snapshot_too
-random 1.45: test/systems/tasks/test_lanes.py::test_a_rectangle_is_swept_back_and_forth
-random 1.46: test/systems/tasks/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
+random 1.45: test/systems/tasks/surveys/test_lanes.py::test_a_rectangle_is_swept_back_and_forth
+random 1.46: test/systems/tasks/deliveries/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
 random 1.47: test/systems/tasks/test_task_rounds.py::test_rover_leaves_the_others_for_a_stop_beyond_the_links_and_serves_it
-random 1.48: test/systems/tasks/test_task_board.py::test_first_find_ends_a_search_but_no_survey
+random 1.48: test/systems/tasks/board/test_task_board.py::test_first_find_ends_a_search_but_no_survey
 ready votes do not spread: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 robots that meet head on do not step aside: test/motion/deadlock/test_right_hand_rule.py::test_blocked_robot_turns_right_and_returns_when_free[0]
 roles are fresh without a read: test/systems/operators/test_authority.py::test_a_robot_that_has_just_started_denies_and_says_why
@@ -317,7 +317,7 @@ the gate passes a late command: test/safety/test_gate.py::test_command_passes_on
 the gate passes any speed: test/safety/test_gate.py::test_excessive_command_is_scaled_down_along_its_arc
 the gateway takes any token: test/ground_station/gateway/test_gateway_http.py::test_nothing_is_read_or_changed_without_the_token[Bearer]
 the leader reclaims from a robot inside: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
-the lease of a task never expires: test/systems/tasks/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task0-stranded]
+the lease of a task never expires: test/systems/tasks/board/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task0-stranded]
 the ledger is not stored: test/robot/test_membership.py::test_a_robot_that_cannot_store_the_ledger_acknowledges_nothing
 the log takes a part of a batch: test/ground_station/gateway/test_swarm_client.py::test_the_log_takes_all_tasks_of_an_order_or_none
 the oldest certificate counts: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[newest_binds]
@@ -340,7 +340,7 @@ the trajectory of PX4 ignores its speed limits: test/robot/test_sudden_stops.py:
 the upper drone does not wait for the lower: test/safety/test_columns.py::test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it
 the view of a teammate is not shrunk: test/robot/test_shared_views.py::test_an_old_view_frees_nothing
 the wall margin shrinks at once: test/safety/test_wall_margin.py::test_a_measured_error_widens_the_margin_until_it_has_decayed
-the work of a round can be taken: test/systems/tasks/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task1-waiting]
+the work of a round can be taken: test/systems/tasks/board/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task1-waiting]
 thin obstacles between beams are ignored: test/safety/test_shield_rules.py::test_a_scan_frees_no_space_in_which_the_thinnest_obstacle_fits_between_two_beams
 tokens continue from the recovered copy: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
 two poses of one tick discredit the twist: test/robot/test_twist_check.py::test_two_poses_with_the_stamp_of_one_tick_do_not_discredit_the_twist

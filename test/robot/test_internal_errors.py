@@ -20,11 +20,11 @@ from swarm_consensus.systems.operators.feasibility import Feasibility
 from swarm_consensus.systems.operators.order_syntax import Goto, OrderValidator, order
 from swarm_consensus.systems.operators.orders import OrderDesk
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks.board import TaskBoard
-from swarm_consensus.systems.tasks.client import TaskClient
+from swarm_consensus.systems.tasks.board.board import TaskBoard
+from swarm_consensus.systems.tasks.board.client import TaskClient
+from swarm_consensus.systems.tasks.board.history import TaskHistory
+from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.component import TasksComponent
-from swarm_consensus.systems.tasks.history import TaskHistory
-from swarm_consensus.systems.tasks.validation import TaskValidator
 
 pytestmark = [pytest.mark.usefixtures("survived_errors"), pytest.mark.slow]
 FAILURE = OverflowError("no \ud800 good\0")

@@ -29,7 +29,7 @@ from swarm_consensus.systems.files.status import BundleStatus
 from swarm_consensus.systems.operators import configuration
 from swarm_consensus.systems.shared_log.status import LogStatus
 from swarm_consensus.systems.shared_map.component import SharedMapComponent
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 RATE, NEW = 10, -1
 SEEING = {"seeing": {"kind": "rover", "like": "rover", "speed_m_s": 0.45, "scanner": {"range_m": 4, "beams": 90}}}

@@ -13,7 +13,7 @@ from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.reading.find import find_world
 from swarm_consensus.simulation import scanners
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 pytestmark = pytest.mark.slow
 WEST = {"range_m": 3, "access_points_m": [[-9, 0]]}

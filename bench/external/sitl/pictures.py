@@ -16,9 +16,9 @@ from sitl.steps import Start, boot, take_off
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.scenario.models import tracking_for
-from swarm_consensus.systems.tasks.overlap import OverlapGrid
-from swarm_consensus.systems.tasks.status import TaskStatus
-from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.systems.tasks.board.validation import TaskValidator
+from swarm_consensus.systems.tasks.model.status import TaskStatus
+from swarm_consensus.systems.tasks.surveys.evaluation.overlap import OverlapGrid
 
 SPEED, WIND = 8.0, 4.0  # m/s
 PADS = [(20, -30, 20), (60, -30, 20), (100, -30, 20)]

@@ -8,7 +8,7 @@ from sitl.pictures import WIND, vehicle
 from sitl.programs import site
 from sitl.steps import Start, boot, take_off
 from swarm_consensus.safety.trail import off_by
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 RUN_UPS_S = (0.0, 1.0, 2.0, 3.0, 4.0, 5.0, 7.0, 10.0)  # from rest
 TURNS_S = (0.0, 1.0, 2.0, 3.5, 5.0, 6.5, 8.0)  # from the end of a lane

@@ -13,9 +13,9 @@ from sitl.faults import ON_PAD, RTK, Kind, world
 from sitl.lockstep import Field
 from sitl.steps import Start, boot, take_off
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.systems.tasks.coverage import WITHIN, SurveyCoverage
-from swarm_consensus.systems.tasks.status import TaskStatus
-from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.systems.tasks.board.validation import TaskValidator
+from swarm_consensus.systems.tasks.model.status import TaskStatus
+from swarm_consensus.systems.tasks.surveys.evaluation.coverage import WITHIN, SurveyCoverage
 
 ALTITUDE = 10.0  # m
 PADS = [(-16, -45, ALTITUDE), (0, -45, ALTITUDE), (16, -45, ALTITUDE)]

@@ -11,10 +11,10 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import blocked
 from swarm_consensus.scenario.models import models_of
 from swarm_consensus.scenario.partly import Unread, path_of, sure
-from swarm_consensus.systems.tasks.board import FILED
-from swarm_consensus.systems.tasks.schema import StopSpec, TaskSpec
-from swarm_consensus.systems.tasks.task import STOPS
-from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.systems.tasks.board.board import FILED
+from swarm_consensus.systems.tasks.board.validation import TaskValidator
+from swarm_consensus.systems.tasks.model.schema import StopSpec, TaskSpec
+from swarm_consensus.systems.tasks.model.task import STOPS
 
 _ALONE = ".stops[0].at_m"  # how problems name the stop of a task with one stop
 _MESSAGE = 320  # bytes, the least in which a robot's update with its bids fits

@@ -27,26 +27,33 @@ from swarm_consensus.scenario import LARGEST, Scenario
 from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks.actions import TOPIC, TRIGGER_NOTE, ActionResult, Exposure, TaskAction, read_reply
-from swarm_consensus.systems.tasks.allocation import Bidder
-from swarm_consensus.systems.tasks.backfill import Backfill
-from swarm_consensus.systems.tasks.board import TaskBoard, TaskOutcome
-from swarm_consensus.systems.tasks.client import TaskClient
-from swarm_consensus.systems.tasks.commands import TASKS, Cancel, Find, Redirect, Submit
-from swarm_consensus.systems.tasks.deck import Deck
-from swarm_consensus.systems.tasks.execution import SurveyExecution
-from swarm_consensus.systems.tasks.history import TaskHistory
-from swarm_consensus.systems.tasks.keep_alive import KeepAlives
-from swarm_consensus.systems.tasks.milestones import HELD_S
-from swarm_consensus.systems.tasks.parts import OpenTask
-from swarm_consensus.systems.tasks.serving import StopsExecution
-from swarm_consensus.systems.tasks.shutter import Picture
-from swarm_consensus.systems.tasks.signed import SignedTasks, at
-from swarm_consensus.systems.tasks.status import TaskStatus
-from swarm_consensus.systems.tasks.task import NAME, StoredTask, centimetres
+from swarm_consensus.systems.tasks.board.backfill import Backfill
+from swarm_consensus.systems.tasks.board.board import TaskBoard
+from swarm_consensus.systems.tasks.board.client import TaskClient
+from swarm_consensus.systems.tasks.board.history import TaskHistory
+from swarm_consensus.systems.tasks.board.keep_alive import KeepAlives
+from swarm_consensus.systems.tasks.board.signed import SignedTasks
+from swarm_consensus.systems.tasks.board.validation import TaskValidator
+from swarm_consensus.systems.tasks.deliveries.serving import StopsExecution
+from swarm_consensus.systems.tasks.interface.milestones import HELD_S
+from swarm_consensus.systems.tasks.model.actions import (
+    TOPIC,
+    TRIGGER_NOTE,
+    ActionResult,
+    Exposure,
+    TaskAction,
+    read_reply,
+)
+from swarm_consensus.systems.tasks.model.commands import TASKS, Cancel, Find, Redirect, Submit
+from swarm_consensus.systems.tasks.model.deck import Deck
+from swarm_consensus.systems.tasks.model.parts import LEASE, RENEWAL, OpenTask, TaskOutcome
+from swarm_consensus.systems.tasks.model.status import Picture, TaskStatus
+from swarm_consensus.systems.tasks.model.task import NAME, StoredTask, centimetres
+from swarm_consensus.systems.tasks.model.texts import at
+from swarm_consensus.systems.tasks.surveys.execution import SurveyExecution
 from swarm_consensus.systems.tasks.topics import TaskTopics
-from swarm_consensus.systems.tasks.validation import TaskValidator
-from swarm_consensus.systems.tasks.worker import TaskWorker
+from swarm_consensus.systems.tasks.worker.allocation import Bidder
+from swarm_consensus.systems.tasks.worker.worker import TaskWorker
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.pictures import CONFIRM_S, PictureTaken, Trigger
 
@@ -56,7 +63,6 @@ SHOWN = 3  # outcomes, and stranded loads, in the status
 PICTURES = 32  # most pictures in the status
 PICTURES_S = CONFIRM_S + 1.5  # their greatest age; nodes send it twice a second
 _COUNTS = 90  # bytes of a page of events, besides those
-_RENEWAL, LEASE = 2, 6  # election timeouts between two renewals, and in a lease
 
 
 @dataclass(frozen=True)
@@ -87,7 +93,7 @@ class TasksComponent(SystemComponent):
         self.board, self.validator = TaskBoard(), settings.validator
         self.needs_signature = bool(settings.scenario.operators)
         raft = log.config.settings
-        lease = LeaseSettings(LEASE * raft.election_ticks, _RENEWAL * raft.election_ticks, 0, raft.clock_drift)
+        lease = LeaseSettings(LEASE * raft.election_ticks, RENEWAL * raft.election_ticks, 0, raft.clock_drift)
         self.history = history = TaskHistory(self.board, robot.disk)
         self._backfill = Backfill(robot, (history.endings, history.events))
         self._keep_alives = KeepAlives(robot, log)

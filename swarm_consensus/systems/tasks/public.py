@@ -5,14 +5,9 @@ from typing import TYPE_CHECKING
 from swarm_consensus.systems.exports import lazy_exports
 
 if TYPE_CHECKING:
-    from swarm_consensus.systems.tasks.actions import ExecutorAnswer, TaskAction
-    from swarm_consensus.systems.tasks.archive import LOST
-    from swarm_consensus.systems.tasks.board import KEPT, OPEN, STALE, TaskBoard, TaskOutcome, name_is_taken
-    from swarm_consensus.systems.tasks.commands import TASKS
-    from swarm_consensus.systems.tasks.component import TasksComponent
-    from swarm_consensus.systems.tasks.device import TaskExecutor
-    from swarm_consensus.systems.tasks.events import TaskEvent, read_event
-    from swarm_consensus.systems.tasks.history import (
+    from swarm_consensus.systems.tasks.board.archive import LOST
+    from swarm_consensus.systems.tasks.board.board import KEPT, OPEN, STALE, TaskBoard, name_is_taken
+    from swarm_consensus.systems.tasks.board.history import (
         EVENTS,
         NAMES,
         EventsPage,
@@ -21,18 +16,31 @@ if TYPE_CHECKING:
         event_archive,
         state_of,
     )
-    from swarm_consensus.systems.tasks.listing import TaskRow, board_from, read_board, require_tasks, rows, tasks_table
-    from swarm_consensus.systems.tasks.parts import OpenTask, Part
-    from swarm_consensus.systems.tasks.picture_judge import PictureJudge, picture_sheets
-    from swarm_consensus.systems.tasks.schema import TaskSpec
-    from swarm_consensus.systems.tasks.shift import ShiftJudge, sheets
-    from swarm_consensus.systems.tasks.signed import at, cancellation, name_in, redirection, submission, title_of
-    from swarm_consensus.systems.tasks.spreadsheet import read_deliveries
-    from swarm_consensus.systems.tasks.status import TaskStatus
+    from swarm_consensus.systems.tasks.board.listing import (
+        TaskRow,
+        board_from,
+        read_board,
+        require_tasks,
+        rows,
+        tasks_table,
+    )
+    from swarm_consensus.systems.tasks.board.signed import cancellation, name_in, redirection, submission, title_of
+    from swarm_consensus.systems.tasks.board.validation import TaskValidator
+    from swarm_consensus.systems.tasks.component import TasksComponent
+    from swarm_consensus.systems.tasks.deliveries.shift import ShiftJudge, sheets
+    from swarm_consensus.systems.tasks.deliveries.spreadsheet import read_deliveries
+    from swarm_consensus.systems.tasks.evaluation.device import TaskExecutor
+    from swarm_consensus.systems.tasks.model.actions import ExecutorAnswer, TaskAction
+    from swarm_consensus.systems.tasks.model.commands import TASKS
+    from swarm_consensus.systems.tasks.model.events import TaskEvent, read_event
+    from swarm_consensus.systems.tasks.model.parts import OpenTask, Part, TaskOutcome
+    from swarm_consensus.systems.tasks.model.schema import TaskSpec
+    from swarm_consensus.systems.tasks.model.status import TaskStatus
+    from swarm_consensus.systems.tasks.model.task import NAME, StoredTask, content_of
+    from swarm_consensus.systems.tasks.model.task_data import as_written, read_data, read_submission
+    from swarm_consensus.systems.tasks.model.texts import at
+    from swarm_consensus.systems.tasks.surveys.evaluation.picture_judge import PictureJudge, picture_sheets
     from swarm_consensus.systems.tasks.system import SYSTEM
-    from swarm_consensus.systems.tasks.task import NAME, StoredTask, content_of
-    from swarm_consensus.systems.tasks.task_data import as_written, read_data, read_submission
     from swarm_consensus.systems.tasks.topics import PREFIX, REPLY, read_form
-    from swarm_consensus.systems.tasks.validation import TaskValidator
 else:
     __getattr__ = lazy_exports(__file__)

@@ -26,7 +26,7 @@ def add_subcommands(commands: CommandLine) -> None:
 
 
 def _geotag(args: Namespace) -> int:
-    from swarm_consensus.systems.tasks.geotag import geotag
+    from swarm_consensus.systems.tasks.surveys.geotagging.geotag import geotag
 
     sys.stdout.write(f"{geotag(args.run, args.robot, args.images, args.known)}\n")
     return 0

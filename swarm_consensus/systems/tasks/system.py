@@ -7,7 +7,7 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.plugins.system import System
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.systems.tasks.schema import StopSpec, TaskSpec
+from swarm_consensus.systems.tasks.model.schema import StopSpec, TaskSpec
 
 
 class TasksSystem(System):
@@ -34,41 +34,41 @@ class TasksSystem(System):
         return Equipment(TasksComponent, self._settings)
 
     def devices(self, site: Any) -> Iterator[Any]:
-        from swarm_consensus.systems.tasks.device import TaskExecutor
-        from swarm_consensus.systems.tasks.simulated_cameras import SimulatedCameras
+        from swarm_consensus.systems.tasks.evaluation.device import TaskExecutor
+        from swarm_consensus.systems.tasks.surveys.evaluation.simulated_cameras import SimulatedCameras
 
         yield TaskExecutor(site)
         yield SimulatedCameras(site)
 
     def judges(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Any) -> Iterator[Any]:
-        from swarm_consensus.systems.tasks.judge import TasksJudge
+        from swarm_consensus.systems.tasks.evaluation.judge import TasksJudge
 
         yield TasksJudge(scenario, robots, tell)
         yield from self.status_judges(scenario, robots)
 
     def status_judges(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterator[Any]:
         """Yield the evaluators that need no ground truth, and so also serve flight records."""
-        from swarm_consensus.systems.tasks.picture_judge import PictureJudge
-        from swarm_consensus.systems.tasks.shift import ShiftJudge
-        from swarm_consensus.systems.tasks.timeline import TimelineJudge
+        from swarm_consensus.systems.tasks.deliveries.shift import ShiftJudge
+        from swarm_consensus.systems.tasks.evaluation.timeline import TimelineJudge
+        from swarm_consensus.systems.tasks.surveys.evaluation.picture_judge import PictureJudge
 
         yield PictureJudge(scenario, [robot.model.dims == 3 for robot in robots])
         yield ShiftJudge(scenario, [robot.name for robot in robots])
         yield TimelineJudge(scenario, robots)
 
     def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:
-        from swarm_consensus.systems.tasks.picture_judge import picture_sheets
-        from swarm_consensus.systems.tasks.shift import sheets
+        from swarm_consensus.systems.tasks.deliveries.shift import sheets
+        from swarm_consensus.systems.tasks.surveys.evaluation.picture_judge import picture_sheets
 
         return [*picture_sheets(metrics), *sheets(metrics)]
 
     def forecasts(self, scenario: Scenario) -> Iterator[str]:
-        from swarm_consensus.systems.tasks.forecast import forecasts
+        from swarm_consensus.systems.tasks.evaluation.forecast import forecasts
 
         return forecasts(scenario)
 
     def files(self, scenario: Scenario, series: Mapping[str, Any]) -> Mapping[str, str]:
-        from swarm_consensus.systems.tasks.picture_files import picture_files
+        from swarm_consensus.systems.tasks.surveys.geotagging.picture_files import picture_files
 
         return picture_files(scenario, series)
 
@@ -77,25 +77,25 @@ class TasksSystem(System):
             yield f"{count} task{'s' * (count > 1)}"
 
     def pictures(self, scenario: Scenario, series: Mapping[str, Any]) -> tuple[str, Sequence[Any]]:
-        from swarm_consensus.systems.tasks.plots import pictures
+        from swarm_consensus.systems.tasks.evaluation.plots import pictures
 
         return pictures(scenario, series)
 
     def read_status(self, entries: Mapping[str, str]) -> Iterable[Any]:
-        from swarm_consensus.systems.tasks.status import read
+        from swarm_consensus.systems.tasks.model.status import read
 
         return read(entries)
 
     def describe_entry(self, machine: str, data: bytes) -> str:
-        from swarm_consensus.systems.tasks.listing import describe
-        from swarm_consensus.systems.tasks.signed import printable
+        from swarm_consensus.systems.tasks.board.listing import describe
+        from swarm_consensus.systems.tasks.model.texts import printable
 
         return printable(describe(machine, data))
 
     def order_data(self, scenario: Scenario, command: Any) -> bytes:
-        from swarm_consensus.systems.tasks.signed import cancellation, redirection, submission
-        from swarm_consensus.systems.tasks.task import StoredTask, stop_of
-        from swarm_consensus.systems.tasks.validation import TaskValidator
+        from swarm_consensus.systems.tasks.board.signed import cancellation, redirection, submission
+        from swarm_consensus.systems.tasks.board.validation import TaskValidator
+        from swarm_consensus.systems.tasks.model.task import StoredTask, stop_of
 
         if command.order == "cancel":
             return cancellation(command.task).data

@@ -17,9 +17,9 @@ from swarm_consensus.scenario.checks.fields import point_problems
 from swarm_consensus.scenario.limits import shortened
 from swarm_consensus.scenario.syntax.form import problems
 from swarm_consensus.systems.operators.roles import ROBOT_ORDERS
-from swarm_consensus.systems.tasks.actions import ExecutorAnswer, TaskAction
-from swarm_consensus.systems.tasks.task import NAME, StoredTask, content_of
-from swarm_consensus.systems.tasks.task_data import read_data, read_submission
+from swarm_consensus.systems.tasks.model.actions import ExecutorAnswer, TaskAction
+from swarm_consensus.systems.tasks.model.task import NAME, StoredTask, content_of
+from swarm_consensus.systems.tasks.model.task_data import read_data, read_submission
 from swarm_consensus.vehicles.pictures import PICTURE, TRIGGER, PictureTaken
 
 if TYPE_CHECKING:

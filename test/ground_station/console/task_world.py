@@ -6,10 +6,10 @@ from typing import Any
 
 from small_world import small_world
 
-from swarm_consensus.systems.tasks.board import OPEN, TaskBoard
-from swarm_consensus.systems.tasks.commands import Bid, Update, pack
-from swarm_consensus.systems.tasks.listing import rows
-from swarm_consensus.systems.tasks.task import StoredTask, TaskStop
+from swarm_consensus.systems.tasks.board.board import OPEN, TaskBoard
+from swarm_consensus.systems.tasks.board.listing import rows
+from swarm_consensus.systems.tasks.model.commands import Bid, Update, pack
+from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop
 
 MARKUP = '<img src=x onerror="throw 1">'
 

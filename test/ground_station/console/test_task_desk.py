@@ -25,9 +25,10 @@ from swarm_consensus.systems.operators.roles import Ruling
 from swarm_consensus.systems.operators.station import OperatorStation, listener
 from swarm_consensus.systems.shared_log.queries import read_question
 from swarm_consensus.systems.shared_log.status import LogStatus
-from swarm_consensus.systems.tasks.board import TaskBoard, TaskOutcome
-from swarm_consensus.systems.tasks.status import TaskStatus
-from swarm_consensus.systems.tasks.task import StoredTask, TaskStop
+from swarm_consensus.systems.tasks.board.board import TaskBoard
+from swarm_consensus.systems.tasks.model.parts import TaskOutcome
+from swarm_consensus.systems.tasks.model.status import TaskStatus
+from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop
 
 WORLD = msgspec.convert(task_world(), Scenario)
 TASK = StoredTask("crate", (TaskStop(0, 0), TaskStop(100, 0)))

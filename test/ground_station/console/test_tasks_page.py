@@ -20,7 +20,7 @@ from swarm_consensus.ground_station.console import server
 from swarm_consensus.ground_station.console.server import ConsoleServer
 from swarm_consensus.ground_station.play.session import Session
 from swarm_consensus.run.options import Options
-from swarm_consensus.systems.tasks.listing import TaskRow
+from swarm_consensus.systems.tasks.board.listing import TaskRow
 
 pytestmark = [pytest.mark.release, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 

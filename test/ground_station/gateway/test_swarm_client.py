@@ -14,12 +14,12 @@ from msgspec.structs import replace
 from swarm_consensus import InputError
 from swarm_consensus.ground_station.client.errors import ConflictError, ForbiddenError, NotFoundError, UnconfirmedError
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks import history
-from swarm_consensus.systems.tasks.board import KEPT, OPEN
+from swarm_consensus.systems.tasks.board import history
+from swarm_consensus.systems.tasks.board.board import KEPT, OPEN
+from swarm_consensus.systems.tasks.board.signed import submission, title_of
 from swarm_consensus.systems.tasks.component import TasksComponent
-from swarm_consensus.systems.tasks.device import TaskExecutor
-from swarm_consensus.systems.tasks.signed import submission, title_of
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.evaluation.device import TaskExecutor
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 
 @pytest.fixture

@@ -16,7 +16,7 @@ a patrol does not plan around one lost robot:
   new: revisits = False
   origin: reverts ebe16f2a
 an idle robot keeps pushing towards its start:
-  file: systems/tasks/parking.py
+  file: systems/tasks/worker/parking.py
   old: self._trip is None or self._trip.obstacle else
   new: self._trip is None else
   origin: reverts 41e2d9e0
@@ -93,12 +93,12 @@ a lagging vehicle is slowed down:
   new: reached = 0.0
   origin: the positive feedback of version 0.4.0
 an unconfirmed picture counts:
-  file: systems/tasks/shutter.py
+  file: systems/tasks/surveys/flight/shutter.py
   old: 'if self._needs_confirmation:'
   new: 'if False:'
   origin: the triggers of version 0.4.0
 no pictures from the edge of a closed space:
-  file: systems/tasks/surveying.py
+  file: systems/tasks/surveys/flight/surveying.py
   old: if edge.advance(body[:2], 1.0 / self._rate) and is_level
   new: if edge.advance(body[:2], 1.0 / self._rate) and not is_level
   origin: a flight of three PX4 drones with one lost
@@ -108,7 +108,7 @@ a drone does not plan around one lost robot:
   new: 0 if revisits else 1
   origin: a flight of three ArduCopters with one lost
 any picture beside a lane replaces its own:
-  file: systems/tasks/footprints.py
+  file: systems/tasks/surveys/planning/footprints.py
   old: '>= self.enough)).all())'
   new: '>= self.enough)).any())'
   origin: the rule for the edge of a closed space
@@ -123,7 +123,7 @@ a return times out during a radio outage:
   new: inputs.forced is Descent.NONE and (cut_off
   origin: the survey search, seed 102
 a holder of a territory bids for nothing:
-  file: systems/tasks/worker.py
+  file: systems/tasks/worker/worker.py
   old: (is_together or self._alone.is_granted)
   new: is_together
   origin: the survey search, seed 57
@@ -203,12 +203,12 @@ a replica goes on after a failed entry:
   new: _ = StorageError(
   origin: an order that ended every node
 a task's data is rounded:
-  file: systems/tasks/task_data.py
+  file: systems/tasks/model/task_data.py
   old: ', float_hook=msgspec.Raw'
   new: ''
   origin: an order that ended every node
 a stated load ends with its task:
-  file: systems/tasks/deck.py
+  file: systems/tasks/model/deck.py
   old: self.state.load == task and self.state.is_load_assumed
   new: self.state.load == task
   origin: tasks with pick alone

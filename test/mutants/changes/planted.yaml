@@ -553,18 +553,18 @@ a drone that is cut off does not descend:
   new: is_heard = (
   origin: test/support/experiments/sorties.py
 a task holder acts without a lease:
-  file: systems/tasks/client.py
+  file: systems/tasks/board/client.py
   old: return self._holder.may_use(self._tick, part.renewed)
   new: return True
   origin: test/support/experiments/task_runs.py
   guarantee: actions run once
 the lease of a task never expires:
-  file: systems/tasks/board.py
+  file: systems/tasks/board/board.py
   old: self._expire(found)
   new: pass
   origin: test/support/experiments/task_runs.py
 a former task holder keeps its execution:
-  file: systems/tasks/worker.py
+  file: systems/tasks/worker/worker.py
   old: |2-
                 self.execution = None
                 return None

@@ -255,81 +255,81 @@ random 1.36:
                 elif outcome.session == self._session and (outcome.verdict == 'opened'):
   origin: drawn with seed 1
 random 1.37:
-  file: systems/tasks/rounds.py
+  file: systems/tasks/worker/rounds.py
   old: |2
             if not (is_beyond or self._excursion.is_held_back or (is_survey and self._excursion.needs_grounded)):
   new: |2
             if (is_beyond or self._excursion.is_held_back or (is_survey and self._excursion.needs_grounded)):
   origin: drawn with seed 1
 random 1.38:
-  file: systems/tasks/surveying.py
+  file: systems/tasks/surveys/flight/surveying.py
   old: |2
             (x, y), (u, v) = (body[:2] - self._pass.origin).tolist(), self._pass.along.tolist()
   new: |2
             (x, y), (u, v) = (body[:3] - self._pass.origin).tolist(), self._pass.along.tolist()
   origin: drawn with seed 1
 random 1.39:
-  file: systems/tasks/task.py
+  file: systems/tasks/model/task.py
   old: |2
             return np.array([self.x / 100.0, self.y / 100.0, altitude if self.z is None else self.z / 100.0])
   new: |2
             return np.array([self.x / 100.0, self.y / 101.0, altitude if self.z is None else self.z / 100.0])
   origin: drawn with seed 1
 random 1.40:
-  file: systems/tasks/timeline.py
+  file: systems/tasks/evaluation/timeline.py
   old: |2
                 self._spans.append(span)
   new: |2
                 pass
   origin: drawn with seed 1
 random 1.41:
-  file: systems/tasks/lanes.py
+  file: systems/tasks/surveys/planning/lanes.py
   old: |2
             line = np.arange(len(edge)) + (last - (last - first).cumsum())[edge]
   new: |2
             line = (np.arange(len(edge)) - (last - (last - first).cumsum())[edge])
   origin: drawn with seed 1
 random 1.42:
-  file: systems/tasks/judge.py
+  file: systems/tasks/evaluation/judge.py
   old: |2
                         self._conclude(outcome)
   new: |2
                         pass
   origin: drawn with seed 1
 random 1.43:
-  file: systems/tasks/serving.py
+  file: systems/tasks/deliveries/serving.py
   old: within = 100.0 * (
   new: within = 101.0 * (
   origin: drawn with seed 1
   equivalent: The distance within which a robot counts as working at a stop grows from 55 cm by 5.5 mm, less than the centimetre to which places are rounded. It only decides whether waiting counts as a lack of progress.
 random 1.44:
-  file: systems/tasks/signed.py
+  file: systems/tasks/board/signed.py
   old: |2
             if outcome is not None:
   new: |2
             if False:
   origin: drawn with seed 1
 random 1.45:
-  file: systems/tasks/lanes.py
+  file: systems/tasks/surveys/planning/lanes.py
   old: |2
             return np.asarray(start + (end - start) * min(max((progress - first) / max(last - first, 1), 0.0), 1.0))
   new: |2
             return np.asarray(start + (end - start) * min(max(((progress - first) * max(last - first, 1)), 0.0), 1.0))
   origin: drawn with seed 1
 random 1.46:
-  file: systems/tasks/allocation.py
+  file: systems/tasks/worker/allocation.py
   old: 'self._avoided.get((entry.number, part.end), 0) > tick:'
   new: 'self._avoided.get((entry.number, part.end), 0) <= tick:'
   origin: drawn with seed 1
 random 1.47:
-  file: systems/tasks/rounds.py
+  file: systems/tasks/worker/rounds.py
   old: |2
                 self.waits = not (is_requested and excursion.phase is ExcursionPhase.APART)
   new: |2
                 self.waits = (is_requested and excursion.phase is ExcursionPhase.APART)
   origin: drawn with seed 1
 random 1.48:
-  file: systems/tasks/task.py
+  file: systems/tasks/model/task.py
   old: |2
             return "stops" if self.area is None else "search" if self.area.is_search else "survey"
   new: |2

@@ -260,31 +260,31 @@ elections never time out apart:
   origin: docs/specification/agreement.md
   guarantee: a leader emerges
 a loaded task is given to another robot:
-  file: systems/tasks/board.py
+  file: systems/tasks/board/board.py
   old: 'if part.is_loaded or (part.due and entry.task.area is None):'
   new: 'if part.due and entry.task.area is None:'
   origin: docs/specification/tasks.md
   guarantee: no load is taken twice
 a load is taken before the log knows:
-  file: systems/tasks/serving.py
+  file: systems/tasks/deliveries/serving.py
   old: return part.is_loaded and (is_known
   new: return (is_known
   origin: docs/specification/tasks.md
   guarantee: no load is taken twice
 a blocked robot gives its load back:
-  file: systems/tasks/worker.py
+  file: systems/tasks/worker/worker.py
   old: return "stranded" if is_loaded else "blocked"
   new: return "blocked"
   origin: docs/specification/tasks.md
   guarantee: no load is taken twice
 a task update needs no token:
-  file: systems/tasks/board.py
+  file: systems/tasks/board/board.py
   old: 'update.token == part.token and '
   new: ''
   origin: docs/specification/tasks.md
   guarantee: actions run once
 the work of a round can be taken:
-  file: systems/tasks/board.py
+  file: systems/tasks/board/board.py
   old: 'part is None or part.due:'
   new: 'part is None:'
   origin: docs/specification/tasks.md
@@ -464,19 +464,19 @@ a newcomer gets no advertisement of a lost robot:
   new: ''
   origin: docs/specification/guarantees.md
 a loaded robot bids for another load:
-  file: systems/tasks/allocation.py
+  file: systems/tasks/worker/allocation.py
   old: 'if is_loaded and not self._suits_load(task, part.start):'
   new: 'if False:'
   origin: docs/specification/stations.md
   guarantee: loads stay with the robot
 an old order empties a later load:
-  file: systems/tasks/deck.py
+  file: systems/tasks/model/deck.py
   old: orders.service.emptied.covers(state.load, state.loaded_at)
   new: orders.service.emptied.covers(state.load, -1)
   origin: docs/specification/stations.md
   guarantee: loads stay with the robot
 a new disk forgets the load:
-  file: systems/tasks/worker.py
+  file: systems/tasks/worker/worker.py
   old: self._deck.adopt(self._logged_load(held))
   new: self._deck.adopt("")
   origin: docs/specification/stations.md
@@ -489,25 +489,25 @@ a robot drives off during an action:
   origin: docs/specification/stations.md
   guarantee: actions run at rest
 an action begins on the way:
-  file: systems/tasks/serving.py
+  file: systems/tasks/deliveries/serving.py
   old: 'elif trip.outcome is TripOutcome.ARRIVED:'
   new: 'elif True:'
   origin: docs/specification/stations.md
   guarantee: actions run at rest
 a robot delivers a load that was taken off:
-  file: systems/tasks/serving.py
+  file: systems/tasks/deliveries/serving.py
   old: 'self.task.carries(self.progress) and not deck.state.load:'
   new: 'False:'
   origin: docs/specification/stations.md
   guarantee: loads stay with the robot
 an interrupted action counts as not begun:
-  file: systems/tasks/deck.py
+  file: systems/tasks/model/deck.py
   old: 'result.error and action.key == self._interrupted:'
   new: 'False:'
   origin: docs/specification/stations.md
   guarantee: actions run at rest
 a robot that keeps failing stays in service:
-  file: systems/tasks/deck.py
+  file: systems/tasks/model/deck.py
   old: 'if self.state.strikes >= STRIKES:'
   new: 'if False:'
   origin: docs/specification/stations.md
@@ -524,19 +524,19 @@ a corridor has no speed limit:
   origin: docs/specification/guarantees.md
   guarantee: S2
 a delayed submission is not checked again:
-  file: systems/tasks/board.py
+  file: systems/tasks/board/board.py
   old: 'self.ended - checked > KEPT:'
   new: 'False:'
   origin: docs/specification/gateway.md
   guarantee: orders run once
 a robot with holes vouches for names:
-  file: systems/tasks/history.py
+  file: systems/tasks/board/history.py
   old: known = self.endings.first_hole
   new: known = self.endings.end
   origin: docs/specification/gateway.md
   guarantee: orders run once
 a proposer ignores old names:
-  file: systems/tasks/signed.py
+  file: systems/tasks/board/signed.py
   old: history.objection(task.name)
   new: '""'
   origin: docs/specification/gateway.md
@@ -554,19 +554,19 @@ the gateway takes any token:
   origin: docs/specification/gateway.md
   guarantee: the gateway's token
 a repeated order empties another load:
-  file: systems/tasks/deck.py
+  file: systems/tasks/model/deck.py
   old: orders.service.emptied.covers(state.load, state.loaded_at)
   new: orders.service.emptied.tick > state.loaded_at
   origin: docs/specification/gateway.md
   guarantee: loads stay with the robot
 a repeated order overrides another action:
-  file: systems/tasks/deck.py
+  file: systems/tasks/model/deck.py
   old: orders.service.reinstated.covers(action.task, overdue_at)
   new: orders.service.reinstated.tick > overdue_at
   origin: docs/specification/gateway.md
   guarantee: loads stay with the robot
 the log takes a part of a batch:
-  file: systems/tasks/signed.py
+  file: systems/tasks/board/signed.py
   old: self._board.objection(task, tasks[:count])
   new: '""'
   origin: docs/specification/gateway.md

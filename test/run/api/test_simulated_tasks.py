@@ -14,8 +14,8 @@ from swarm_consensus import InputError, Simulation
 from swarm_consensus.cli import main
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks.actions import TaskAction
 from swarm_consensus.systems.tasks.component import TasksComponent
+from swarm_consensus.systems.tasks.model.actions import TaskAction
 
 WORLD: dict[str, Any] = {
     "file_version": 1,

@@ -16,7 +16,7 @@ from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop, infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.simulation.engine import Engine
-from swarm_consensus.systems.tasks.device import TaskExecutor
+from swarm_consensus.systems.tasks.evaluation.device import TaskExecutor
 
 _CHECK_S = 3.0  # between two evaluations
 _JAMMED_S = CALM_S + SETTLE_S + 15.0  # robots that have stood in traffic until then count as jammed

@@ -24,12 +24,12 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.systems.operators import order_syntax as syntax
 from swarm_consensus.systems.operators.roles import Order, Ruling
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks import commands
+from swarm_consensus.systems.tasks.board.signed import cancellation, redirection, submission
+from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.component import TasksComponent
-from swarm_consensus.systems.tasks.events import Milestone
-from swarm_consensus.systems.tasks.signed import cancellation, redirection, submission
-from swarm_consensus.systems.tasks.task import StoredTask
-from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.systems.tasks.model import commands
+from swarm_consensus.systems.tasks.model.events import Milestone
+from swarm_consensus.systems.tasks.model.task import StoredTask
 
 CORRIDOR = {"axis_m": [[1, 3], [3, 3], [4, 4]], "width_m": 1.0, "swath_m": 0.5}
 WITH_FILES = ("warehouse", "docks", "commanded", "second_day", "captured", "dead_spot", "long_survey")

@@ -25,9 +25,9 @@ from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.systems.shared_log.queries import RADIO_ROOM, LogQuestion, QueriedSection, pack_question
+from swarm_consensus.systems.tasks.board.listing import rows, tasks_table
 from swarm_consensus.systems.tasks.component import TasksComponent
-from swarm_consensus.systems.tasks.listing import rows, tasks_table
-from swarm_consensus.systems.tasks.task_data import as_written
+from swarm_consensus.systems.tasks.model.task_data import as_written
 
 TOKEN = "0123456789abcdef"
 DOOR = {"name": "gate", "polygon_m": [[4.5, 0], [4.7, 0], [4.7, 2], [4.5, 2]], "door": True}

@@ -13,8 +13,8 @@ from swarm_consensus.run.api.tasks import TaskRequests
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
-from swarm_consensus.systems.tasks.actions import TaskAction
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.model.actions import TaskAction
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 VEHICLES = {
     "turtlebot": {"kind": "rover", "like": "turtlebot"},

@@ -15,8 +15,8 @@ from swarm_consensus.ground_station.gateway.simulated import SimulatedSwarm
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.tasks.device import TaskExecutor
-from swarm_consensus.systems.tasks.events import TaskEvent
+from swarm_consensus.systems.tasks.evaluation.device import TaskExecutor
+from swarm_consensus.systems.tasks.model.events import TaskEvent
 
 ENDINGS = ("done", "failed", "cancelled")
 ROLES = {"ada": "administrator", "wms": "operator", "guest": "viewer"}

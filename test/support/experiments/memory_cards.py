@@ -17,7 +17,7 @@ import numpy as np
 from PIL import Image
 
 from swarm_consensus.cli import main
-from swarm_consensus.systems.tasks.image_matching import match_images
+from swarm_consensus.systems.tasks.surveys.geotagging.image_matching import match_images
 
 DAY_S = 86_400.0
 EPOCH = datetime(1970, 1, 1)

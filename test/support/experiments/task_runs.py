@@ -12,11 +12,11 @@ import numpy as np
 
 from swarm_consensus import Simulation
 from swarm_consensus.run.memory import infrequent_collection
-from swarm_consensus.systems.tasks.board import TaskBoard
-from swarm_consensus.systems.tasks.client import TaskClient
+from swarm_consensus.systems.tasks.board.board import TaskBoard
+from swarm_consensus.systems.tasks.board.client import TaskClient
 from swarm_consensus.systems.tasks.component import TasksComponent
-from swarm_consensus.systems.tasks.device import TaskExecutor
-from swarm_consensus.systems.tasks.worker import TaskWorker
+from swarm_consensus.systems.tasks.evaluation.device import TaskExecutor
+from swarm_consensus.systems.tasks.worker.worker import TaskWorker
 
 RATE = 5  # ticks per second
 FAULTS_END_S = 40.0

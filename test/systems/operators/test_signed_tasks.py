@@ -21,12 +21,12 @@ from swarm_consensus.systems.operators.roles import Body, Order, Ruling, sign
 from swarm_consensus.systems.shared_log.queries import ROOM
 from swarm_consensus.systems.shared_log.query_client import QueryClient
 from swarm_consensus.systems.shared_log.query_server import COPY_S, QueryServer
-from swarm_consensus.systems.tasks import commands as board_commands
-from swarm_consensus.systems.tasks.board import OPEN, TaskBoard
-from swarm_consensus.systems.tasks.commands import TASKS, Bid, Command, Fail, Find, Submit, Update
-from swarm_consensus.systems.tasks.listing import board_from, describe, rows
-from swarm_consensus.systems.tasks.signed import OVERHEAD, SignedTasks, cancellation, submission
-from swarm_consensus.systems.tasks.task import StoredTask, SurveyArea, TaskStop, pack_task
+from swarm_consensus.systems.tasks.board.board import OPEN, TaskBoard
+from swarm_consensus.systems.tasks.board.listing import board_from, describe, rows
+from swarm_consensus.systems.tasks.board.signed import OVERHEAD, SignedTasks, cancellation, submission
+from swarm_consensus.systems.tasks.model import commands as board_commands
+from swarm_consensus.systems.tasks.model.commands import TASKS, Bid, Command, Fail, Find, Submit, Update
+from swarm_consensus.systems.tasks.model.task import StoredTask, SurveyArea, TaskStop, pack_task
 
 ADA, VIC, SWARM, LARGEST = PrivateKey(b"a" * 32), PrivateKey(b"v" * 32), b"depot", 480
 PEOPLE = ((ADA.public.raw, Person("ada", "administrator", 0, 0)), (VIC.public.raw, Person("vic", "viewer", 0, 0)))

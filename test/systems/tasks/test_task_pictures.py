@@ -14,8 +14,8 @@ from small_world import small_world
 from swarm_consensus.evaluation.drawing import figure_of, svg
 from swarm_consensus.evaluation.plots import ground_plan
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.systems.tasks.plots import pictures
-from swarm_consensus.systems.tasks.status import Activity
+from swarm_consensus.systems.tasks.evaluation.plots import pictures
+from swarm_consensus.systems.tasks.model.status import Activity
 
 pytestmark = pytest.mark.slow
 

@@ -6,8 +6,8 @@ import pytest
 from experiments.task_runs import boards, delivery, outpost, unrecorded
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.systems.tasks import board as board_module
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.board import board as board_module
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 pytestmark = pytest.mark.slow
 ORDER = delivery("order", [7, 1], [8, -1])

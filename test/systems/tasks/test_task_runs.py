@@ -11,7 +11,7 @@ from robot.recovery_rig import RATE, Rig
 from swarm_consensus import Simulation
 from swarm_consensus.robot.guidance.trip import BLOCKED_S, Trip
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 pytestmark = pytest.mark.slow
 

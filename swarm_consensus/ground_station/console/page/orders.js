@@ -99,7 +99,7 @@ const TASKS = {
     label: "Stops",
     points: {
       least: 1,
-      most: 32, // STOPS in systems/tasks/task.py
+      most: 32, // STOPS in systems/tasks/model/task.py
       hint: "Click each stop on the map.",
       fields: [{ name: "action", label: "action", suggestions: "stop-actions" }, { name: "stay", label: "stay (s)", type: "number", step: "any", min: 0 }],
     },

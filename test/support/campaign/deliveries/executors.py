@@ -15,8 +15,8 @@ from campaign.judge import Finding
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.simulation.engine import Engine
-from swarm_consensus.systems.tasks.actions import ExecutorAnswer, TaskAction
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.model.actions import ExecutorAnswer, TaskAction
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 AT_REST = 0.02  # m/s, at the start of an action
 STILL = 0.02  # m and rad, by which a rover may move during an action

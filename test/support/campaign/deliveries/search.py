@@ -17,7 +17,7 @@ from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop, infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.simulation.engine import Engine
-from swarm_consensus.systems.tasks.status import TaskStatus
+from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 FINISHED = 4  # every so many seeds run until all work is done; the others end soon after the calm
 _AFTER_S = 15.0

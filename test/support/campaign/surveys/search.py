@@ -21,13 +21,13 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.component import TasksComponent
-from swarm_consensus.systems.tasks.overlap import OverlapGrid
-from swarm_consensus.systems.tasks.parts import OpenTask
-from swarm_consensus.systems.tasks.retakes import named_gaps
-from swarm_consensus.systems.tasks.simulated_cameras import TruePicture
-from swarm_consensus.systems.tasks.task import EXTENT
-from swarm_consensus.systems.tasks.validation import TaskValidator
+from swarm_consensus.systems.tasks.model.parts import OpenTask
+from swarm_consensus.systems.tasks.model.task import EXTENT
+from swarm_consensus.systems.tasks.surveys.evaluation.overlap import OverlapGrid
+from swarm_consensus.systems.tasks.surveys.evaluation.simulated_cameras import TruePicture
+from swarm_consensus.systems.tasks.surveys.planning.retakes import named_gaps
 from swarm_consensus.utilities.arrays import Array
 
 COVERED = 0.99

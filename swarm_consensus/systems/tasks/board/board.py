@@ -1,0 +1,378 @@
+"""The task board: a deterministic state machine of the open tasks, their holders and the latest outcomes.
+
+The work that remains of a task is a list of *parts*, each an interval of its progress. A task with stops has one part.
+A survey is divided when a robot bids for the end of another robot's part. A robot holds at most one part, under a lease
+(`agreement.lease`) and with a fencing token. Progress counts only with the current token, so a robot that has lost a
+part cannot advance or finish it. A part whose holder may have a load on board is never given to another robot, and
+neither are stops that it may be serving out of radio range.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import lru_cache
+from hashlib import blake2b
+
+import msgspec
+from msgspec.structs import replace
+
+from swarm_consensus.systems.tasks.model.commands import (
+    Bid,
+    Cancel,
+    Expire,
+    Fail,
+    Find,
+    Place,
+    Redirect,
+    Submit,
+    Update,
+    read,
+)
+from swarm_consensus.systems.tasks.model.events import KINDS, EventKind, StoredEvent
+from swarm_consensus.systems.tasks.model.parts import ATTEMPTS, PARTS, Ending, OpenTask, Part, TaskOutcome
+from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop, content_of
+from swarm_consensus.systems.tasks.surveys.planning.retakes import (
+    has_large_gaps,
+    named_gaps,
+    note_loss,
+    note_progress,
+    note_return,
+)
+
+OPEN = 1000  # most open tasks
+KEPT = 100  # outcomes that are retained; older ones remain as counts
+FILED = 4096  # tasks of world files that are remembered, so that a restart does not submit them again
+MARGIN = 2  # tenths of a second by which a bid must beat a robot that is approaching
+STALE = "repeat it: many tasks have ended since its name was checked"
+_OVERTAKEN = 1000  # ticks by which a command may be older than the last; beyond that, a clock was set back
+_RETURNED = {"blocked": "it is blocked", "releasing": "it has other duties", "failed": "its action has failed"}
+
+
+class _BoardState(msgspec.Struct, array_like=True):
+    submitted: int
+    token: int
+    counts: dict[str, int]
+    open: list[OpenTask]
+    outcomes: list[TaskOutcome]
+    filed: list[bytes]
+    tick: int = 0
+    loads: dict[str, str] = {}
+    history: tuple[int, int, int, int] = (0, 0, 0, 0)  # epoch, first_recorded, events, and the time of the last command
+
+
+_state_decoder = msgspec.msgpack.Decoder(_BoardState)
+
+
+@lru_cache(maxsize=64)  # each robot asks for the next task of the world file in every tick
+def _digest(name: str) -> bytes:
+    return blake2b(name.encode(), digest_size=6).digest()
+
+
+def name_is_taken(name: str) -> str:
+    return f"the name {name!r} is that of an open or recent task; choose another"
+
+
+class TaskBoard:
+    """The result of a command is the reason why it was refused, in UTF-8; empty if it was not.
+
+    Attributes
+    ----------
+    open, named
+        The open tasks in the order of submission, by number and by name.
+    surveys
+        Those of them that have an area, by number.
+    held
+        Each robot's task and part, by its name.
+    loads
+        By robot, the name of the task whose load it may have on board. The task may have ended.
+    outcomes
+        The latest, oldest first.
+    counts
+        The number of tasks with each ending since the log began.
+    tick
+        Of the robot that proposed the latest update, as the time of events in the journal.
+    on_change
+        Called with the log index, a task's name, what has happened to it, and the `TaskOutcome` if it has ended.
+    epoch
+        Identifies the history, which begins with the first command that states its time; 0 before that. Replicas that
+        an earlier version has left with different snapshots thus count the same events.
+    first_recorded, events
+        The number of tasks that had ended by then, and of the events since.
+    on_event, on_ending
+        Called for the history, once `events` or `ended` has counted them.
+    """
+
+    def __init__(self) -> None:
+        self.on_change: Callable[[int, str, str, TaskOutcome | None], None] = lambda *_: None
+        self.on_event: Callable[[StoredEvent], None] = lambda _: None
+        self.on_ending: Callable[[OpenTask, Ending], None] = lambda *_: None
+        self._index = 0
+        self._take(_BoardState(0, 0, {"done": 0, "failed": 0, "cancelled": 0}, [], [], []))
+
+    def _take(self, state: _BoardState) -> None:
+        self.submitted, self._token, self.counts, self.outcomes = (
+            state.submitted,
+            state.token,
+            state.counts,
+            state.outcomes,
+        )
+        self.open = {each.number: each for each in state.open}
+        self.named = {each.task.name: each for each in state.open}
+        self.surveys = {each.number: each for each in state.open if each.task.area is not None}
+        self.held = {part.robot: (each, part) for each in state.open for part in each.parts if part.robot}
+        self._filed, self.tick = dict.fromkeys(state.filed), state.tick
+        self.loads = state.loads
+        self.epoch, self.first_recorded, self.events, self._now = state.history
+
+    @property
+    def ended(self) -> int:
+        return sum(self.counts.values())
+
+    def set_time(self, tick: int | None) -> None:
+        """Take the time of the command that is being applied, if it states one."""
+        if tick is not None:
+            self._now = self._now if 0 < self._now - tick < _OVERTAKEN else tick
+            if not self.epoch:
+                self.epoch, self.first_recorded = tick + 1, self.ended
+
+    def _emit(self, kind: EventKind, entry: OpenTask, robot: str = "", detail: str = "") -> None:
+        data = entry.task.data if kind == "submitted" or kind in self.counts else ""
+        self._record(StoredEvent(self._now, KINDS.index(kind), entry.task.name, robot, None, detail, data))
+
+    def _record(self, event: StoredEvent) -> None:
+        if self.epoch:
+            self.events += 1
+            self.on_event(event)
+
+    def apply(self, index: int, command: bytes) -> bytes:
+        self._index, why, found = index, "", read(command)
+        self.set_time(getattr(found, "tick", None))
+        match found:
+            case Submit():
+                refusals = [self.add(index, task, found.from_file, found.checked) for task in found.tasks]
+                why = "; ".join(filter(None, refusals))
+            case Cancel():
+                why = self.cancel(index, found.name)
+            case Redirect():
+                why = self.redirect(found.name, found.stop)
+            case Update():
+                self._update(found)
+            case Expire():
+                self._expire(found)
+            case Fail() if found.task in self.open:
+                entry = self.open[found.task]
+                if not found.token or any(part.token == found.token for part in entry.parts):
+                    self._abandon(entry, "failed", found.why, found.is_empty)
+            case Find() if found.task in self.open and self.open[found.task].task.kind == "search":
+                self._end(self.open[found.task], "done", found.robot, found.place)
+        return why.encode()
+
+    # Submissions. An operator's signed order calls these too.
+
+    def objection(self, task: StoredTask, waiting: Sequence[StoredTask] = ()) -> str:
+        """Return why the board would refuse a task after the `waiting` ones, or ''."""
+        if bool(task.stops) == (task.area is not None):
+            return f"task {task.name!r} must have either stops or an area"
+        taken = [each.name for each in self.outcomes] + [each.name for each in waiting]
+        if task.name in self.named or task.name in taken:
+            return name_is_taken(task.name)
+        if len(self.open) + len(waiting) >= OPEN:
+            return f"{OPEN} tasks are open, which is the limit; cancel some, or wait until they are done"
+        return ""
+
+    def is_filed(self, name: str) -> bool:
+        """Return whether a task of the world file has been submitted."""
+        return _digest(name) in self._filed
+
+    def add(self, index: int, task: StoredTask, from_file: bool = False, checked: int | None = None) -> str:
+        """Add a task in the log entry `index`; return why it is refused, or ''. `checked` is as in `Submit`."""
+        if from_file and len(self.open) < OPEN:
+            if self.is_filed(task.name):
+                return ""
+            self._filed[_digest(task.name)] = None
+            if len(self._filed) > FILED:
+                del self._filed[next(iter(self._filed))]
+        if why := self.objection(task):
+            return why
+        if checked is not None and self.ended - checked > KEPT:
+            return STALE
+        self.submitted += 1
+        entry = OpenTask(self.submitted, task, [Part(0, task.extent)], self.ended, content=content_of(task))
+        self.open[entry.number] = self.named[task.name] = entry
+        if task.area is not None:
+            self.surveys[entry.number] = entry
+        self.on_change(index, task.name, "submitted", None)
+        self._emit("submitted", entry)
+        return ""
+
+    def cancel(self, index: int, name: str) -> str:
+        """Cancel a task in the log entry `index`; return why that is refused, or ''."""
+        if name not in self.named:
+            return f"no open task is named {name!r}; `swarm task list` shows them"
+        self._index = index
+        self._abandon(self.named[name], "cancelled", "")
+        return ""
+
+    def redirect(self, name: str, to: TaskStop) -> str:
+        """Move the last stop of a task; return why that is refused, or ''."""
+        entry, carrier = self.named.get(name), next((robot for robot, load in self.loads.items() if load == name), "")
+        if entry is None and carrier:
+            return f"task {name!r} has ended, and {carrier} has its load; give that robot a task that unloads"
+        if entry is None or not entry.task.stops:
+            return f"no open task with stops is named {name!r}; `swarm task list` shows them"
+        *others, last = entry.task.stops
+        entry.task = replace(entry.task, stops=(*others, replace(to, action=last.action, stay_ms=last.stay_ms)))
+        entry.parts[0].attempts = 0
+        self._emit("redirected", entry, entry.parts[0].robot, to.name)
+        return ""
+
+    # Leases
+
+    def _update(self, update: Update) -> None:
+        self.tick = update.proposed
+        self.set_time(None if update.milestones is None else update.proposed)
+        if update.load:
+            self.loads[update.robot] = update.load
+        elif update.load is not None:
+            self.loads.pop(update.robot, None)
+        self._follow_pictures(update)
+        if update.robot in self.held:
+            entry, part = self.held[update.robot]
+            if update.token == part.token and update.proposed >= part.renewed:  # not one from before a restart
+                self._advance(entry, part, update)
+        if update.robot and update.robot not in self.held:
+            any(self._award(bid, update) for bid in update.bids)
+
+    def _follow_pictures(self, update: Update) -> None:
+        """Reopen what a lost drone has photographed, and close it again if that drone is back before another has."""
+        for entry in list(self.surveys.values()):
+            for robot in update.lost:
+                note_loss(entry, robot)
+            if update.robot and update.robot in entry.lost:
+                note_return(entry, update.robot)
+            if not entry.parts:
+                self._finish(entry, update.robot)
+
+    def _advance(self, entry: OpenTask, part: Part, update: Update) -> None:
+        for each in update.milestones or ():
+            tick = update.proposed - each.age
+            self._record(StoredEvent(tick, each.kind, entry.task.name, update.robot, each.stop, each.detail))
+        if update.progress > part.start:
+            if entry.task.area is not None:
+                note_progress(entry, part, update)
+            part.start, part.attempts, part.failed_on = update.progress, 0, ()
+        part.retries = update.retries
+        part.failed_on += (update.robot,) * (update.phase == "failed")
+        part.renewed, part.place, part.due = update.proposed, update.place, update.due
+        part.stranded = part.stranded if update.phase == "stranded" else ""
+        part.cost = min(part.cost, update.cost) if update.phase == "approaching" else 0
+        part.is_loaded = entry.task.area is None and update.phase in ("loaded", "stranded")
+        if part.start >= part.end:
+            self._remove(entry, part)
+        elif update.phase == "stranded":
+            self._strand(entry, part, update.why or "it is blocked")
+        elif update.phase == "blocked" and part.attempts + 1 >= ATTEMPTS:
+            entry.why = f"{ATTEMPTS} attempts made no progress; {update.robot}: {update.why}"
+            self._remove(entry, part)
+        elif update.phase in ("blocked", "releasing", "failed"):
+            self._free(entry, part, update.phase == "blocked", update.why or _RETURNED[update.phase])
+
+    def _award(self, bid: Bid, update: Update) -> bool:
+        """Give a robot the part that it bids for, if that is free, the end of another's, or worth a change of hands."""
+        entry = self.open.get(bid.task)
+        parts = [] if entry is None else entry.parts
+        part = next((each for each in parts if each.start <= bid.start < each.end), None)
+        if entry is None or part is None or part.due:
+            return False
+        start, end = part.start, part.end
+        if entry.task.area is not None and len(entry.parts) + 2 <= PARTS and bid.start < bid.end:
+            start, end = bid.start, min(bid.end, end)
+        if start == part.start and part.robot:
+            if entry.task.area is not None or bid.cost + MARGIN >= part.cost:
+                return False
+            del self.held[part.robot]
+            self._emit("handed_over", entry, part.robot, f"{update.robot} is nearer")
+        self._token += 1
+        taken = Part(start, end, update.robot, self._token, update.proposed, update.place, bid.cost)
+        taken.attempts, taken.retries, taken.failed_on = part.attempts, part.retries, part.failed_on
+        rest = Part(end, part.end, retries=part.retries, taken_by=part.taken_by)
+        at, part.end = entry.parts.index(part), start
+        entry.parts[at : at + 1] = [each for each in (part, taken, rest) if each.start < each.end]
+        self.held[update.robot] = entry, taken
+        self._emit("assigned", entry, update.robot)
+        return True
+
+    def _expire(self, expiry: Expire) -> None:
+        for entry, part in list(self.held.values()):
+            if (part.token, part.renewed) != (expiry.token, expiry.renewed):
+                continue
+            part.place = expiry.place or part.place
+            if part.is_loaded or (part.due and entry.task.area is None):
+                self._strand(entry, part, "it is overdue" if part.due else "it does not answer")
+            else:
+                self._free(entry, part, False, "it does not answer")
+
+    def _strand(self, entry: OpenTask, part: Part, why: str) -> None:
+        is_new, part.stranded = not part.stranded, why
+        if is_new:
+            self.on_change(self._index, entry.task.name, "stranded", None)
+            self._emit("stranded", entry, part.robot, why)
+
+    def _free(self, entry: OpenTask, part: Part, was_blocked: bool, why: str) -> None:
+        self._emit("handed_over", entry, part.robot, why)
+        del self.held[part.robot]
+        free = Part(part.start, part.end, attempts=part.attempts + was_blocked)
+        entry.parts[entry.parts.index(part)] = replace(free, retries=part.retries, failed_on=part.failed_on)
+
+    # Endings
+
+    def _remove(self, entry: OpenTask, part: Part) -> None:
+        del self.held[part.robot]
+        entry.parts.remove(part)
+        if not entry.parts:
+            self._finish(entry, part.robot)
+
+    def _finish(self, entry: OpenTask, robot: str) -> None:
+        """End a task of which no work is left."""
+        causes = [entry.why or ("nothing was found" if entry.task.kind == "search" else ""), named_gaps(entry.gaps)]
+        has_failed = bool(entry.why) or has_large_gaps(entry)
+        self._end(entry, "failed" if has_failed else "done", robot, None, "; ".join(filter(None, causes)))
+
+    def _abandon(self, entry: OpenTask, ending: Ending, why: str, is_empty: bool = False) -> None:
+        """End a task early, and record where its load is."""
+        carrier = next((part for part in entry.parts if part.is_loaded), None)
+        if carrier is None or is_empty:
+            self._end(entry, ending, "", None, why)
+        else:
+            why = f"{why}{'; ' * bool(why)}{carrier.robot} may still have the load"
+            self._end(entry, ending, carrier.robot, carrier.place, why)
+
+    def _end(self, entry: OpenTask, ending: Ending, robot: str, place: Place | None, why: str = "") -> None:
+        for part in entry.parts:
+            self.held.pop(part.robot, None)
+        del self.open[entry.number], self.named[entry.task.name]
+        self.surveys.pop(entry.number, None)
+        outcome = TaskOutcome(
+            entry.number,
+            entry.task.name,
+            ending,
+            robot,
+            place,
+            why,
+            ending == "done" and place is None and bool(entry.gaps),
+        )
+        self.outcomes = [*self.outcomes, outcome][-KEPT:]
+        self.counts[ending] += 1
+        self.on_change(self._index, outcome.name, ending, outcome)
+        self._emit(ending, entry, robot, why)
+        if self.epoch:
+            self.on_ending(entry, ending)
+
+    def snapshot(self) -> bytes:
+        entries, filed = list(self.open.values()), list(self._filed)
+        state = _BoardState(self.submitted, self._token, self.counts, entries, self.outcomes, filed, self.tick)
+        history = self.epoch, self.first_recorded, self.events, self._now
+        return msgspec.msgpack.encode(replace(state, loads=self.loads, history=history))
+
+    def restore(self, state: bytes) -> None:
+        self._take(_state_decoder.decode(state))

@@ -1,0 +1,178 @@
+"""The task board and its commands as people read them: ``swarm task list``, ``swarm log``, the console and Python."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any, Literal
+
+import msgspec
+import shapely
+from rich.table import Table
+from rich.text import Text
+
+from swarm_consensus.errors import InputError
+from swarm_consensus.network import key_files
+from swarm_consensus.robot.identity import Person
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.identities import founders, swarm_of
+from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.systems.operators.commands import Commands, read_brought, read_request
+from swarm_consensus.systems.operators.orders import COMMANDS
+from swarm_consensus.systems.operators.roles import DELEGATED, Order, body_of
+from swarm_consensus.systems.shared_log.reading import read_log
+from swarm_consensus.systems.tasks.board.board import TaskBoard
+from swarm_consensus.systems.tasks.board.signed import SignedTasks, name_in
+from swarm_consensus.systems.tasks.model.commands import (
+    TASKS,
+    Cancel,
+    Expire,
+    Fail,
+    Find,
+    Place,
+    Redirect,
+    Submit,
+    Update,
+    read,
+)
+from swarm_consensus.systems.tasks.model.parts import OpenTask
+from swarm_consensus.systems.tasks.model.schema import StopSpec
+from swarm_consensus.systems.tasks.model.task import TaskStop
+from swarm_consensus.systems.tasks.model.task_data import read_data
+from swarm_consensus.systems.tasks.model.texts import at, printable
+
+
+class TaskRow(msgspec.Struct, frozen=True):
+    """One task. Of one that has ended, the log retains only the name, the state and the last three fields."""
+
+    name: str
+    # submitting, refused: only in `Simulation.tasks`, for a task that is not in the log
+    state: Literal["submitting", "refused", "waiting", "active", "stranded", "done", "failed", "cancelled"]
+    kind: str = ""  # stops, survey or search
+    priority: int = 0
+    owners: tuple[str, ...] = ()
+    share_done: float = 0.0
+    stops: list[StopSpec] = []
+    polygon_m: list[list[float]] = []
+    holes_m: list[list[list[float]]] = []
+    robot: str = ""  # that finished it, made the find, or has its load
+    place_m: tuple[float, float] | None = None  # of the find or the load
+    reason: str = ""
+    data: dict[str, Any] = {}  # of an open task
+
+
+def rows(board: TaskBoard) -> list[TaskRow]:
+    """Return the open tasks in the order of submission, then those that have ended, newest first."""
+    found = [row_of(entry) for entry in board.open.values()]
+    for each in reversed(board.outcomes):
+        row = TaskRow(each.name, each.ending, share_done=float(each.ending == "done"))
+        found.append(_explained(row, each.robot, each.place, each.why))
+    return found
+
+
+def row_of(entry: OpenTask) -> TaskRow:
+    task, part = entry.task, entry.parts[0]
+    owners = tuple([each.robot for each in entry.parts if each.robot])
+    stops = list(map(_spec_of, task.stops))
+    outline, *holes = [[]] if task.area is None else [ring.tolist() for ring in task.area.corners]
+    if task.area is not None and task.area.width_cm:
+        largest = max(shapely.get_parts(task.area.shape), key=shapely.area)  # a wide corridor may fall into pieces
+        outline = shapely.get_coordinates(largest.exterior)[:-1].round(2).tolist()
+    row = TaskRow(task.name, entry.state, task.kind, task.priority, owners, entry.share_done, stops, outline, holes)
+    row = msgspec.structs.replace(row, data=read_data(task.data))
+    return _explained(row, part.robot, part.place, part.stranded) if part.stranded else row
+
+
+def _spec_of(stop: TaskStop) -> StopSpec:
+    return StopSpec(stop.place().tolist()[: 2 if stop.z is None else 3], stop.stay_ms / 1000.0, stop.action, stop.name)
+
+
+def _explained(row: TaskRow, robot: str, place: Place | None, why: str) -> TaskRow:
+    metres = None if place is None else (place[0] / 100.0, place[1] / 100.0)
+    return msgspec.structs.replace(row, robot=robot, place_m=metres, reason=why)
+
+
+def tasks_table(board: TaskBoard) -> Table:
+    counts = ", ".join([f"{len(board.open)} open", *(f"{count} {ending}" for ending, count in board.counts.items())])
+    left = [f"{robot} has the load of {task}" for robot, task in board.loads.items() if task not in board.named]
+    caption = Text(printable("; ".join([counts, *left])))
+    table = Table("task", "kind", "state", "priority", "robots", "done", "places", "why", caption=caption)
+    for row in rows(board):
+        places = [f"{stop.place or _point(stop.at_m)} {stop.action}".strip() for stop in row.stops]
+        places += [_point(each) for each in row.polygon_m]
+        where = _point(row.place_m) if row.place_m else ", ".join(places[:4] + ["..."] * (len(places) > 4))
+        share = f"{row.share_done:.0%}" if row.kind else ""
+        robots, priority = ", ".join(row.owners) or row.robot, str(row.priority or "")
+        table.add_row(
+            *map(Text, (row.name, row.kind, row.state, priority, robots, share, where, printable(row.reason)))
+        )
+    return table
+
+
+def _point(point: Iterable[float]) -> str:
+    return f"[{', '.join(f'{each:g}' for each in point)}]"
+
+
+def require_tasks(scenario: Scenario) -> None:
+    """Raise `InputError` unless the robots of a world take tasks."""
+    if scenario.mission.behaviour != TASKS:
+        raise InputError([f"the swarm '{scenario.name}' takes no tasks: its world needs mission.behaviour: tasks"])
+
+
+def board_from(state: bytes) -> TaskBoard:
+    """Return the board that a robot has sent in reply to the query ``tasks``."""
+    board = TaskBoard()
+    board.restore(state)
+    return board
+
+
+def read_board(folder: str | Path, keys: Path | None = None, swarm: str = "") -> TaskBoard:
+    """Replay the committed log of a run folder, or raise `InputError`.
+
+    The signed orders of real robots need the folder of public `keys`, and the `swarm` name if it is not the world's.
+    """
+    log, scenario, board = read_log(folder), load(Path(folder) / "world.yaml"), TaskBoard()
+    require_tasks(scenario)
+    if not scenario.operators:
+        log.replay({TASKS: board})
+        return board
+    people = founders(scenario)
+    if keys is not None:
+        known = [(key_files.identity(keys, each.name), each) for each in people.values()]
+        people = {found.key.raw: Person(each.name, each.role, found.expires, 0) for found, each in known}
+    commands = Commands(people, swarm.encode() or swarm_of(scenario), count=len(log.names), rate=log.rate)
+    SignedTasks(commands, board, lambda _: "")
+    log.replay({TASKS: board, COMMANDS: commands})
+    if commands.strangers and not commands.roles.numbers and keys is None:
+        raise InputError([f"{folder}: its orders are not signed with a simulation's keys; name the keys with --keys"])
+    return board
+
+
+def describe(machine: str, data: bytes) -> str:  # noqa: PLR0911 - one case for each command
+    """Describe a command that concerns tasks; return '' for any other."""
+    brought = read_brought(data) if machine == COMMANDS else None
+    request = None if brought is None else read_request(brought.request)
+    match read(data) if machine == TASKS else request and body_of(request):
+        case Order() as order if order.action in DELEGATED:
+            return f"signed order: {order.action} {name_in(order)}"
+        case Submit(tasks, from_file):
+            return f"submit {', '.join(task.name for task in tasks)}{' from the world file' * from_file}"
+        case Cancel(name):
+            return f"cancel {name}"
+        case Redirect(name, stop):
+            return f"redirect {name} to {stop.name or _point(stop.place()[:2])}"
+        case Update() as said:
+            held = f", {said.phase} with token {said.token}, progress {said.progress}" if said.token else ""
+            held += f", apart until tick {said.due}" if said.due else ""
+            held += f", with the load of {said.load}" if said.load else ""
+            bids = ", ".join(f"no. {bid.task} ({bid.cost / 10.0:g} s)" for bid in said.bids)
+            return (
+                f"{said.robot} {at(said.place)}{held}{said.why and f': {said.why}'}{bids and f', bids for task {bids}'}"
+            )
+        case Expire(token):
+            return f"the lease with token {token} on a task is over"
+        case Fail(task, why):
+            return f"task no. {task} fails: {why}"
+        case Find(task, robot, place):
+            return f"{robot} reports a find {at(place)} for task no. {task}"
+    return ""

@@ -1,0 +1,213 @@
+"""Serves the stops of a task: the trip to each, the stay, the action, and what follows if that fails."""
+
+from __future__ import annotations
+
+import math
+
+from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.robot.destination import Destination
+from swarm_consensus.robot.guidance.trip import THERE, Trip, TripOutcome
+from swarm_consensus.robot.plugins.component import Override
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.scenario.places import SLACK
+from swarm_consensus.systems.tasks.board.board import TaskBoard
+from swarm_consensus.systems.tasks.board.keep_alive import newer_place
+from swarm_consensus.systems.tasks.board.validation import TaskValidator
+from swarm_consensus.systems.tasks.interface.execution import Execution
+from swarm_consensus.systems.tasks.model.actions import ActionResult, TaskAction
+from swarm_consensus.systems.tasks.model.commands import Fail, shortened
+from swarm_consensus.systems.tasks.model.deck import Deck
+from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
+from swarm_consensus.systems.tasks.model.task import LOAD, handling_of
+from swarm_consensus.utilities.arrays import Array, Vector
+
+ACTION_S = 300.0  # without a result, after which an action counts as blocked
+RETRY_S = 30.0  # after an error of the station
+_HELD_UP_S = 1.0  # without progress, after which a robot looks whether it is queueing
+TRIES = 3  # robots that try an action, and attempts of an empty robot at a faulty station
+
+
+class StopsExecution(Execution):
+    """Call `follow` in each tick, whether or not the robot is free to work, and then `update` if it is."""
+
+    def __init__(
+        self, entry: OpenTask, part: Part, robot: RobotContext, board: TaskBoard, deck: Deck, validator: TaskValidator
+    ) -> None:
+        super().__init__(entry, part)
+        self._robot = robot
+        self._board = board
+        self._deck = deck
+        self._validator = validator
+        self._first = part.start
+        self._logged, self.task = entry.task, validator.located(entry.task)
+        self._begin_leg()
+
+    def _begin_leg(self) -> None:
+        stop = self._stop = self.task.stops[self.progress]
+        config = self._robot.config
+        unnamed = Destination(stop.place(config.task.altitude), slack=SLACK + 0.05)
+        self.trip = Trip(self._robot, config.places.get(stop.name, unnamed), 0.0)
+        self.trip.must_stand = bool(stop.action)
+        self._stayed = self._acted = self._pause = 0  # ticks
+        self._station_error = ""
+
+    def follow(self, entry: OpenTask, part: Part) -> None:
+        """Take over a redirection, the result of an action, and an operator's word that the deck is empty."""
+        deck = self._deck
+        if entry.task is not self._logged:
+            self._logged, self.task = entry.task, self._validator.located(entry.task)
+            if not self.is_done and self.task.stops[self.progress] != self._stop:
+                deck.abort()
+                self._begin_leg()
+        number, token, served = deck.state.served
+        while (number, token) == (self.number, self.token) and self.progress < served:
+            self.milestones.note("action_ended", self.progress, self._stop.action)
+            self._advance()
+        if deck.failure is not None:
+            (action, result), deck.failure = deck.failure, None
+            if (action.number, action.token, action.stop) == (self.number, self.token, self.progress):
+                self._take_error(part, action, result)
+        if not self.is_done and self.task.carries(self.progress) and not deck.state.load:
+            self._fail(f"its load is no longer on {part.robot}")
+
+    def recover(self, part: Part, here: Vector) -> None:
+        """Begin with a blank disk. A robot that is at its stop, m, may have moved the load without reporting it."""
+        is_there = math.dist(here[:2], self._stop.place()[:2]) < THERE + SLACK
+        if part.is_loaded and is_there and handling_of(self._stop.action):
+            self._deck.inquire(self._action(part))
+
+    def _take_error(self, part: Part, action: TaskAction, result: ActionResult) -> None:
+        """Try again, leave the task to another robot, or fail it."""
+        deck, why = self._deck, f"{action.action!r} has failed on {action.robot}: {result.error}"
+        self.milestones.note("action_ended", self.progress, f"{action.action}: {result.error}")
+        self.retries, self._acted = action.attempt + 1, 0
+        self.is_loaded = self.task.carries(self.progress)
+        is_unchanged = self.is_loaded == self._has_load
+        if result.fault == "robot":
+            deck.withdraw(why)
+        elif not (result.fault or action.abort or part.failed_on):
+            deck.strike(why)
+        if is_unchanged and action.abort and not result.fault:
+            return
+        if is_unchanged and result.fault == "station" and (self.is_loaded or self.retries < TRIES):
+            self._pause, self._station_error = round(RETRY_S * self._robot.config.rate), why
+            return
+        # Nothing is known of other actions, so only the executor can tell that another robot may repeat one.
+        may_repeat = result.fault == "robot" or (not result.fault and handling_of(action.action) == LOAD)
+        tried = {*part.failed_on, part.robot}
+        may_pass = may_repeat and is_unchanged and not self.is_loaded and len(tried) < TRIES
+        self.has_failed = may_pass and self._validator.has_other_worker(self.task, tried)
+        if not self.has_failed:
+            self._fail(why)
+
+    @property
+    def _has_load(self) -> bool:
+        return self._deck.state.load == self.task.name
+
+    def _fail(self, why: str) -> None:
+        self.failure = self.failure or Fail(self.number, shortened(why), self.token, not self._has_load)
+
+    def update(self, context: TickContext, part: Part, has_lease: bool, is_trying: bool) -> None:
+        if self.is_done or self.failure is not None or self.has_failed:
+            self.activity = "waiting"
+            return
+        if self._deck.state.action is not None:
+            self._await_result(part, has_lease)
+            return
+        trip, stop, rivals = self.trip, self._stop, self._rivals(part)
+        trip.update(context, is_trying and not (trip.watch.idle > _HELD_UP_S and self._queues(part, context)), rivals)
+        self.milestones.watch(trip, self.progress)
+        self.remaining = trip.remaining if self.progress == self._first and not (trip.is_there or self._stayed) else 0.0
+        self.activity, self.blocked = "travelling", trip.obstacle or self._station_error * self.is_loaded
+        if not (trip.outcome is TripOutcome.ARRIVED if trip.destination.has_pose else trip.is_there):
+            return
+        if not self._stayed:
+            self.milestones.note("arrived", self.progress, stop.name)
+        self._stayed, self._pause = self._stayed + 1, max(self._pause - 1, 0)
+        if self._pause or self._stayed * 1000 <= stop.stay_ms * self._robot.config.rate:
+            self.activity = "staying"
+            return
+        # The log must know of a load before it is taken, or a failure just after that would send another robot for it.
+        self.is_loaded = self.is_loaded or handling_of(stop.action) == LOAD
+        self.activity, self._station_error = "waiting", ""
+        if not self._may_serve(part, has_lease):
+            return
+        if not stop.action:
+            self._advance()
+        elif trip.outcome is TripOutcome.ARRIVED:
+            self._start_action(part)
+        else:
+            self.activity = "travelling"  # it comes to rest
+
+    def _start_action(self, part: Part) -> None:
+        stop, load = self._stop, self._deck.state.load
+        if handling_of(stop.action) == LOAD and load and not self.task.carries(self.progress):
+            self.is_loaded, self.blocked = False, f"it still has the load of {load}"
+            return
+        self._deck.start(self._action(part))
+        self.milestones.note("action_begun", self.progress, stop.action)
+        self.activity, self.wants_action = "acting", True
+
+    def _action(self, part: Part) -> TaskAction:
+        stop = self._stop
+        names = self.task.name, self.number, self.progress, stop.action, part.robot
+        return TaskAction(*names, self.token, (stop.x, stop.y), stop.name, self.task.data, self.retries)
+
+    def _await_result(self, part: Part, has_lease: bool) -> None:
+        self.activity = "acting"
+        self.wants_action = self._may_serve(part, has_lease)
+        self.remaining = 0.0
+        self._acted += 1
+        if self._acted > ACTION_S * self._robot.config.rate:
+            self.blocked = f"the executor has not answered {self._stop.action!r} for {ACTION_S:g} s"
+
+    def _may_serve(self, part: Part, has_lease: bool) -> bool:
+        """Return whether no other robot can hold the task now."""
+        if self.is_loaded:
+            # A report on its way to the log may say that the last load is gone, so a further one waits for that.
+            is_logged = (part.start, part.retries) == (self.progress, self.retries)
+            is_known = is_logged or handling_of(self._stop.action) != LOAD
+            return part.is_loaded and (is_known or self.is_reserved)
+        return has_lease and not part.cost
+
+    def ahead(self) -> list[tuple[Array, float]]:
+        return [(stop.place(), stop.stay_ms / 1000.0) for stop in self.task.stops[self.progress :]]
+
+    def _rivals(self, own: Part) -> list[int]:
+        """Return the other robots whose next stop is the same station."""
+        if self.trip.destination.corridor is None:
+            return []
+        names, held = self._robot.config.names, self._board.held.values()
+        others = [(entry.task.stops, part) for entry, part in held if part is not own and not part.stranded]
+        bound = [part.robot for stops, part in others if stops and stops[part.start].name == self._stop.name]
+        return [names.index(robot) for robot in bound if robot in names]
+
+    def _queues(self, own: Part, context: TickContext) -> bool:
+        """Return whether another robot is working at the stop."""
+        place, corridor = (self._stop.x, self._stop.y), self.trip.destination.corridor
+        within = 100.0 * (THERE + SLACK + (0.0 if corridor is None else corridor.length))
+        others = [part for _, part in self._board.held.values() if math.dist(part.place, place) < within]
+        return any(
+            math.dist(newer_place(part, self._robot.config, context) or part.place, place) < within
+            for part in others
+            if part is not own and not part.stranded
+        )
+
+    def _advance(self) -> None:
+        """Count the present stop as served."""
+        self.progress = self.progress + 1
+        self.retries = 0
+        self.blocked = ""
+        self.is_loaded = self.task.carries(self.progress)
+        if not self.is_done:
+            self._begin_leg()
+            return
+        if not self.is_loaded:
+            self._deck.drop_assumed_load(self.task.name)
+        if any(stop.action for stop in self.task.stops):
+            self._deck.acquit()
+
+    def override(self, situation: Situation) -> Override | None:
+        """At a stop the robot yields to nobody, not even to its own trip to a dock."""
+        return None if self.is_done else self.trip.override(situation)

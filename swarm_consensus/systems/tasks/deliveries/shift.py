@@ -1,0 +1,176 @@
+"""Where the time of robots and orders goes. It reads only statuses, so it serves runs, records and the console."""
+
+from __future__ import annotations
+
+import heapq
+import math
+from bisect import bisect_left
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+import numpy as np
+
+from swarm_consensus.evaluation.judge import Judge, Sheet
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.scenario import LARGEST, Scenario
+from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.shared_log.schema import Agreement
+from swarm_consensus.systems.tasks.model.parts import LEASE
+from swarm_consensus.systems.tasks.model.status import TaskStatus
+from swarm_consensus.systems.tasks.model.texts import printable
+
+SLOWEST = 5  # orders whose time is broken down
+USES = ("driving", "waiting", "acting", "charging", "idle", "off")  # of a robot's time
+_CELLS = 60  # along the longer side of the map of waits
+_USE_OF = {"travelling": "driving", "surveying": "driving", "staying": "acting", "paused": "waiting"}
+_IN_TRAFFIC = (Reason.WAITING, Reason.BLOCKED, Reason.GIVING_WAY)
+
+
+@dataclass(slots=True)
+class _Order:
+    """A task with stops that a robot has held. Times are in ticks."""
+
+    name: str
+    submitted: int
+    holder: int
+    ended: int | None = None
+    ending: str = "open"
+    spent: Counter[str] = field(default_factory=Counter)  # by use
+    causes: Counter[str] = field(default_factory=Counter)  # of its waits
+
+
+class ShiftJudge(Judge):
+    """A tick lasts `period`, s, or else as long as the robots'. `names` is the roster, which may grow."""
+
+    def __init__(self, scenario: Scenario, names: Sequence[str], period: float = 0.0) -> None:
+        self.names = names
+        self._period = period or 1.0 / scenario.control.rate_hz
+        self._cell = float(np.ptp(fence_corners(scenario.bounds_m), axis=0).max()) / _CELLS  # m
+        self._lease = LEASE * (scenario.agreement or Agreement()).election_s / self._period  # ticks
+        self._ticks = 0
+        self._uses = defaultdict[int, Counter[str]](Counter)  # ticks, by robot
+        self._waits = Counter[tuple[int, int]]()  # ticks, by cell
+        self._submitted = [(0, 0)]  # the number of tasks so far, and the tick at which it was reached
+        self._open: dict[int, _Order] = {}  # by number
+        self._ended: set[int] = set()
+        self._held: dict[int, int] = {}  # by robot: the number of the task in its last status
+        self._keeps_until: dict[int, float] = {}  # by robot: the tick up to which it would keep that if it failed
+        self._slowest: list[_Order] = []  # of those that have ended
+        self._leads: list[float] = []  # s, of the orders that are done
+
+    def look(self, record: TickRecord) -> None:
+        self.sample(record.status)
+
+    def sample(self, statuses: Sequence[Status | None]) -> None:
+        """Take each robot's status in one tick."""
+        self._ticks += 1
+        for robot, status in enumerate(statuses):
+            report = None if status is None else status.report_of(TaskStatus)
+            if status is None or report is None:
+                if self._ticks > self._keeps_until.get(robot, 0):
+                    self._held.pop(robot, None)
+                self._spend(robot, "off", f"{self.names[robot]}, which held it and was off")
+                continue
+            self._follow_board(robot, report)
+            use, cause = use_of(status, report)
+            self._spend(robot, use, cause)
+            if use == "waiting" and report.task is not None and abs(status.reference).max() <= LARGEST:
+                self._waits[round(status.reference[0] / self._cell), round(status.reference[1] / self._cell)] += 1
+
+    def _follow_board(self, robot: int, report: TaskStatus) -> None:
+        """Tasks are numbered as they are submitted, so the board's counts tell when that was."""
+        count, task, number = report.open + report.done + report.failed + report.cancelled, report.task, report.number
+        if count > self._submitted[-1][0]:
+            self._submitted.append((count, self._ticks))
+        if task is not None and task.stops and self._held.get(robot) != number and number not in self._ended:
+            at = bisect_left(self._submitted, (number, 0))  # a console's statuses are untrusted, and may have any
+            submitted = self._submitted[at][1] if at < len(self._submitted) else self._ticks
+            self._open.setdefault(number, _Order(task.name, submitted, robot)).holder = robot
+        self._held[robot] = 0 if task is None else number
+        self._keeps_until[robot] = math.inf if report.is_loaded else self._ticks + self._lease
+        for outcome in report.outcomes:
+            if outcome.number in self._open:
+                self._end(outcome.number, outcome.ending)
+        if len(self._open) > report.open and count == self._submitted[-1][0]:  # an ending was in no status that arrived
+            for missed in sorted(self._open.keys() - self._held.values())[:1]:
+                del self._open[missed]
+
+    def _end(self, number: int, ending: str) -> None:
+        order = self._open.pop(number)
+        order.ended, order.ending = self._ticks, ending
+        self._ended.add(number)
+        self._leads += [self._lead(order)] * (ending == "done")
+        self._slowest = heapq.nlargest(SLOWEST, [*self._slowest, order], key=self._lead)
+
+    def _spend(self, robot: int, use: str, cause: str) -> None:
+        self._uses[robot][use] += 1
+        order = self._open.get(self._held.get(robot, 0))
+        if order is not None and order.holder == robot:
+            order.spent["waiting" if use == "off" else use] += 1
+            if cause:
+                order.causes[cause] += 1
+
+    def _lead(self, order: _Order) -> float:
+        return ((order.ended or self._ticks) - order.submitted) * self._period
+
+    def metrics(self) -> dict[str, Any]:
+        orders = heapq.nlargest(SLOWEST, [*self._slowest, *self._open.values()], key=self._lead)
+        if not orders:
+            return {}
+        median, high = np.percentile(self._leads, [50, 95]).round(1).tolist() if self._leads else (None, None)
+        shares = [{use: round(ticks[use] / ticks.total(), 3) for use in USES} for ticks in self._uses.values()]
+        return {
+            "orders_per_hour": round(3600.0 * len(self._leads) / (self._ticks * self._period), 1),
+            "lead_time_median_s": median,
+            "lead_time_p95_s": high,
+            "robot_time": [{"robot": name, **each} for name, each in zip(self.names, shares, strict=False)],
+            "slowest_orders": [self._breakdown(order) for order in orders],
+        }
+
+    def _breakdown(self, order: _Order) -> dict[str, Any]:
+        lead, period = self._lead(order), self._period
+        spent = {f"{use}_s": round(order.spent[use] * period, 1) for use in USES[:4]}
+        times = {"lead_s": round(lead, 1), "queued_s": round(max(lead - order.spent.total() * period, 0.0), 1), **spent}
+        causes = {
+            cause: round(ticks * period, 1) for cause, ticks in order.causes.most_common(2) if ticks * period >= 1
+        }
+        return {"name": order.name, "state": order.ending, **times, "held_up_by": causes}
+
+    def series(self) -> dict[str, Any]:
+        waits = [[x * self._cell, y * self._cell, ticks * self._period] for (x, y), ticks in self._waits.items()]
+        return {
+            "task_waits": np.array(waits, dtype=float).reshape(-1, 3),
+            "task_leads": np.array(self._leads, dtype=float),
+        }
+
+
+def use_of(status: Status, report: TaskStatus) -> tuple[str, str]:
+    """Return one of `USES`, and what the robot waits for."""
+    use = _USE_OF.get(report.activity, report.activity)
+    if use not in ("driving", "waiting"):
+        return use, ""
+    if status.reason in _IN_TRAFFIC:
+        silent = ", which was silent" * (status.detail in status.lost)
+        return "waiting", f"{status.detail or 'traffic'}{silent}"
+    if status.is_stopped or report.activity == "paused":
+        return "waiting", f"a stop: {status.reason.value}" if status.is_stopped else "an order"
+    return use, "the log" * (use == "waiting")
+
+
+def sheets(metrics: Mapping[str, Any]) -> Iterator[Sheet]:
+    if "slowest_orders" not in metrics:
+        return
+    leads = [metrics[key] for key in ("lead_time_median_s", "lead_time_p95_s")]
+    row = (f"{metrics['orders_per_hour']:g}", *["none" if each is None else f"{each:g} s" for each in leads])
+    yield Sheet("Orders", ("done per hour", "median lead time", "95 % within"), (row,))
+    times, rows = ("lead", "queued", *USES[:4]), []
+    for each in metrics["slowest_orders"]:
+        causes = "; ".join(f"{cause}: {seconds:.0f} s" for cause, seconds in each["held_up_by"].items())
+        rows.append((printable(each["name"]), each["state"], *[f"{each[f'{key}_s']:.0f}" for key in times], causes))
+    yield Sheet("The slowest orders, s", ("order", "state", *times, "held up by"), tuple(rows))
+    shares = [(each["robot"], *[f"{each[use]:.0%}" for use in USES]) for each in metrics["robot_time"]]
+    yield Sheet("Each robot's time", ("robot", *USES), tuple(shares))

@@ -1,0 +1,1 @@
+"""What the board, the worker and the judge need from a kind of task."""

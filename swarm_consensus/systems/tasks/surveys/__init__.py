@@ -1,0 +1,1 @@
+"""Surveys and searches: areas whose lanes several robots share."""

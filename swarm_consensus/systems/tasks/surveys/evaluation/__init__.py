@@ -1,0 +1,1 @@
+"""What surveys have covered and photographed, and the simulated cameras."""

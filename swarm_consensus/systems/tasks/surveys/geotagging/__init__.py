@@ -1,0 +1,1 @@
+"""Matches the image files of a memory card to the pictures of a run."""
