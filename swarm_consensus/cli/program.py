@@ -292,65 +292,84 @@ def _worlds(_: argparse.Namespace) -> int:
 
 
 def _check(args: argparse.Namespace) -> int:
-    from swarm_consensus.evaluation.weaker import weaker  # noqa: PLC0415
-    from swarm_consensus.scenario.checks.fleet import placeholders  # noqa: PLC0415
-    from swarm_consensus.scenario.checks.missions import mission_summary  # noqa: PLC0415
-    from swarm_consensus.scenario.checks.progress import progress_warnings, target_warnings  # noqa: PLC0415
-    from swarm_consensus.scenario.checks.sortie import takeoff_warnings  # noqa: PLC0415
-    from swarm_consensus.scenario.checks.vehicles import consequences  # noqa: PLC0415
-    from swarm_consensus.scenario.limits import read_text  # noqa: PLC0415
     from swarm_consensus.scenario.partly import sure  # noqa: PLC0415
-    from swarm_consensus.scenario.reading.find import find_world, folder_of, is_deployed_earlier  # noqa: PLC0415
-    from swarm_consensus.scenario.reading.loading import examine  # noqa: PLC0415
-    from swarm_consensus.scenario.reading.stored import purpose_of  # noqa: PLC0415
-    from swarm_consensus.scenario.systems import systems_of  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.find import find_world  # noqa: PLC0415
 
-    if args.draw and (len(args.files) > 1 or args.draw.suffix.lower() != ".png"):
+    is_single = len(args.files) == 1
+    if args.draw and not (is_single and args.draw.suffix.lower() == ".png"):
         raise InputError([f"--draw {args.draw}: needs one world, and a file name that ends in .png"])
     problems: list[str] = []
     for name in args.files:
-        scenario = None
+        scenario = None  # an invalid world is drawn too, as far as it can be read
         try:
             path = find_world(name)
-            earlier, purpose = is_deployed_earlier(path), purpose_of(path, moves=True)
-            scenario, found = examine(read_text(path), str(path), True, folder_of(path), earlier, purpose)
-            for note in sure(lambda world: world.included_map.notes if world.included_map else (), scenario):
-                sys.stdout.write(f"{name}: note: map: {note}\n")
+            scenario, found = _examined(name, path)
             if found:
-                raise InputError([*found, *(f"warning: {name}: {each}" for each in sure(target_warnings, scenario))])
-            scaling = ""
-            if args.vehicle is not None:
-                from swarm_consensus.scenario.reading.refit import with_vehicle  # noqa: PLC0415
-
-                refit = with_vehicle(scenario, args.vehicle, name)
-                scenario, scaling = refit.scenario, f"{name}: {refit.summary(refit.scenario.duration_s)}\n"
-            sys.stderr.writelines(f"swarm: warning: {warning}\n" for warning in progress_warnings(scenario, name))
-            sys.stdout.write(f"{name}: ok, '{scenario.name}'\n{scaling}")
-            sys.stdout.writelines(f"{name}: {line}\n" for line in (mission_summary(scenario), *consequences(scenario)))
-            sys.stdout.writelines(
-                f"{name}: {line}\n" for each in systems_of(scenario) for line in each.forecasts(scenario)
-            )
-            if scenario.included_map or scenario.floor_plan or scenario.origin:  # a real site
-                sys.stdout.writelines(f"{name}: note: {note}\n" for note in placeholders(scenario))
-            sys.stdout.writelines(f"{name}: note: {note}\n" for note in weaker(scenario))
-            sys.stderr.writelines(f"swarm: warning: {name}: {warning}\n" for warning in takeoff_warnings(scenario))
-            if scenario.radio.rate_mbit_s is not None:
-                from swarm_consensus.run.airtime import predict_airtime  # noqa: PLC0415 - loads the simulator
-
-                prediction, crowded = predict_airtime(scenario)
-                sys.stdout.write(f"{name}: {prediction}\n")
-                sys.stderr.write(f"swarm: warning: {name}: {crowded}\n" if crowded else "")
+                raise InputError(found)
+            scenario, scaling = _refitted(name, scenario, args.vehicle)
+            _describe(name, scenario, scaling)
         except InputError as error:
             problems += error.problems
-        if (
-            scenario is not None
-            and len(args.files) == 1
-            and (args.draw or any(sure(lambda world: world.obstacles, scenario)))
-        ):
+        if scenario is not None and is_single and (args.draw or any(sure(lambda world: world.obstacles, scenario))):
             sys.stdout.write(f"{name}: {_drawn(scenario, args.draw, path.stem)}\n")
     if problems:
         raise InputError(problems)
     return SUCCESS
+
+
+def _examined(name: str, path: Path) -> tuple[Scenario, list[str]]:
+    """Print the notes of a world's map. Return the valid part of the world, and its problems with their warnings."""
+    from swarm_consensus.scenario.checks.progress import target_warnings  # noqa: PLC0415
+    from swarm_consensus.scenario.limits import read_text  # noqa: PLC0415
+    from swarm_consensus.scenario.partly import sure  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.find import folder_of, is_deployed_earlier  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.loading import examine  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.stored import purpose_of  # noqa: PLC0415
+
+    earlier, purpose = is_deployed_earlier(path), purpose_of(path, moves=True)
+    scenario, problems = examine(read_text(path), str(path), True, folder_of(path), earlier, purpose)
+    for note in sure(lambda world: world.included_map.notes if world.included_map else (), scenario):
+        sys.stdout.write(f"{name}: note: map: {note}\n")
+    if problems:
+        problems += [f"warning: {name}: {each}" for each in sure(target_warnings, scenario)]
+    return scenario, problems
+
+
+def _refitted(name: str, scenario: Scenario, vehicle: str | None) -> tuple[Scenario, str]:
+    """Return the world for the option ``--vehicle``, and a line about its scaling; '' without the option."""
+    if vehicle is None:
+        return scenario, ""
+    from swarm_consensus.scenario.reading.refit import with_vehicle  # noqa: PLC0415
+
+    refit = with_vehicle(scenario, vehicle, name)
+    return refit.scenario, f"{name}: {refit.summary(refit.scenario.duration_s)}\n"
+
+
+def _describe(name: str, scenario: Scenario, scaling: str) -> None:
+    """Print what the robots of a valid world will do, with notes and warnings."""
+    from swarm_consensus.evaluation.weaker import weaker  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.fleet import placeholders  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.missions import mission_summary  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.progress import progress_warnings  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.sortie import takeoff_warnings  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.vehicles import consequences  # noqa: PLC0415
+    from swarm_consensus.scenario.systems import systems_of  # noqa: PLC0415
+
+    sys.stderr.writelines(f"swarm: warning: {warning}\n" for warning in progress_warnings(scenario, name))
+    sys.stdout.write(f"{name}: ok, '{scenario.name}'\n{scaling}")
+    sys.stdout.writelines(f"{name}: {line}\n" for line in (mission_summary(scenario), *consequences(scenario)))
+    sys.stdout.writelines(f"{name}: {line}\n" for each in systems_of(scenario) for line in each.forecasts(scenario))
+    is_real_site = scenario.included_map or scenario.floor_plan or scenario.origin
+    if is_real_site:
+        sys.stdout.writelines(f"{name}: note: {note}\n" for note in placeholders(scenario))
+    sys.stdout.writelines(f"{name}: note: {note}\n" for note in weaker(scenario))
+    sys.stderr.writelines(f"swarm: warning: {name}: {warning}\n" for warning in takeoff_warnings(scenario))
+    if scenario.radio.rate_mbit_s is not None:
+        from swarm_consensus.run.airtime import predict_airtime  # noqa: PLC0415 - loads the simulator
+
+        prediction, crowded = predict_airtime(scenario)
+        sys.stdout.write(f"{name}: {prediction}\n")
+        sys.stderr.write(f"swarm: warning: {name}: {crowded}\n" if crowded else "")
 
 
 def _drawn(scenario: Scenario, path: Path | None, name: str) -> str:

@@ -184,50 +184,8 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
     """Return the status of the robot `name` as diagnostic_msgs/DiagnosticArray. Numbers read back exactly."""
     message = DiagnosticArray()
     write_stamp(message.header.stamp, tick, rate)
-    values = {
-        "state": status.state.value,
-        "reason": status.reason.value,
-        "reason_detail": status.detail,
-        "reference_m": _numbers(status.reference),
-        "desired_m_s": _numbers(status.desired),
-        "velocity_m_s": _numbers(status.velocity),
-        "held": " ".join(status.held),
-        "lost": " ".join(status.lost),
-        "active": "; ".join(status.active),
-        "frames_dropped": str(status.dropped),
-        "lambda2": UNKNOWN if status.lambda2 is None else repr(float(status.lambda2)),
-    }
-    if status.charge is not None:
-        values["charge"] = repr(float(status.charge))
-    measured = {"reception": status.reception, "altitude_m": status.altitude, "speed_m_s": status.speed}
-    measured["longest_tick_s"] = status.longest_tick
-    measured["heading_rad"] = None if status.heading is None else round(status.heading, 2)  # short, for reports
-    values["behaviour"], values["home_m"] = status.behaviour, " ".join(f"{each:.2f}" for each in status.home or ())
-    values |= {key: repr(float(number)) for key, number in measured.items() if number is not None}
-    if status.vehicle is not None:
-        reported = vehicle_state_to_ros(status.vehicle)
-        values["vehicle_state"] = reported.pop("state")
-        values |= reported
-    if status.recorder_fault is not None:
-        values["recorder"] = status.recorder_fault or _RECORDING
-    if status.link_fault is not None:
-        values["link"] = status.link_fault or "ok"
-    optional = {"internal_error": status.internal_error, "awaited": " ".join(status.awaited)}
-    values |= {key: text for key, text in optional.items() if text}
-    if status.law is not None:
-        values["law"] = msgspec.json.encode(status.law).decode()
-    if status.members:
-        values["members"] = "; ".join(f"{robot} {stage}" for robot, stage in status.members)
-    values |= _body_values(status) | _territory_values(status)
-    values |= {f"{_SYSTEM}{name}": json.dumps(entries) for name, entries in status.systems.items()}
-    if status.text != status.mode:
-        values["mode"] = status.mode
-    if status.errand:
-        values["errand"] = status.errand
-    for report in status.reports:
-        values |= report.entries()
-    if status.orders is not None:
-        values |= _order_values(status.orders)
+    values = _motion_values(status) | _measured_values(status) | _health_values(status) | _swarm_values(status)
+    values |= _work_values(status)
     for cause, count in status.refused:
         values[f"{_REFUSED}{cause}"] = str(count)
     for each in status.values:
@@ -244,6 +202,82 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
         )
     ]
     return message
+
+
+def _motion_values(status: Status) -> dict[str, str]:
+    """Return the entries about the robot's state, setpoint and links."""
+    values = {
+        "state": status.state.value,
+        "reason": status.reason.value,
+        "reason_detail": status.detail,
+        "reference_m": _numbers(status.reference),
+        "desired_m_s": _numbers(status.desired),
+        "velocity_m_s": _numbers(status.velocity),
+        "held": " ".join(status.held),
+        "lost": " ".join(status.lost),
+        "active": "; ".join(status.active),
+        "frames_dropped": str(status.dropped),
+        "lambda2": UNKNOWN if status.lambda2 is None else repr(float(status.lambda2)),
+    }
+    if status.charge is not None:
+        values["charge"] = repr(float(status.charge))
+    values["behaviour"] = status.behaviour
+    values["home_m"] = " ".join(f"{each:.2f}" for each in status.home or ())
+    return values
+
+
+def _measured_values(status: Status) -> dict[str, str]:
+    """Return the entries of those measurements that the robot has."""
+    measured = {
+        "reception": status.reception,
+        "altitude_m": status.altitude,
+        "speed_m_s": status.speed,
+        "longest_tick_s": status.longest_tick,
+        "heading_rad": None if status.heading is None else round(status.heading, 2),  # short, for reports
+    }
+    return {key: repr(float(number)) for key, number in measured.items() if number is not None}
+
+
+def _health_values(status: Status) -> dict[str, str]:
+    """Return the entries about the vehicle's driver, the flight recorder, the link and the node itself."""
+    values = {}
+    if status.vehicle is not None:
+        reported = vehicle_state_to_ros(status.vehicle)
+        values["vehicle_state"] = reported.pop("state")
+        values |= reported
+    if status.recorder_fault is not None:
+        values["recorder"] = status.recorder_fault or _RECORDING
+    if status.link_fault is not None:
+        values["link"] = status.link_fault or "ok"
+    if status.internal_error:
+        values["internal_error"] = status.internal_error
+    return values
+
+
+def _swarm_values(status: Status) -> dict[str, str]:
+    """Return the entries about the robot's part in the swarm: whom it awaits, its law, its body and its territory."""
+    values = {}
+    if awaited := " ".join(status.awaited):
+        values["awaited"] = awaited
+    if status.law is not None:
+        values["law"] = msgspec.json.encode(status.law).decode()
+    if status.members:
+        values["members"] = "; ".join(f"{robot} {stage}" for robot, stage in status.members)
+    return values | _body_values(status) | _territory_values(status)
+
+
+def _work_values(status: Status) -> dict[str, str]:
+    """Return the entries of the systems, the errand and the orders."""
+    values = {f"{_SYSTEM}{name}": json.dumps(entries) for name, entries in status.systems.items()}
+    if status.text != status.mode:
+        values["mode"] = status.mode
+    if status.errand:
+        values["errand"] = status.errand
+    for report in status.reports:
+        values |= report.entries()
+    if status.orders is not None:
+        values |= _order_values(status.orders)
+    return values
 
 
 def status_from_ros(message: DiagnosticArray) -> Status | None:

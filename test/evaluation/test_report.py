@@ -72,9 +72,10 @@ def test_a_world_that_flocks_has_the_plots_of_flocking(tmp_path: Path) -> None:
     assert {"Order and polarisation", "Cohesion radius", "Velocity mismatch"} <= set(labels)
 
 
-def test_what_is_no_run_folder_is_refused_by_the_name_of_what_is_missing(tmp_path: Path) -> None:
-    with pytest.raises(InputError, match=r"no run folder, verdict\.json is missing"):
+def test_report_of_an_empty_folder_is_refused_and_names_the_missing_verdict(tmp_path: Path) -> None:
+    with pytest.raises(InputError) as refusal:
         write_report(tmp_path)
+    assert list(refusal.value.problems) == [f"{tmp_path}: no run folder, verdict.json is missing"]
 
 
 @pytest.mark.release

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Callable
+from typing import NamedTuple
 
 from swarm_consensus.robot.messages import LifeState, Obeyed, Status
 from swarm_consensus.safety.reasons import Reason
@@ -30,34 +32,70 @@ def _is_down(status: Status) -> bool:
     return is_parked or (rests if status.vehicle is None else status.vehicle.state in _GROUND)
 
 
+def _is_free(status: Status) -> bool:
+    """Return whether nothing stops a robot, and it does not wait for a user's program."""
+    return not status.is_stopped and status.reason is not Reason.NO_INPUT
+
+
+def _rises(status: Status) -> bool:
+    is_ready = status.vehicle is not None and status.vehicle.state is LifeState.READY
+    is_starting = status.state in (LifeState.ARMED, LifeState.TAKING_OFF) or (is_ready and status.armed == "armed")
+    return is_starting and (_is_free(status) or status.reason is Reason.VEHICLE)
+
+
+def _sinks(status: Status) -> bool:
+    may_sink = _is_free(status) or status.reason in (Reason.ORDERED_DOWN, Reason.DISARMED, Reason.VEHICLE)
+    return may_sink and status.state in (LifeState.RETURNING, LifeState.LANDING)
+
+
+def _travels(status: Status) -> bool:
+    """Return whether a robot takes off, or is free to follow an order and on no errand of its own."""
+    return _rises(status) or (_is_free(status) and status.state is LifeState.IN_SWARM and not status.errand)
+
+
+def _is_at_home(status: Status) -> bool:
+    return _is_down(status) and math.dist(status.reference[:2], status.home or (math.inf, 0)) < AT_HOME
+
+
+def _is_fenced_in(order: Obeyed, status: Status) -> bool:
+    is_within = inside([(x, y) for x, y in order.points], *status.reference[:2])
+    is_below = is_within and status.state is not LifeState.IN_SWARM  # a drone below the band reports "outside"
+    return is_below or (status.orders is not None and status.orders.fence == "inside")
+
+
+def _is_level(order: Obeyed, status: Status) -> bool:
+    return order.altitude is not None and abs((status.altitude or math.inf) - order.altitude[0]) < LEVEL
+
+
+class _Evidence(NamedTuple):
+    """How a status shows that an order has had its effect, and that the robot is working on it."""
+
+    is_done: Callable[[Obeyed, Status], bool]
+    is_under_way: Callable[[Status], bool] = lambda _: False
+
+
+_AT_ONCE = _Evidence(lambda _, status: True)
+_ARRIVAL = _Evidence(lambda _, status: status.reason is Reason.ARRIVED, _travels)
+_MOVING = _Evidence(lambda _, status: status.state is LifeState.IN_SWARM and not status.is_stopped, _rises)
+_EVIDENCE = {
+    "halt": _Evidence(lambda _, status: is_halted(status)),
+    "land": _Evidence(lambda _, status: _is_down(status), _sinks),
+    "home": _Evidence(lambda _, status: _is_at_home(status), _sinks),
+    "disarm": _Evidence(lambda _, status: _is_down(status) and status.armed == "disarmed", _sinks),
+    "arm": _Evidence(lambda _, status: status.state is LifeState.IN_SWARM and status.armed == "armed", _rises),
+    "fence": _Evidence(_is_fenced_in, _is_free),
+    "goto": _ARRIVAL,
+    "route": _ARRIVAL,
+    "altitude": _Evidence(_is_level, _travels),
+    "suspend": _AT_ONCE,
+    "reinstate": _AT_ONCE,
+    "empty": _AT_ONCE,
+}  # `resume`, `behaviour` and `formation` only need the robot to move
+
+
 def outcome(order: Obeyed, status: Status) -> str:
     """Return `OBEYED` if an order has had its effect, `UNDER_WAY` while the robot works on it, and else ''."""
-    state, is_free = status.state, not status.is_stopped and status.reason is not Reason.NO_INPUT
-    is_ready = status.vehicle is not None and status.vehicle.state is LifeState.READY
-    is_starting = state in (LifeState.ARMED, LifeState.TAKING_OFF) or (is_ready and status.armed == "armed")
-    rises = is_starting and (is_free or status.reason is Reason.VEHICLE)
-    works = rises or (is_free and state is LifeState.IN_SWARM and not status.errand)
-    match order.action:
-        case "halt":
-            is_done, is_active = is_halted(status), False
-        case "land" | "home" | "disarm":
-            is_there = order.action != "home" or math.dist(status.reference[:2], status.home or (math.inf, 0)) < AT_HOME
-            is_done = _is_down(status) and is_there and (order.action != "disarm" or status.armed == "disarmed")
-            sinks = is_free or status.reason in (Reason.ORDERED_DOWN, Reason.DISARMED, Reason.VEHICLE)
-            is_active = sinks and state in (LifeState.RETURNING, LifeState.LANDING)
-        case "arm":
-            is_done, is_active = state is LifeState.IN_SWARM and status.armed == "armed", rises
-        case "fence":
-            is_within = inside([(x, y) for x, y in order.points], *status.reference[:2])
-            is_below = is_within and state is not LifeState.IN_SWARM  # a drone below the band reports "outside"
-            is_done, is_active = is_below or (status.orders is not None and status.orders.fence == "inside"), is_free
-        case "goto" | "route":
-            is_done, is_active = status.reason is Reason.ARRIVED, works
-        case "altitude":
-            is_level = order.altitude is not None and abs((status.altitude or math.inf) - order.altitude[0]) < LEVEL
-            is_done, is_active = is_level, works
-        case "suspend" | "reinstate" | "empty":
-            is_done, is_active = True, False
-        case _:  # resume, behaviour and formation
-            is_done, is_active = state is LifeState.IN_SWARM and not status.is_stopped, rises
-    return OBEYED if is_done else UNDER_WAY if is_active else ""
+    evidence = _EVIDENCE.get(order.action, _MOVING)
+    if evidence.is_done(order, status):
+        return OBEYED
+    return UNDER_WAY if evidence.is_under_way(status) else ""

@@ -44,8 +44,12 @@ class RobotList:
     def __init__(
         self, picture: SwarmPicture, refused: Collection[int | None], checks: Mapping[str, Checks], now: float
     ) -> None:
-        self._picture, self._refused, self._checks, self._now = picture, refused, checks, now
-        self._gone, self._holders = picture.gone(now), picture.holders(now)
+        self._picture = picture
+        self._refused = refused
+        self._checks = checks
+        self._now = now
+        self._gone = picture.gone(now)
+        self._holders = picture.holders(now)
         self._apart = {robot: holder for robot, holder in self._holders.items() if holder.is_out_of_range}
         self._in_dead_spots = picture.in_dead_spots(now)
 
@@ -109,54 +113,75 @@ class RobotList:
         return "never heard" if math.isinf(age) else f"not heard for {age:.0f} s"
 
     def _row(self, robot: int, name: str) -> dict[str, Any]:
-        picture, now, gone = self._picture, self._now, self._gone[robot]
-        status, frame, age = picture.status.get(robot), picture.frames.get(robot), picture.age(robot, now)
-        place, speed = picture.place(robot), 0.0 if frame is None else math.hypot(*frame.velocity)  # commanded
-        if gone:
-            level, activity = "idle", _GONE.get(gone, gone)
-        elif (holder := self._apart.get(robot)) is not None:
-            level, activity = "error" if holder.is_late else "idle", holder.text
-        elif silence := self._silence(robot):
-            level, activity = (
-                ("warning", f"{silence}; it may be moving") if robot in self._in_dead_spots else ("error", silence)
-            )
-        elif status is None or picture.fresh_status(robot, now) is None:
-            level, activity = "warning", "its status is not received"
-        else:
-            level, activity = level_of(name, status, speed), activity_of(status, speed)
-            if (work := status.report_of(TaskStatus)) is not None and work.task is not None:
-                activity = f"{work.task.name}: {work.activity}{', loaded' * work.is_loaded} · {activity}"
-            elif work is not None and work.load:
-                activity = f"has the load of {work.load} · {activity}"
-            if work is not None and work.out_of_service:
-                activity = f"takes no tasks: {work.out_of_service} · {activity}"
-        checks, via = self._checks.get(name, ()), picture.via.get(robot, robot)
-        if all(passed for passed, _ in checks):  # otherwise they explain the robot's own result
-            checks = [*_own_checks(status), *checks]
-        fresh = picture.fresh_status(robot, now)
-        behaviour, goal = ("", None) if fresh is None else (fresh.behaviour, fresh.orders and fresh.orders.goal)
+        picture, now = self._picture, self._now
+        status, place, via = picture.status.get(robot), picture.place(robot), picture.via.get(robot, robot)
+        level, activity = self._condition(robot, name)
+        is_heard = picture.is_heard(robot, now)
         return {
             "name": name,
-            "halted": fresh is not None and is_halted(fresh),
-            "behaviour": behaviour,  # '' without a recent status
-            "follows": not (goal and behaviour == "rendezvous") and follows_others(picture.mission, name, behaviour),
+            **self._conduct(robot, name),
             "activity": activity,
             "level": level,
-            "gone": gone,
+            "gone": self._gone[robot],
             "apart": robot in self._apart,
-            "age": _rounded(age, 1),
-            "stale": not picture.is_heard(robot, now),
+            "age": _rounded(picture.age(robot, now), 1),
+            "stale": not is_heard,
             "via": None if via == robot else picture.names[via],
             "altitude": None if place is None else _rounded(place[2], 1),
-            "speed": _rounded(picture.speed(robot, now), 2) if picture.is_heard(robot, now) else None,
+            "speed": _rounded(picture.speed(robot, now), 2) if is_heard else None,
             "link": {
                 "station": _rounded(picture.reception(robot, now), 2),
                 "neighbours": None if status is None else _rounded(status.reception, 2),
                 "count": None if status is None else len(status.held),
             },
-            "preflight": [{"passed": passed, "text": text} for passed, text in checks] or None,
+            "preflight": _preflight(self._checks.get(name, ()), status),
             **_reported(status),
         }
+
+    def _condition(self, robot: int, name: str) -> tuple[Level, str]:
+        """Return the level of a robot's row, and what the robot does. The first condition that holds decides."""
+        picture = self._picture
+        if gone := self._gone[robot]:
+            return "idle", _GONE.get(gone, gone)
+        if (holder := self._apart.get(robot)) is not None:
+            return "error" if holder.is_late else "idle", holder.text
+        if silence := self._silence(robot):
+            return ("warning", f"{silence}; it may be moving") if robot in self._in_dead_spots else ("error", silence)
+        status, frame = picture.status.get(robot), picture.frames.get(robot)
+        if status is None or picture.fresh_status(robot, self._now) is None:
+            return "warning", "its status is not received"
+        commanded = 0.0 if frame is None else math.hypot(*frame.velocity)  # m/s
+        activities = [*_task_activities(status.report_of(TaskStatus)), activity_of(status, commanded)]
+        return level_of(name, status, commanded), " · ".join(activities)
+
+    def _conduct(self, robot: int, name: str) -> dict[str, Any]:
+        """Return the entries of a row that decide which orders the console offers. They need a recent status."""
+        status = self._picture.fresh_status(robot, self._now)
+        behaviour, goal = ("", None) if status is None else (status.behaviour, status.orders and status.orders.goal)
+        meets_at_goal = bool(goal) and behaviour == "rendezvous"
+        return {
+            "halted": status is not None and is_halted(status),
+            "behaviour": behaviour,
+            "follows": not meets_at_goal and follows_others(self._picture.mission, name, behaviour),
+        }
+
+
+def _task_activities(work: TaskStatus | None) -> Iterator[str]:
+    if work is None:
+        return
+    if work.out_of_service:
+        yield f"takes no tasks: {work.out_of_service}"
+    if work.task is not None:
+        yield f"{work.task.name}: {work.activity}{', loaded' * work.is_loaded}"
+    elif work.load:
+        yield f"has the load of {work.load}"
+
+
+def _preflight(checks: Checks, status: Status | None) -> list[dict[str, Any]] | None:
+    """Return the results of the station's `checks`, and the robot's own unless a failed check explains that."""
+    if all(passed for passed, _ in checks):
+        checks = [*_own_checks(status), *checks]
+    return [{"passed": passed, "text": text} for passed, text in checks] or None
 
 
 def _reported(status: Status | None) -> dict[str, Any]:

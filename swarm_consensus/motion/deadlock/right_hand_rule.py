@@ -46,10 +46,9 @@ class RightHandRule:
     def learn(self, preferred: Vector, velocity: Vector, aside: bool) -> bool:
         """Update the angle from the filter's result, and return whether the robot is blocked.
 
-        `preferred` is the preferred velocity passed to `turn` in this tick and `velocity` the filtered one,
-        m/s. `aside` is
-        whether sidestepping could help. It cannot if the robot has arrived, if only links hold it back, or if only
-        walls do and its path already leads around them.
+        `preferred` is the preferred velocity passed to `turn` in this tick and `velocity` the filtered one, m/s.
+        `aside` is whether sidestepping could help. It cannot if the robot has arrived, if only links hold it back, or
+        if only walls do and its path already leads around them.
         """
         rotated = self.turn(preferred)
         speed2 = dot(rotated, rotated)
@@ -57,13 +56,17 @@ class RightHandRule:
         if blocked and aside:
             self.angle += self._side * self._step
             if abs(self.angle) >= _MOST:
-                self.angle, self._side = self._side * _MOST, -self._side
+                self.angle = self._side * _MOST
+                self._side = -self._side
         else:
             self.angle = math.copysign(max(abs(self.angle) - self._back, 0.0), self.angle)
         if self.angle == 0.0:
-            self._side, self._lost = 1.0, 0.0
+            self._side = 1.0
+            self._lost = 0.0
         elif self._has_lost_progress(preferred, velocity):
-            self.angle, self._side, self._lost = -self.angle, math.copysign(1.0, -self.angle), 0.0
+            self.angle = -self.angle
+            self._side = math.copysign(1.0, self.angle)
+            self._lost = 0.0
         return blocked
 
     def _has_lost_progress(self, preferred: Vector, velocity: Vector) -> bool:

@@ -92,11 +92,15 @@ class SortieControl:
     def control(self) -> VehicleControl:
         """Return who controls the vehicle. The result is valid until the next call."""
         control, vehicle = self._control, self.vehicle
-        control.away, control.uncontrolled = "" if vehicle.hold is None else vehicle.hold.text, self.uncontrolled
+        control.away = "" if vehicle.hold is None else vehicle.hold.text
+        control.uncontrolled = self.uncontrolled
         x, y, _ = self._shield.setpoint
-        control.carried, control.column, control.floor = self.unpowered, self.column, self._geofence.bottom(x, y)
+        control.carried = self.unpowered
+        control.column = self.column
+        control.floor = self._geofence.bottom(x, y)
         control.top = 0.0 if vehicle.is_lost else self._pad.top  # without a position it does not take off
-        control.horizontal, control.vertical = vehicle.horizontal, vehicle.vertical
+        control.horizontal = vehicle.horizontal
+        control.vertical = vehicle.vertical
         control.fence = self._geofence.enclosure
         return control
 
@@ -181,36 +185,60 @@ class SortieControl:
         this one yet.
         """
         inputs, active_orders, tick, vehicle = self._inputs, self._active_orders, context.tick, self.vehicle.state
-        self.stops = self.orders.halts(tick)
-        self.halted = _HALTED if self.stops else None if active_orders.halt_yields else active_orders.halted
-        charge, reserve = context.charge, self._config.battery_reserve
-        inputs.drained = charge is not None and reserve is not None and charge <= reserve
-        self.faults.note_contact(cut_off is not None, charge is not None and not inputs.drained)
-        is_cut_off = (cut_off is not None and not self.faults.awaits_grounded) or active_orders.uncertain
-        self.faults.update(is_cut_off, vehicle is LifeState.FAILSAFE)
-        inputs.vehicle, inputs.located, inputs.unfit, inputs.halted = vehicle, True, unfit, self.halted is not None
+        self._watch_halts(tick)
+        self._watch_faults(context.charge, cut_off is not None)
+        inputs.vehicle = vehicle
+        inputs.located = True
+        inputs.unfit = unfit
         if unfit is None:
             self.orders.note_checked()
             self._pad.place = self._pad.place or (context.neighbours.here.x, context.neighbours.here.y)
         if vehicle is None:
             self._watch_direct(context, unfit is None)
         elif vehicle in ON_GROUND:
-            self._watch_ground(
-                context, self.faults.grounding or cut_off or unheard or self._shield.filter.perception.fault
-            )
+            unsafe = self.faults.grounding or cut_off or unheard or self._shield.filter.perception.fault
+            self._watch_ground(context, unsafe)
         else:
             self._watch_flight(context)
-        climbs = self.life.state is LifeState.TAKING_OFF and (vehicle is None or vehicle is LifeState.IN_SWARM)
-        self._climbing = self._climbing + 1 if climbs else 0
-        inputs.climbed = climbs and (
-            context.here.numbers[2] >= self._climb_to - NEAR or self._climbing > _CLIMB_S * self._config.rate
-        )
+        self._watch_climb(context)
+
         self._step(tick)
+
         lands = _RELEASED if self.life.descent is not Descent.NONE else None
         active_orders.stop = self.halted or active_orders.disarmed or lands
         if lands is not None or self._landing is not None or self.is_forced:
             self._land(context, cut_off is not None)
-        band, landing = self._geofence.band, self._landing
+        self._request_limits()
+
+    def _watch_halts(self, tick: int) -> None:
+        """Find the halt that holds the robot. A local halt also stops the vehicle, and yields to no other order."""
+        self.stops = self.orders.halts(tick)
+        if self.stops:
+            self.halted = _HALTED
+        else:
+            self.halted = None if self._active_orders.halt_yields else self._active_orders.halted
+        self._inputs.halted = self.halted is not None
+
+    def _watch_faults(self, charge: float | None, cut_off: bool) -> None:
+        """Check the battery, and advance the timers of the faults that force a landing if they last."""
+        inputs, reserve = self._inputs, self._config.battery_reserve
+        inputs.drained = charge is not None and reserve is not None and charge <= reserve
+        self.faults.note_contact(cut_off, charge is not None and not inputs.drained)
+        is_cut_off = (cut_off and not self.faults.awaits_grounded) or self._active_orders.uncertain
+        self.faults.update(is_cut_off, self.vehicle.state is LifeState.FAILSAFE)
+
+    def _watch_climb(self, context: TickContext) -> None:
+        """Check whether the climb after a take-off has reached its altitude, or has taken too long."""
+        vehicle = self.vehicle.state
+        climbs = self.life.state is LifeState.TAKING_OFF and (vehicle is None or vehicle is LifeState.IN_SWARM)
+        self._climbing = self._climbing + 1 if climbs else 0
+        self._inputs.climbed = climbs and (
+            context.here.numbers[2] >= self._climb_to - NEAR or self._climbing > _CLIMB_S * self._config.rate
+        )
+
+    def _request_limits(self) -> None:
+        """Give the shield the geofence, which is open at the bottom during the last part of a landing."""
+        band, landing, vehicle = self._geofence.band, self._landing, self.vehicle.state
         passes_floor = landing is not None and landing.passes_floor(vehicle is not None)
         self._shield.land(
             passes_floor and vehicle is LifeState.IN_SWARM, self._below + self._pad.ground, self.is_forced
@@ -256,7 +284,8 @@ class SortieControl:
             lowest = self._geofence.above_ground(here.x, here.y, -math.inf)
             low = max(self._geofence.band[0], lowest - self._config.vehicle.headroom)
             self._arming.look("" if disarmed is None else disarmed.text, context.reference, context.odometry, low)
-        inputs.resting, inputs.low = self._arming.stage, self._flies and here.z < self._geofence.bottom(here.x, here.y)
+        inputs.resting = self._arming.stage
+        inputs.low = self._flies and here.z < self._geofence.bottom(here.x, here.y)
         if self.life.descent is not Descent.HOME:
             inputs.released = not self._flies or here.z < self._below + self._pad.ground + NEAR
 
@@ -266,7 +295,9 @@ class SortieControl:
         if self.life.active and self.vehicle.state is LifeState.BOOTING:  # the driver has restarted in flight
             self._watch_flight(context)
             return
-        inputs.forced, inputs.low, inputs.released = Descent.NONE, False, False
+        inputs.forced = Descent.NONE
+        inputs.low = False
+        inputs.released = False
         self._endurance.reset()
         self.is_left_behind = False
         if self.life.motors == "armed":
@@ -319,12 +350,15 @@ class SortieControl:
         elif (life.descent is Descent.NONE and not life.released) or (self._flies and life.state in _NOT_LANDING):
             self._landing = None
             self.cause = None
-            self.is_forced = inputs.arrived = inputs.released = False
+            self.is_forced = False
+            inputs.arrived = False
+            inputs.released = False
         elif not life.released and life.state not in _NOT_LANDING:
             if landing is None or (landing.descent is not life.descent and landing.phase is LandingPhase.APPROACH):
                 landing = self._landing = self._begin_landing(context)
             landing.advance(context, inputs, cut_off, self.awaits_territory)
-            self.is_forced, inputs.arrived = landing.is_forced, not landing.returns
+            self.is_forced = landing.is_forced
+            inputs.arrived = not landing.returns
             inputs.released = landing.gives_up or landing.phase is LandingPhase.DOWN
 
     def _begin_landing(self, context: TickContext) -> Landing:

@@ -172,35 +172,54 @@ def _scanner_problems(scenario: Scenario) -> Iterator[str]:
 
 def unmapped_notes(scenario: Scenario) -> list[str]:
     """Return why the robots of a valid world may hit what is not on their map."""
-    notes, people = [], scenario.people
-    blind = sorted({entry.vehicle for entry in scenario.robots if not model_of(scenario, entry.vehicle).scanners})
-    hazards = ["unknown obstacles"] * any(not each.known for each in scenario.obstacles)
-    hazards += ["people"] * bool(scenario.pedestrians or people)
-    if blind and hazards:
-        notes.append(f"robots without a scanner ({', '.join(blind)}) do not avoid {' or '.join(hazards)}")
+    notes = list(_blind_robot_notes(scenario))
     if not any(model.scanners for model in models_of(scenario)):
         return notes
-    length, crossed = unmapped_range(wall_ranges(scenario.radio.attenuation))
-    senses = not blind and all(model.dims == 2 for model in models_of(scenario))
-    if length and senses and scenario.control.redundancy and sum(len(names_of(each)) for each in scenario.robots) > 1:
-        notes.append(
-            f"radio.wall_loss_db is {scenario.radio.wall_loss_db:g}: robots assume that a link of up to {length:.1f} m "
-            f"crosses at most {crossed} walls; if the site has more, increase it or use radio.walls: block instead"
-        )
-    if scenario.pedestrians and people is None:
-        notes.append("there are pedestrians but no section people: robots may touch a moving person at full speed")
-    if people is not None and any(model.dims == 3 and model.trails for model in models_of(scenario)):
-        notes.append("an autopilot does not slow down near people: keep them away from where drones take off and land")
-    speeds = [top_speed(each) for each in scenario.pedestrians]
-    if people is not None and (count := sum(speed > people.walking_speed_m_s + _ROUNDED for speed in speeds)):
-        notes.append(
-            f"people.walking_speed_m_s is {people.walking_speed_m_s:g}, but {count} of the pedestrians are faster, up "
-            f"to {max(speeds):.2f} m/s: the contact speed is not guaranteed for them"
-        )
+    notes += [*_unmapped_wall_notes(scenario), *_people_notes(scenario)]
     from swarm_consensus.scenario.checks.scanners import scanner_notes  # noqa: PLC0415 - most worlds have none
 
     by_field = {note.partition(",")[0]: note for note in scanner_notes(scenario)}  # one for all robots of a vehicle
     return [*notes, *(in_map_terms(scenario, note) for note in by_field.values())]
+
+
+def _blind_vehicles(scenario: Scenario) -> list[str]:
+    return sorted({entry.vehicle for entry in scenario.robots if not model_of(scenario, entry.vehicle).scanners})
+
+
+def _blind_robot_notes(scenario: Scenario) -> Iterator[str]:
+    hazards = ["unknown obstacles"] * any(not each.known for each in scenario.obstacles)
+    hazards += ["people"] * bool(scenario.pedestrians or scenario.people)
+    if hazards and (blind := _blind_vehicles(scenario)):
+        yield f"robots without a scanner ({', '.join(blind)}) do not avoid {' or '.join(hazards)}"
+
+
+def _unmapped_wall_notes(scenario: Scenario) -> Iterator[str]:
+    """Yield what rovers that maintain links assume about the walls that weaken their radio."""
+    length, crossed = unmapped_range(wall_ranges(scenario.radio.attenuation))
+    all_sense_walls = not _blind_vehicles(scenario) and all(model.dims == 2 for model in models_of(scenario))
+    has_links = scenario.control.redundancy and sum(len(names_of(each)) for each in scenario.robots) > 1
+    if length and all_sense_walls and has_links:
+        yield (
+            f"radio.wall_loss_db is {scenario.radio.wall_loss_db:g}: robots assume that a link of up to {length:.1f} m "
+            f"crosses at most {crossed} walls; if the site has more, increase it or use radio.walls: block instead"
+        )
+
+
+def _people_notes(scenario: Scenario) -> Iterator[str]:
+    """Yield where the contact speed of the section ``people`` does not apply."""
+    people = scenario.people
+    if people is None:
+        if scenario.pedestrians:
+            yield "there are pedestrians but no section people: robots may touch a moving person at full speed"
+        return
+    if any(model.dims == 3 and model.trails for model in models_of(scenario)):
+        yield "an autopilot does not slow down near people: keep them away from where drones take off and land"
+    speeds = [top_speed(each) for each in scenario.pedestrians]
+    if count := sum(speed > people.walking_speed_m_s + _ROUNDED for speed in speeds):
+        yield (
+            f"people.walking_speed_m_s is {people.walking_speed_m_s:g}, but {count} of the pedestrians are faster, up "
+            f"to {max(speeds):.2f} m/s: the contact speed is not guaranteed for them"
+        )
 
 
 def top_speed(pedestrian: Pedestrian) -> float:

@@ -36,6 +36,8 @@ _UNREAD = {  # elements that may be obstacles or zones, with the repair
         "convert the file to GeoJSON, for example with ogr2ogr",
     ),
 }
+_CORNER_LISTS = ("coordinates", "posList", "pos")
+_OUTLINES = ("LinearRing", "LineString", "Point")  # elements that hold one of those
 _MEMBERS = ("Placemark", "featureMember", "member")  # elements that hold one shape with its properties
 _LEVELS = re.compile(r"""^["']?levels["']?[ \t]*:""", re.MULTILINE)  # identifies a building of Open-RMF
 _GML = "http://www.opengis.net/gml"
@@ -127,7 +129,8 @@ def read_kml(document: str | bytes, path: Path) -> Features:
     reader, parser = _Reader(path), expat.ParserCreate()
     parser.buffer_text = True
     parser.StartDoctypeDeclHandler = reader.refuse_doctype
-    parser.StartElementHandler, parser.EndElementHandler = reader.start, reader.end
+    parser.StartElementHandler = reader.start
+    parser.EndElementHandler = reader.end
     parser.CharacterDataHandler = reader.text.append
     try:
         parser.Parse(document.lstrip(), True)
@@ -180,7 +183,8 @@ class _Reader:
         self._conversion_from = cache(partial(_conversion, into=self.features))
         self._corners = 0
         self._is_gml = False
-        self._system, self._dimensions = "", "2"  # GML's latest srsName and srsDimension
+        self._system = ""  # GML's latest srsName
+        self._dimensions = "2"  # its latest srsDimension
 
     def refuse_doctype(self, *_: object) -> NoReturn:
         """Refuse a document type, and with it all entity declarations."""
@@ -210,24 +214,8 @@ class _Reader:
     def end(self, _: str) -> None:
         tag, name = self._open.pop()
         parent, parent_name = self._open[-1] if self._open else ("", "")
-        if (
-            tag in ("coordinates", "posList", "pos")
-            and parent in ("LinearRing", "LineString", "Point")
-            and self._shapes
-        ):
-            corners = _AFTER_COMMA.sub(",", "".join(self.text)).split(maxsplit=CORNERS)
-            self._corners += len(corners)
-            at_most(self._corners, CORNERS, "corners", self.features.path)
-            rings = self._shapes[-1].rings
-            conversion = self._shapes[-1].conversion = self._conversion_from(self._system)
-            position = 0 if self._within("outerBoundaryIs", "exterior") else len(rings)
-            step = 3 if self._dimensions == "3" else 2
-            listed = [corners[at : at + 2] for at in range(0, len(corners), step)]
-            pairs = listed if tag != "coordinates" else [corner.split(",", 2)[:2] for corner in corners]
-            # only an EPSG code in a URN or a URL has the authority's order of axes
-            is_swapped = self._is_gml and "def" in self._system and "EPSG" in self._system
-            is_swapped = is_swapped and (conversion is None or conversion.is_north_first)
-            rings.insert(position, pairs if is_swapped else [pair[::-1] for pair in pairs])
+        if tag in _CORNER_LISTS and parent in _OUTLINES and self._shapes:
+            self._add_ring(self._shapes[-1], has_commas=tag == "coordinates")
         elif tag == "SimpleData" or (parent, tag) in (("Data", "value"), ("Placemark", "name")):
             self._properties[name or parent_name or tag] = "".join(self.text)
         elif self._is_gml and tag.lower() in (*NAMING, "building") and self._within(*_MEMBERS):
@@ -237,6 +225,25 @@ class _Reader:
         elif tag in _MEMBERS or not self._open:
             self._flush()
         self._layers.pop(len(self._open), None)
+
+    def _add_ring(self, shape: _Geometry, has_commas: bool) -> None:
+        """Add the corners in the current element to a shape, latitude first. The outer ring comes before the holes."""
+        words = _AFTER_COMMA.sub(",", "".join(self.text)).split(maxsplit=CORNERS)
+        self._corners += len(words)
+        at_most(self._corners, CORNERS, "corners", self.features.path)
+        shape.conversion = self._conversion_from(self._system)
+        if has_commas:
+            corners = [word.split(",", 2)[:2] for word in words]
+        else:
+            corners = [words[at : at + 2] for at in range(0, len(words), 3 if self._dimensions == "3" else 2)]
+        if not self._is_north_first(shape.conversion):
+            corners = [corner[::-1] for corner in corners]
+        shape.rings.insert(0 if self._within("outerBoundaryIs", "exterior") else len(shape.rings), corners)
+
+    def _is_north_first(self, conversion: Conversion | None) -> bool:
+        """Return the order of the axes. Only an EPSG code in a URN or a URL has the authority's order."""
+        has_authority_order = self._is_gml and "def" in self._system and "EPSG" in self._system
+        return has_authority_order and (conversion is None or conversion.is_north_first)
 
     def _within(self, *tags: str) -> bool:
         return any(each in tags for each, _ in self._open)
@@ -254,7 +261,8 @@ class _Reader:
                 self.features.add("edge", rings or [[]])
             else:
                 self.features.add_drawn(rings or [[]], self._properties, line=tag == "LineString")
-        self._properties, self._shapes = {}, []
+        self._properties = {}
+        self._shapes = []
 
 
 def read_mask(path: Path, option: str) -> dict[str, Any]:

@@ -50,6 +50,17 @@ class _Shape(NamedTuple):
     planned: Feature | None = None  # the survey of a plan; the `area` of its corridor scan is only the axis
 
 
+class _Marks(NamedTuple):
+    """The points that are known to belong to the site, m."""
+
+    inside: Place | None  # given by the user
+    home: Place | None  # of a plan
+
+    @property
+    def start(self) -> Place | None:
+        return self.inside or self.home
+
+
 def geographic(
     features: Features,
     tolerance: float,
@@ -70,56 +81,90 @@ def geographic(
     path = features.path
     if not features.shapes:
         raise InputError([f"{path}: has no Polygon or LineString; points cannot form a geofence or an obstacle"])
-    zero = origin if features.is_metric else origin or features.home or _middle(features.shapes)
-    if flies and zero is not None and features.home and any(each.ground for each in features.shapes):
-        zero = msgspec.structs.replace(zero, altitude_m=features.home.altitude_m)  # the terrain's heights are above it
-    centre = (
-        None if zero is None or features.is_metric else GeoPlace(zero.latitude_deg, zero.longitude_deg, zero.altitude_m)
-    )
-    shapes = [
-        _Shape(each.role, _local(each, centre, path), each.height, each if each.role == "survey" else None)
-        for each in features.shapes
-    ]
-    shapes = [shape._replace(role="area") for shape in shapes] if swath and features.is_outline else shapes
-    point = inside if inside is None or centre is None else _in_metres(inside, centre, shapes)
-    home = (
-        from_origin(centre, features.home.latitude_deg, features.home.longitude_deg)
-        if features.home and centre
-        else None
-    )
+    zero = _world_origin(features, origin, flies)
+    is_in_degrees = not features.is_metric
+    centre = GeoPlace(zero.latitude_deg, zero.longitude_deg, zero.altitude_m) if zero and is_in_degrees else None
+    shapes = _local_shapes(features, centre, swath)
+    marks = _marks(features, inside, centre, shapes)
     notes = [f"not imported: {what} ({count:,})" for what, count in features.ignored.items() if count] + features.notes
-    shapes = list(_without_edges(shapes, notes))
-    if swath and all(shape.role != "survey" for shape in shapes):
-        shapes = _with_fields(shapes, swath, path, notes)
-    fields = [_field(shape, centre, path, notes) for shape in shapes if shape.role == "survey"]
+    shapes, fields = _with_surveys(list(_without_edges(shapes, notes)), centre, swath, path, notes)
     unflyable = [*features.unflyable, *coverage_problems(fields)]
-    fields = [field._replace(settings=field.settings | {"swath_m": swath}) for field in fields] if swath else fields
-    shapes = [*(each for each in shapes if each.role != "survey"), *(_Shape("survey", each.shape) for each in fields)]
-    margin = max(AROUND, margin_for(fields)) if flies and fields else AROUND
-    if swath and not fields:
-        raise InputError([f"--swath {swath:g}: {path} has no survey, and no polygon that is not a zone or a building"])
-    if any(shape.role == "inclusion" for shape in shapes):
-        area = _included([_sound(shape.area, path) for shape in shapes if shape.role == "inclusion"], point, notes)
-        shapes = [shape for shape in shapes if shape.role != "inclusion"]
-    elif flies and home and any(field.ground for field in fields):
-        area = tight_fence(fields, [home, point or home], margin)
-        notes.append(f"the geofence is {margin:g} m around the surveys and the ways to them, near the known ground")
-    else:
-        area, shapes = _drawn_site(shapes, point, home, margin, path, notes)
+    if swath:
+        fields = [field._replace(settings=field.settings | {"swath_m": swath}) for field in fields]
+
+    area, shapes = _site(shapes, fields if flies else [], marks, path, notes)
     parts = polygons_of(shrunk(area, tolerance))
     if not parts:
         message = "the geofence encloses no free space; if inclusion zones do not overlap, select one with --inside X Y"
         raise InputError([f"{path}: {message}"])
-    if inside is not None and point is not None and not shapely.intersects_xy(area, *point):
+    if inside is not None and marks.inside is not None and not shapely.intersects_xy(area, *marks.inside):
         raise InputError([f"--inside {inside[0]:.9g} {inside[1]:.9g}: is outside the geofence of {path}"])
-    fence, others = chosen(parts, point or home)
+    fence, others = chosen(parts, marks.start)
     notes += cut_off(others, "are outside the geofence")
+
     reached = area if bounds is None else area.union(own_fence(bounds, zero))
     _refuse_unsized(features, centre, reached)
     barriers = list(_barriers(shapes, reached, tolerance, notes))
     if zero is not None and not zero.altitude_m:
         notes.append("origin.altitude_m is 0: set it to the ground elevation before flying")
-    return Outline(fence, barriers, notes, point or home, zero, fields, False, features.band, unflyable, home)
+    return Outline(fence, barriers, notes, marks.start, zero, fields, False, features.band, unflyable, marks.home)
+
+
+def _world_origin(features: Features, given: Origin | None, flies: bool) -> Origin | None:
+    """Return the given origin; for a map in degrees without one, the plan's home or else the middle of the map."""
+    origin = given if features.is_metric else given or features.home or _middle(features.shapes)
+    has_terrain = any(each.ground for each in features.shapes)
+    if flies and has_terrain and origin is not None and features.home:  # the terrain's heights are above the home
+        return msgspec.structs.replace(origin, altitude_m=features.home.altitude_m)
+    return origin
+
+
+def _local_shapes(features: Features, origin: GeoPlace | None, swath: float | None) -> list[_Shape]:
+    """Return the shapes in m. With a `swath`, those of a file that is only an outline may be fields."""
+    shapes = [
+        _Shape(each.role, _local(each, origin, features.path), each.height, each if each.role == "survey" else None)
+        for each in features.shapes
+    ]
+    return [shape._replace(role="area") for shape in shapes] if swath and features.is_outline else shapes
+
+
+def _marks(features: Features, inside: Place | None, origin: GeoPlace | None, shapes: Sequence[_Shape]) -> _Marks:
+    if origin is None:
+        return _Marks(inside, None)
+    home = features.home
+    return _Marks(
+        inside=None if inside is None else _in_metres(inside, origin, shapes),
+        home=None if home is None else from_origin(origin, home.latitude_deg, home.longitude_deg),
+    )
+
+
+def _with_surveys(
+    shapes: Sequence[_Shape], origin: GeoPlace | None, swath: float | None, path: Path, notes: list[str]
+) -> tuple[list[_Shape], list[FieldOutline]]:
+    """Return the shapes, among which each survey has the area that it covers, and the fields of these surveys."""
+    if swath and all(shape.role != "survey" for shape in shapes):
+        shapes = _with_fields(shapes, swath, path, notes)
+    fields = [_field(shape, origin, path, notes) for shape in shapes if shape.role == "survey"]
+    if swath and not fields:
+        raise InputError([f"--swath {swath:g}: {path} has no survey, and no polygon that is not a zone or a building"])
+    others = [shape for shape in shapes if shape.role != "survey"]
+    return [*others, *(_Shape("survey", field.shape) for field in fields)], fields
+
+
+def _site(
+    shapes: Sequence[_Shape], flown: list[FieldOutline], marks: _Marks, path: Path, notes: list[str]
+) -> tuple[shapely.Geometry, list[_Shape]]:
+    """Return the area within the geofence, and the shapes that remain. `flown` are the surveys that it must suit.
+
+    The geofence comes from the inclusion zones, else from the ground that a plan knows, else from the drawing.
+    """
+    margin = max(AROUND, margin_for(flown)) if flown else AROUND
+    if zones := [_sound(shape.area, path) for shape in shapes if shape.role == "inclusion"]:
+        return _included(zones, marks.inside, notes), [shape for shape in shapes if shape.role != "inclusion"]
+    if marks.home and any(field.ground for field in flown):
+        notes.append(f"the geofence is {margin:g} m around the surveys and the ways to them, near the known ground")
+        return tight_fence(flown, [marks.home, marks.inside or marks.home], margin), list(shapes)
+    return _drawn_site(shapes, marks.inside, marks.home, margin, path, notes)
 
 
 def _field(shape: _Shape, origin: GeoPlace | None, path: Path, notes: list[str]) -> FieldOutline:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -132,6 +133,59 @@ def examine(
         content.pop("expect", None)
     if _other_version(content):
         raise InputError(_located([_version_problem(content)], source, node))
+    draft = _draft_of(content, folder)
+    if len(draft.problems) > PROBLEMS:
+        raise InputError(_located(draft.problems, source, node))
+    metres = draft.metres
+    scenario = valid_part(metres.content) if draft.problems else msgspec.convert(metres.content, Scenario)
+
+    if draft.map_places and draft.is_well_formed and not draft.unread and scenario.included_map is not None:
+        scenario, unusable = with_usable_places(scenario, draft.map_places.start, scenario.included_map.notes)
+        if unusable:
+            return staged(scenario)[1], _located(unusable, source, node)
+    cautious = scenario if draft.problems else _with_cautious_presets(scenario)
+    scenario = draft.without_unknown(cautious if earlier else scenario)
+    found, formed = staged(scenario)
+
+    if found and draft.is_well_formed:  # an earlier release may have accepted the file
+        if cautious != scenario and not staged(cautious)[0]:
+            return cautious, []  # `speed_warnings` names the risk
+        if purpose is not Purpose.NEW:
+            found, warnings = review(scenario, purpose, found)
+            warn(_located(warnings, source, node))
+            formed = formed if found else scenario
+    return formed, _located(draft.all_problems(found), source, node)
+
+
+@dataclass(frozen=True, slots=True)
+class _Draft:
+    """The plain values of a world file with its map and terrain, before the semantic checks."""
+
+    metres: InMetres
+    problems: list[str]  # of its form, and of the files that it includes
+    unread: list[str]  # keys that are unknown because an included file is invalid
+    unplaced: list[str]  # keys that are unknown because they name no valid place
+    map_places: range  # indices of the places that come from the map
+
+    @property
+    def is_well_formed(self) -> bool:
+        return not (self.problems or self.metres.unread)
+
+    def without_unknown(self, scenario: Scenario) -> Scenario:
+        """Mark the keys with unknown values as invalid, so that no check judges their defaults."""
+        for key in (*self.unread, *self.metres.unread, *self.unplaced):
+            scenario = without(scenario, path_of(key))
+        return scenario
+
+    def all_problems(self, semantic: list[str]) -> list[str]:
+        """Return the problems of the form and the `semantic` ones, in the units in which the file is written."""
+        if self.map_places and self.problems:  # which of them are left out is only known once the file is valid
+            semantic = [each for each in semantic if not of_places([each], self.map_places.start)]
+        return [*self.problems, *map(self.metres.worded, semantic)]
+
+
+def _draft_of(content: Any, folder: Path) -> _Draft:
+    """Include the map and the terrain, convert degrees and places to metres, and check the form of the result."""
     content, problems = take_system_keys(content)
     problems += _take_built_in_keys(content)
     unread, map_places = [], range(0)
@@ -149,27 +203,7 @@ def examine(
         unread += [] if "terrain" in metres.content else ["terrain"]
     unplaced = locate(metres.content)
     problems += [*metres.problems, *unplaced.values(), *form_problems(metres.content)]
-    if len(problems) > PROBLEMS:
-        raise InputError(_located(problems, source, node))
-    scenario = valid_part(metres.content) if problems else msgspec.convert(metres.content, Scenario)
-    if map_places and not (problems or unread or metres.unread) and scenario.included_map is not None:
-        scenario, unusable = with_usable_places(scenario, map_places.start, scenario.included_map.notes)
-        if unusable:
-            return staged(scenario)[1], _located(unusable, source, node)
-    cautious = scenario if problems else _with_cautious_presets(scenario)
-    scenario = cautious if earlier else scenario
-    for path in (*unread, *metres.unread, *unplaced):
-        scenario = without(scenario, path_of(path))
-    found, formed = staged(scenario)
-    if map_places and problems:  # which of them are left out is only known once the file is valid
-        found = [each for each in found if not of_places([each], map_places.start)]
-    if found and not (problems or metres.unread) and cautious != scenario and not staged(cautious)[0]:
-        return cautious, []  # a file that earlier releases accepted still opens, and `speed_warnings` names the risk
-    if found and not (problems or metres.unread) and purpose is not Purpose.NEW:
-        found, warnings = review(scenario, purpose, found)
-        warn(_located(warnings, source, node))
-        formed = formed if found else scenario
-    return formed, _located([*problems, *map(metres.worded, found)], source, node)
+    return _Draft(metres, problems, unread, list(unplaced), map_places)
 
 
 def _with_cautious_presets(scenario: Scenario) -> Scenario:

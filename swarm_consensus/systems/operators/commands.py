@@ -214,6 +214,11 @@ def unchecked(error: Exception) -> str:
     return f"it cannot be checked: {INTERNAL_ERROR}, {type(error).__name__}"
 
 
+def _unrecorded(index: int, why: str) -> bytes:
+    """Return the denial of the log entry `index` that gets no line in the journal."""
+    return _encoder.encode(Ruling(index, "", "", False, why))
+
+
 def _key(about: str, order: Order) -> str:
     """Return the key of an order in `Commands.standing`."""
     return f"{about} {order.robots.hex()}" if isinstance(order, OrderToSome) else about
@@ -300,11 +305,13 @@ class Commands:
         rate: int = 20,
     ) -> None:
         self.roles = Roles(founders, swarm, self._denial)
-        self.roles.expired, self.roles.outdated = self._expired, self._outdated
+        self.roles.expired = self._expired
+        self.roles.outdated = self._outdated
         self.delegate: OrderDelegate = NoDelegate()
         self.roles.title = self._title
         self.clocks = Clocks(count)
-        self._count, self._rate = count, rate
+        self._count = count
+        self._rate = rate
         self.fleet: FleetLimits | None = None  # as last stated; None in a log that only older versions have written to
         self._stated: int | None = None  # Unix time of the request being ruled on, s
         self._brought = 0  # tick at which a robot first received it
@@ -322,7 +329,8 @@ class Commands:
         # by subject: each author's newest order for each robot, in log order
         self._given: dict[str, list[StandingOrder]] = {}
         self._arrived: dict[int, int] = {}  # by log index of those orders: tick at which a robot received it
-        self._sense, self._first_fleet = sense, None if sense is None else sense.fleet
+        self._sense = sense
+        self._first_fleet = None if sense is None else sense.fleet
         self.lines: list[bytes] = []  # the end of the journal
         self.before = ORIGIN  # the rest of it
         self.proposers: list[int | None] = []  # of `lines`, by the current roster; None if it was removed
@@ -356,7 +364,9 @@ class Commands:
         if self.is_flooded(tick):
             return False
         if self._is_new_day(tick):
-            self._day, self.strangers, self._written = tick // self._rate // DAY, 0, set()
+            self._day = tick // self._rate // DAY
+            self.strangers = 0
+            self._written = set()
         self.strangers += 1
         return True
 
@@ -415,7 +425,8 @@ class Commands:
             return unchecked(error)
 
     def _set_fleet(self, fleet: FleetLimits | None, clocks: tuple[dict[int, int], int | None]) -> None:
-        self.fleet, self.clocks = fleet, Clocks(self._count if fleet is None else fleet.count)
+        self.fleet = fleet
+        self.clocks = Clocks(self._count if fleet is None else fleet.count)
         self.clocks.restore(clocks)
 
     def renumber(self, change: Renumbering) -> None:
@@ -503,48 +514,67 @@ class Commands:
     def _rule(self, index: int, command: bytes) -> bytes:
         brought = read_brought(command)
         if brought is not None:
-            if brought.fleet is not None:
-                self._set_fleet(brought.fleet, self.clocks.snapshot())
-            self.clocks.state(brought.robot, brought.tick // self._rate)
+            self._note_proposer(brought)
             if not brought.request:
                 return b""
         request = None if brought is None else read_request(brought.request)
         if brought is None or request is None:
-            return _encoder.encode(Ruling(index, "", "", False, "bytes that are no request"))
-        ruled, digest = self._ruled.get(request.author, ()), sha256(brought.request).digest()
-        for each in ruled:
+            return _unrecorded(index, "bytes that are no request")
+        digest = sha256(brought.request).digest()
+        for each in self._ruled.get(request.author, ()):
             if each.digest == digest:
                 return each.ruling
-        if self._full:
-            return _encoder.encode(Ruling(index, "", "", False, self._full))
-        outsider = request.author not in self.roles.people  # unknown or revoked key
-        self._stated, self._brought, self._received = brought.tick // self._rate, brought.tick, brought.tick
+        return _unrecorded(index, self._full) if self._full else self._rule_on_new(index, brought, request, digest)
+
+    def _note_proposer(self, brought: BroughtChecked) -> None:
+        """Take the clock of the proposing robot, and its roster if it states one."""
+        if brought.fleet is not None:
+            self._set_fleet(brought.fleet, self.clocks.snapshot())
+        self.clocks.state(brought.robot, brought.tick // self._rate)
+
+    def _rule_on_new(self, index: int, brought: BroughtChecked, request: Request, digest: bytes) -> bytes:
+        """Rule on a request that has no ruling yet, journal the ruling, and put an allowed order in force."""
+        is_stranger = request.author not in self.roles.people  # unknown or revoked key
+        self._open_case(index, brought, request)
+        answer = self.roles.apply(index, brought.request)  # also consumes the number of a revoked author
+        self._stated = None
+        if is_stranger and not self._count_stranger(brought.tick):
+            return _unrecorded(index, "the key has no role, and the journal holds enough lines about such keys")
+        ruling = ruling_of(answer)
+        has_used_number = self.roles.numbers.get(request.author) == request.number and "used already" not in ruling.why
+        if has_used_number:
+            earlier = self._ruled.get(request.author, ())
+            self._ruled[request.author] = (*earlier, _Ruled(request.number, digest, answer))[-KEPT:]
+        self._write(JournalLine(index, brought.tick, brought.robot, request.number, ruling))
+        standing = self.roles.standing
+        if ruling.allowed and standing is not None and standing.index == index and ruling.action in ABOUT:
+            self._give(ABOUT[ruling.action], standing, brought.tick)
+        if ruling.allowed and ruling.action == "revoke":
+            self._dismiss(brought.tick)
+        return answer
+
+    def _open_case(self, index: int, brought: BroughtChecked, request: Request) -> None:
+        """Note the circumstances of a request, for the methods that `roles` calls while it rules."""
+        self._index = index
+        self._author = self.roles.called(request.author)
+        self._objection = brought.objection
+        self._checked = brought.checked
+        self._stated = brought.tick // self._rate
+        self._brought = brought.tick
+        self._received = brought.tick
         self._signed = brought.tick
         if request.number > REAL:  # a real station uses Unix time in ms, at or after signing
             self._received = min(brought.tick, (request.number + LATE) * self._rate // 1000)
             self._signed = min(brought.tick, request.number * self._rate // 1000)
-        self._index, self._author, self._objection = index, self.roles.called(request.author), brought.objection
-        self._checked = brought.checked
-        answer = self.roles.apply(index, brought.request)  # also consumes the number of a revoked author
-        self._stated = None
-        if outsider and not self._count_stranger(brought.tick):
-            why = "the key has no role, and the journal holds enough lines about such keys"
-            return _encoder.encode(Ruling(index, "", "", False, why))
-        ruling = ruling_of(answer)
-        if self.roles.numbers.get(request.author) == request.number and "used already" not in ruling.why:
-            self._ruled[request.author] = (*ruled, _Ruled(request.number, digest, answer))[-KEPT:]
-        self._write(JournalLine(index, brought.tick, brought.robot, request.number, ruling))
-        standing = self.roles.standing
-        if ruling.allowed and standing is not None and standing.index == index and ruling.action in ABOUT:
-            about = ABOUT[ruling.action]
-            given = [*self._given.get(about, []), standing]
-            own = _in_force([each for each in given if each.author == standing.author])
-            self._given[about] = [each for each in given if each.author != standing.author or each in own]
-            held = {each.index for orders in self._given.values() for each in orders}
-            self._arrived = {at: tick for at, tick in {**self._arrived, index: brought.tick}.items() if at in held}
-        if ruling.allowed and ruling.action == "revoke":
-            self._dismiss(brought.tick)
-        return answer
+
+    def _give(self, about: str, standing: StandingOrder, tick: int) -> None:
+        """Add an order that was received at `tick`, and forget those of its author that it replaces for all robots."""
+        given = [*self._given.get(about, []), standing]
+        own = _in_force([each for each in given if each.author == standing.author])
+        self._given[about] = [each for each in given if each.author != standing.author or each in own]
+        held = {each.index for orders in self._given.values() for each in orders}
+        arrived = self._arrived | {standing.index: tick}
+        self._arrived = {index: at for index, at in arrived.items() if index in held}
 
     def _dismiss(self, tick: int) -> None:
         """Drop the rulings of forgotten keys. A revoked author's order with a false time blocks no later order."""
@@ -667,15 +697,22 @@ class Commands:
     def restore(self, state: bytes) -> None:
         """Load a snapshot."""
         found = _state_decoder.decode(state)
-        self._ruled, self.lines, self.strangers = found.ruled, found.lines, found.strangers
+        self._ruled = found.ruled
+        self.lines = found.lines
+        self.strangers = found.strangers
         self.roles.restore(found.roles)
         self.zones = found.zones or ZoneOrders()
         summary = found.summary or self._summarise()
-        self.before, self.proposers, self._newest = summary.before, summary.proposers, summary.newest
-        self._began, self._arrived, self._day = summary.began, summary.arrived, summary.day
+        self.before = summary.before
+        self.proposers = summary.proposers
+        self._newest = summary.newest
+        self._began = summary.began
+        self._arrived = summary.arrived
+        self._day = summary.day
         self._written = set(summary.written)
         self._set_fleet(summary.fleet, found.clocks)
-        self._given, self.standing = {}, {}
+        self._given = {}
+        self.standing = {}
         for name, each in sorted(found.standing.items(), key=lambda pair: pair[1].index):
             self._given.setdefault(_about(name), []).append(each)
         self._update_standing()
@@ -683,7 +720,8 @@ class Commands:
     def _summarise(self) -> _Summary:
         """Derive the summary from the complete journal in a snapshot of version 0.1.0 or 0.2.0."""
         lines = [_line_decoder.decode(line) for line in self.lines]
-        self._newest, self._began = {}, NEVER
+        self._newest = {}
+        self._began = NEVER
         for line in lines:
             self._note(line)
         written = [line.ruling.why for line in lines if line.ruling.action == BUNDLE and not line.ruling.allowed]

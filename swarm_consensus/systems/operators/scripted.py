@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from types import MappingProxyType
 
 from swarm_consensus.scenario import Scenario
@@ -24,6 +24,18 @@ from swarm_consensus.systems.operators.order_syntax import (
 from swarm_consensus.systems.operators.orders import entry_size
 from swarm_consensus.systems.operators.roles import DELEGATED, ZONE_ORDERS, Body, Grant, Order, Revoke, sign
 from swarm_consensus.systems.operators.schema import CommandSpec
+
+# The arguments of the orders that may address some of the robots, and of those that always address all.
+_FOR_SOME: dict[str, Callable[[CommandSpec], Goto | Waypoints | Altitude]] = {
+    "goto": lambda command: Goto(list(command.goal_m or ())),
+    "route": lambda command: Waypoints.through(command.points_m),
+    "altitude": lambda command: Altitude(command.z_m or 0.0),
+}
+_FOR_ALL: dict[str, Callable[[CommandSpec], TerritoryRelease | Form | Fence]] = {
+    "release": lambda command: TerritoryRelease(command.robot or "", command.claim or 0),
+    "formation": lambda command: Form([list(slot) for slot in command.slots_m]),
+    "fence": lambda command: Fence([(at[0], at[1]) for at in command.polygon_m if len(at) == 2], command.altitude_m),
+}
 
 
 def size(command: CommandSpec, names: Sequence[str]) -> int:
@@ -50,33 +62,32 @@ def scripted_body(command: CommandSpec, scenario: Scenario) -> Body:
     return dated(body, round(command.at_s * scenario.control.rate_hz)) if isinstance(body, Order) else body
 
 
-def body_of(  # noqa: PLR0911 - one case for each order
+def body_of(
     command: CommandSpec, names: Sequence[str], swarm: bytes, expires: Mapping[str, int] = MappingProxyType({})
 ) -> Body:
     """Return the request body of a command."""
-    if command.order in ("grant", "revoke"):
-        who = command.who or ""
-        key = simulated_key(swarm, "operator", who).public.raw
-        return Grant(key, who, command.role or "", expires.get(who, 0)) if command.order == "grant" else Revoke(key)
+    action = command.order
+    if action in ("grant", "revoke"):
+        return _role_change(command, swarm, expires)
     to = [names.index(name) for label in command.to for name in members(label, names)] if command.to else None
-    if command.order in ZONE_ORDERS:
-        return order(command.order, ZoneArgs(command.zone or "", tuple([names[robot] for robot in to or ()])))
-    if command.order == "goto":
-        return order("goto", Goto(list(command.goal_m or ())), to)
-    if command.order == "route":
-        return order("route", Waypoints.through(command.points_m), to)
-    if command.order == "altitude":
-        return order("altitude", Altitude(command.z_m or 0.0), to)
-    if command.order == "behaviour" and command.behaviour == "tasks" and to:
+    if action in ZONE_ORDERS:
+        return order(action, ZoneArgs(command.zone or "", tuple([names[robot] for robot in to or ()])))
+    if action == "behaviour":
+        return _behaviour_order(command, names, to)
+    if action in _FOR_ALL:
+        return order(action, _FOR_ALL[action](command))
+    return order(action, _FOR_SOME[action](command), to) if action in _FOR_SOME else order(action, robots=to)
+
+
+def _role_change(command: CommandSpec, swarm: bytes, expires: Mapping[str, int]) -> Grant | Revoke:
+    who = command.who or ""
+    key = simulated_key(swarm, "operator", who).public.raw
+    return Grant(key, who, command.role or "", expires.get(who, 0)) if command.order == "grant" else Revoke(key)
+
+
+def _behaviour_order(command: CommandSpec, names: Sequence[str], to: list[int] | None) -> Order:
+    """Return the order that changes the behaviour of the swarm, or that sends the robots `to` back to their tasks."""
+    if command.behaviour == "tasks" and to:
         return order("reinstate", robots=to)
-    if command.order == "behaviour":
-        about = None if command.robot is None else names.index(command.robot)
-        return order("behaviour", Behave(command.behaviour or "", about))
-    if command.order == "release":
-        return order("release", TerritoryRelease(command.robot or "", command.claim or 0))
-    if command.order == "formation":
-        return order("formation", Form([list(slot) for slot in command.slots_m]))
-    if command.order == "fence":
-        corners = [(point[0], point[1]) for point in command.polygon_m if len(point) == 2]
-        return order("fence", Fence(corners, command.altitude_m))
-    return order(command.order, robots=to)
+    about = None if command.robot is None else names.index(command.robot)
+    return order("behaviour", Behave(command.behaviour or "", about))

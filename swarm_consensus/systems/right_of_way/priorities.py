@@ -56,7 +56,12 @@ class Other:
     def __init__(
         self, robot: int, x: float, y: float, apart: float, margin: float, plan: MotionPlan | None, obstructs: bool
     ) -> None:
-        self.robot, self.x, self.y, self.apart, self.margin, self.plan = robot, x, y, apart, margin, plan
+        self.robot = robot
+        self.x = x
+        self.y = y
+        self.apart = apart
+        self.margin = margin
+        self.plan = plan
         self.obstructs = obstructs  # it is worth avoiding where it is now, even if it has to yield
         self.stands = False
 
@@ -68,7 +73,8 @@ class Other:
 
 class _Escape:
     def __init__(self, rank: int, until: float, paths: dict[int, Trajectory]) -> None:
-        self.rank, self.until = rank, until
+        self.rank = rank
+        self.until = until
         self.paths = paths  # of the robots that it makes way for, as they were when it began
 
 
@@ -79,7 +85,9 @@ class PrioritisedPlanner:
     """
 
     def __init__(self, index: int, apart: float, paths: PathGuide, budget: Budget) -> None:
-        self._index, self._cell, self.paths = index, 0.5 * (apart + MARGIN), paths
+        self._index = index
+        self._cell = 0.5 * (apart + MARGIN)
+        self.paths = paths
         self._target = (math.inf, math.inf)
         self._field: DistanceField | None = None
         self._plan_field: PlanField | None = None  # replaces it while the robot follows a user's plan
@@ -103,7 +111,11 @@ class PrioritisedPlanner:
 
     def clear(self) -> None:
         """Leave the robot to its behaviour."""
-        self.course, self._found, self._escape, self.blocker, self._pinned = None, None, None, NOBODY, math.inf
+        self.course = None
+        self._found = None
+        self._escape = None
+        self.blocker = NOBODY
+        self._pinned = math.inf
         self._elastic = False
         self._pushed_back.clear()
 
@@ -129,44 +141,67 @@ class PrioritisedPlanner:
         `direct` is the result of that method, or follows the user's plan. A robot that `displaces` asks one that rests
         on its target to leave. `course` stays as it is until the searches have ended.
         """
-        now, self._target = direct[0][0], trip.target
+        now = direct[0][0]
+        self._target = trip.target
         if self._sensed is not None:
             self._follow_map(now)
-        left = (direct[-1][0] - now) * speed
-        stays = left <= HORIZON and not trip.passes
-        if left > HORIZON:
-            direct = _first(direct, HORIZON - (HORIZON - left) % _STAGE, speed)
+        direct, is_whole = _within_horizon(direct, speed)
+        stays = is_whole and not trip.passes
         if self._escape is not None and (yield from self._go_on_escaping(self._escape, trip, direct, speed, others)):
             return MotionPlan(self._escape.rank, self.course or [direct[0]], True, trip.target, True)
         self._escape = None
+
         shared = None if displaces and not trip.done else trip.target
         reserved = self._reserve(direct[0], trip.rank, others, shared)
-        # Hysteresis: a conflict must be real to leave the shortest path, and gone to return to it.
-        tolerance = 0.0 if self.course is not None else MARGIN - 0.02 if trip.rank == PARKED else 0.5 * MARGIN
-        self.blocker, disc = reserved.first_conflict(direct, stays, tolerance), reserved.first_disc(direct)
-        returns = self._plan_field is not None and self._plan_field.returns
-        if self.blocker == NOBODY and not returns and (disc is None or _is_at(direct[0], trip.target)):
+        self.blocker = reserved.first_conflict(direct, stays, self._tolerance(trip))
+        disc = reserved.first_disc(direct)
+        if self._may_go_directly(trip, direct, disc):
             self.clear()
             if not _is_at(direct[0], trip.target):
                 trip.leave(now)
             return MotionPlan(trip.rank, direct, stays, trip.target)
         if self.blocker == NOBODY and disc is not None:
             self.blocker = disc.robot
-        if trip.rank == PARKED and (reserved.crossing or self._found is None or self._found.complete):
+        if trip.rank == PARKED and self._leaves_rest(reserved):
             trip.leave(now)
             reserved = self._reserve(direct[0], trip.rank, others, trip.target)
+
         found = yield from finish(lambda: self._kept(reserved, speed, stays))
         if found is None:
             found = yield from self._search(reserved, direct, speed, stays)
-        if found is not None and now == self._planned and now - self._bargained > _BARGAIN:
+        if found is not None and self._may_bargain(now):
             self._bargained = now
             found = yield from self._overtake(trip, direct, speed, others, stays, shared, found)
         self._found = found
         if found is not None and found.complete:
-            self._pinned, self.course = math.inf, found.trajectory
+            self._pinned = math.inf
+            self.course = found.trajectory
             return MotionPlan(trip.rank, found.trajectory, stays, trip.target)
         escape = yield from self._begin_escape(trip, direct, speed, others, reserved)
         return escape if escape is not None else self._fall_short(trip, direct, stays, reserved, disc)
+
+    def _tolerance(self, trip: RankedTrip) -> float:
+        """Return how far the shortest path may enter a reservation, m.
+
+        This is a hysteresis: a conflict must be real to leave the shortest path, and gone to return to it.
+        """
+        if self.course is not None:
+            return 0.0
+        return MARGIN - 0.02 if trip.rank == PARKED else 0.5 * MARGIN
+
+    def _may_go_directly(self, trip: RankedTrip, direct: Trajectory, disc: Disc | None) -> bool:
+        """Return whether the robot needs no search. `disc` is the first standing robot on the direct path."""
+        returns_to_plan = self._plan_field is not None and self._plan_field.returns
+        return self.blocker == NOBODY and not returns_to_plan and (disc is None or _is_at(direct[0], trip.target))
+
+    def _leaves_rest(self, reserved: Reservations) -> bool:
+        """Return whether a parked robot sets off. It stays if it could not get nearer, and is in no robot's way."""
+        fell_short = self._found is not None and not self._found.complete
+        return bool(reserved.crossing) or not fell_short
+
+    def _may_bargain(self, now: float) -> bool:
+        """Return whether the robot has just searched, and has not tried to go ahead of another robot recently."""
+        return now == self._planned and now - self._bargained > _BARGAIN
 
     def _begin_escape(
         self, trip: RankedTrip, direct: Trajectory, speed: float, others: list[Other], reserved: Reservations
@@ -185,7 +220,8 @@ class PrioritisedPlanner:
         escape = _Escape(rank, reserved.now + _ESCAPE, paths)
         if not (yield from self._go_on_escaping(escape, trip, direct, speed, others)):
             return None
-        self._escape, self._found = escape, None
+        self._escape = escape
+        self._found = None
         return MotionPlan(rank, self.course or [direct[0]], True, trip.target, True)
 
     def _fall_short(
@@ -220,7 +256,10 @@ class PrioritisedPlanner:
         if sensed.version == version:
             return
         if now - since > _REMAPPED or (len(course) > 1 and not sensed.is_clear(np.array(course)[:, 1:], _CLEAR)):
-            self._own_roadmap, self._field, self._found, self._mapped = None, None, None, (now, sensed.version)
+            self._own_roadmap = None
+            self._field = None
+            self._found = None
+            self._mapped = (now, sensed.version)
 
     def _field_along(self, direct: Trajectory) -> DistanceField:
         """Return the distances to the end of the direct trajectory."""
@@ -278,7 +317,9 @@ class PrioritisedPlanner:
     def _search(self, reserved: Reservations, direct: Trajectory, speed: float, stays: bool) -> Work[Found | None]:
         """Search for a trajectory to the end of the direct one."""
         field, alone = (yield from finish(lambda: self._field_along(direct))), direct[-1][0] - reserved.now
-        was_elastic, self._planned, self._elastic = self._elastic, reserved.now, False
+        was_elastic = self._elastic
+        self._planned = reserved.now
+        self._elastic = False
         found = yield from self._fastest(field, reserved, speed, stays, math.inf)
         bound = min(math.inf if found is None else found.cost - _WORTH, 1.15 * alone + 1.0)
         if bound > 1.05 * alone and self._plan_field is None:  # two robots fit a corridor if both keep to its sides
@@ -400,13 +441,22 @@ class PrioritisedPlanner:
         overruled = self._reserve(direct[0], escape.rank, others, None)
         if self._escape is not None and overruled.first_conflict(course, False, MARGIN) != NOBODY:
             return False
-        self.course, self.blocker = course, min(escape.paths)
+        self.course = course
+        self.blocker = min(escape.paths)
         return True
 
     def velocity(self, now: float, x: float, y: float, lead: float) -> tuple[float, float]:
         """Return the velocity that reaches the course in `lead` seconds, m/s."""
         u, v = position_at(self.course, now + lead) if self.course else (x, y)
         return (u - x) / lead, (v - y) / lead
+
+
+def _within_horizon(direct: Trajectory, speed: float) -> tuple[Trajectory, bool]:
+    """Return the part of a trajectory that is planned, and whether that is all of it."""
+    length = (direct[-1][0] - direct[0][0]) * speed
+    if length > HORIZON:
+        return _first(direct, HORIZON - (HORIZON - length) % _STAGE, speed), False
+    return direct, True
 
 
 def _first(direct: Trajectory, length: float, speed: float) -> Trajectory:

@@ -116,7 +116,9 @@ class Pilot:
         self._task = task
         self.scanners = task.model.scanners
         self._orders = MotorOrders()
-        self._throttle, self._interlocks, self._traffic = Throttle(), Interlocks(), Traffic()
+        self._throttle = Throttle()
+        self._interlocks = Interlocks()
+        self._traffic = Traffic()
         self._pacer = StreamPacer()
         self.camera = CameraTrigger()
         self._fence: AutopilotFence | None = None  # None while the autopilot enforces none
@@ -126,8 +128,11 @@ class Pilot:
         self._asked = -math.inf  # time of the last arming request
         self._booted = math.inf  # since when parameters and position are known, and yet a check fails
         self._had_mode = False  # while arming: the autopilot has been in GUIDED or OFFBOARD
-        self._rising = self._flown = self._landing = False  # taking off; has been airborne; the driver is landing it
-        self._drifts = self._brakes = False  # ArduPilot lands without position control; the driver restores that
+        self._rising = False  # the vehicle is taking off
+        self._flown = False  # it has been airborne
+        self._landing = False  # the driver is landing it
+        self._drifts = False  # ArduPilot lands without position control
+        self._brakes = False  # the driver is restoring that control
         self._piloted = False  # a person has had control since the vehicle last followed setpoints
         self._spot: Vector | None = None  # m, where the take-off began
         self._trajectory: Trajectory | None = None
@@ -144,13 +149,19 @@ class Pilot:
         armed, restarts = telemetry.armed, telemetry.restarts
         telemetry.update(message, now)
         if telemetry.restarts != restarts:
-            self._tuning, self._fence, self._had_mode = None, None, False
-            self._interlocks, self._traffic = Interlocks("the autopilot has rebooted", now), Traffic()
+            self._tuning = None
+            self._fence = None
+            self._had_mode = False
+            self._interlocks = Interlocks("the autopilot has rebooted", now)
+            self._traffic = Traffic()
             task = self._task
             self._transform = WorldTransform(task.origin, task.model.height, task.level, task.terrain)
         if telemetry.armed != armed:
             self._rising = telemetry.armed and now - self._asked < ANSWER_S
-            self._flown = self._landing = self._had_mode = self._drifts = False
+            self._flown = False
+            self._landing = False
+            self._had_mode = False
+            self._drifts = False
             self._asked = -math.inf
             self._orders.spent = not telemetry.armed and self._orders.order == "armed"
             if self._task.terrain is not None and not telemetry.armed:  # it may stand far above its last pad
@@ -173,7 +184,8 @@ class Pilot:
         forward, left, up = command.linear.tolist()
         if age > FRESH_S or not math.isfinite(forward + left + up + command.yaw_rate):
             return []
-        self._orders.commanded, self._command = now, (_STILL, 0.0)
+        self._orders.commanded = now
+        self._command = (_STILL, 0.0)
         motion, autopilot = self.heard.motion, self.heard.autopilot
         if motion is None or autopilot is None or self._state(now)[0] is not LifeState.IN_SWARM:
             return []
@@ -211,7 +223,8 @@ class Pilot:
         if autopilot is not None and not autopilot.streamed:
             requests = self._pacer.pace(requests, telemetry, self._traffic, now)
         if autopilot is None or telemetry.kind not in MULTIROTORS or telemetry.silent(now):
-            self._trajectory = self._shaper = None
+            self._trajectory = None
+            self._shaper = None
             self._watch(now)
             return requests
         if self._tuning is None:
@@ -279,14 +292,18 @@ class Pilot:
             return LifeState.LANDING, "landing"
         fix = self._accuracy.fix(telemetry)
         if self._rising and not self._flown:
-            is_fit = telemetry.follows_setpoints and fix is Fix.GOOD and not telemetry.terminated
-            if is_fit and self._orders.is_armed(now):
-                return LifeState.ARMED, "armed"
-            return LifeState.LANDING, "take-off cancelled"
+            return self._starting_state(fix, now)
         if not telemetry.follows_setpoints:
             cause = telemetry.cause or _FIXES.get(fix, "")
             return LifeState.FAILSAFE, f"autopilot failsafe in {telemetry.mode}{': ' if cause else ''}{cause}"
         return self._guided_state(fix, autopilot)
+
+    def _starting_state(self, fix: Fix, now: float) -> tuple[LifeState, str]:
+        """Return the state of a vehicle that the driver has armed, and that has not left the ground."""
+        is_fit = self.heard.follows_setpoints and fix is Fix.GOOD and not self.heard.terminated
+        if is_fit and self._orders.is_armed(now):
+            return LifeState.ARMED, "armed"
+        return LifeState.LANDING, "take-off cancelled"
 
     def _guided_state(self, fix: Fix, autopilot: Autopilot) -> tuple[LifeState, str]:
         """Return the state of a vehicle that has taken off and is in GUIDED or OFFBOARD."""
@@ -336,38 +353,53 @@ class Pilot:
         if telemetry.fails_checks or self._interlocks.bars_arming:
             yield telemetry.refusal
 
-    def _act(self, state: LifeState, now: float, autopilot: Autopilot) -> list[Request]:  # noqa: PLR0911
+    def _act(self, state: LifeState, now: float, autopilot: Autopilot) -> list[Request]:
         """Return the requests to send in a state."""
         telemetry = self.heard
         if not (telemetry.follows_setpoints and telemetry.airborne):
-            self._trajectory = self._shaper = None
+            self._trajectory = None
+            self._shaper = None
         if not telemetry.armed:
-            is_ordered = state is LifeState.READY and self._orders.is_armed(now)
-            # PX4 arms only with setpoints. They start early, because it gets no second request after a refusal.
-            idle: list[Request] = [Fly(*_STILL, 0.0)] if is_ordered and autopilot.streamed else []
-            if is_ordered and not any(self._orders.missing(now)) and telemetry.refused < self._orders.changed:
-                return idle + self._arm(now, autopilot)
-            self._had_mode = False
-            return idle
+            return self._start_motors(state, now, autopilot)
         if state is LifeState.BOOTING:
             return []
         self._piloted = state is LifeState.PILOT or (self._piloted and not telemetry.follows_setpoints)
         if state is LifeState.PILOT:
-            self._rising = self._landing = self._drifts = self._brakes = False
+            self._rising = False
+            self._landing = False
+            self._drifts = False
+            self._brakes = False
             return self._standby(autopilot)
         if not (autopilot.streamed or self._piloted) and self._can_end_drift(autopilot):
-            self._landing = self._brakes = True
+            self._landing = True
+            self._brakes = True
             return self._select(autopilot.holding, now, autopilot)
         if state is LifeState.LANDING:
-            self._rising, self._landing, self._flown = False, True, True
+            self._rising = False
+            self._landing = True
+            self._flown = True
             return self._land(now, autopilot)
-        if not telemetry.follows_setpoints:
-            return self._standby(autopilot)
+        return self._guide(state, now, autopilot) if telemetry.follows_setpoints else self._standby(autopilot)
+
+    def _start_motors(self, state: LifeState, now: float, autopilot: Autopilot) -> list[Request]:
+        """Arm a disarmed vehicle if it is ready and has the order, unless the autopilot has refused that order."""
+        is_ordered = state is LifeState.READY and self._orders.is_armed(now)
+        was_refused = self.heard.refused >= self._orders.changed
+        # PX4 arms only with setpoints. They start early, because it gets no second request after a refusal.
+        idle: list[Request] = [Fly(*_STILL, 0.0)] if is_ordered and autopilot.streamed else []
+        if is_ordered and not any(self._orders.missing(now)) and not was_refused:
+            return idle + self._arm(now, autopilot)
+        self._had_mode = False
+        return idle
+
+    def _guide(self, state: LifeState, now: float, autopilot: Autopilot) -> list[Request]:
+        """Return the setpoints in GUIDED or OFFBOARD: for the take-off, the node's last command, or a stop."""
         if self._rising:  # also during a glitch: the vehicle is safer at its take-off altitude than just above ground
             return self._climb(now) if autopilot.streamed else self._take_off(now)
-        if state is LifeState.IN_SWARM and now - self._orders.commanded <= FRESH_S:
+        is_commanded = state is LifeState.IN_SWARM and now - self._orders.commanded <= FRESH_S
+        if is_commanded:  # `steer` has sent the command, but PX4 needs it repeated
             return self._setpoint(now, autopilot) if autopilot.streamed and now - self._sent > GAP_S else []
-        return self._stop(now, autopilot) if telemetry.landed == IN_AIR else []
+        return self._stop(now, autopilot) if self.heard.landed == IN_AIR else []
 
     def _can_end_drift(self, autopilot: Autopilot) -> bool:
         """Return whether ArduPilot lands without position control, although its position is back.

@@ -54,7 +54,9 @@ class WorldTransform:
 
     def __init__(self, origin: GeoPlace | None, height: float, level: bool, terrain: Terrain | None = None) -> None:
         self.missing = "waiting for the estimator"  # why the transform is not known, or ''
-        self._origin, self._height, self._level = origin, height, level
+        self._origin = origin
+        self._height = height
+        self._level = level
         self._ground: float | None = None  # m, down coordinate of the body's centre when it was last on the ground
         self._terrain = terrain
         self._elevation = 0.0 if terrain is None else math.nan  # m, of the terrain at that place
@@ -70,32 +72,54 @@ class WorldTransform:
 
     def update(self, telemetry: Telemetry, now: float, grounded: bool) -> None:
         """Update the transform at a time, s. `grounded` is true while the vehicle is on the ground before a flight."""
-        if telemetry.motion is not None and grounded:
-            self._ground, self.ground_deviation = telemetry.motion.position[2], telemetry.deviation[1]
-        elif self._ground is None and telemetry.home is not None:  # the driver has started in the air
-            self._ground = telemetry.home
-        gnss, motion, position = telemetry.gnss, telemetry.motion, telemetry.position
-        if self._terrain is not None and (grounded or math.isnan(self._elevation)):
-            pad = _corrected(position, telemetry) if grounded and position is not None else telemetry.home_place
-            place = None if pad is None else self._in_plane(pad[0], pad[1], telemetry, telemetry.autopilot)
-            self._elevation = math.nan if place is None else self._terrain.height(*place)
-        if gnss is not None and motion is not None and position is not None and telemetry.has_fix:
-            datum, slack = gnss.altitude + position[2], LATENCY_S * abs(motion.velocity[2])
-            if grounded or self._datum is None:
-                self._datum, self.datum_accuracy = datum, gnss.vertical
-            self.drift = _followed(self.drift, datum - self._datum, slack)
-            self.hidden = min(slack, NOISE)
-        if telemetry.altitudes is not None and self._ground is not None:
-            barometer, height = telemetry.altitudes[0], telemetry.altitudes[1] + self._ground
-            if self._pad is None:
-                self._pad = barometer - height
-            elif not telemetry.armed:  # the downwash disturbs the barometer on the ground
-                self._pad += SMOOTHING * (barometer - self._pad)
-            self.stray = height - (barometer - self._pad) if telemetry.airborne else 0.0
+        self._follow_ground(telemetry, grounded)
+        self._follow_terrain(telemetry, grounded)
+        self._compare_receiver(telemetry, grounded)
+        self._compare_barometer(telemetry)
         self.missing = self._missing(telemetry, now)
         has_pad = self._ground is not None and not math.isnan(self._elevation)
         if not (self.missing or self._local) and self._level and not has_pad:  # indoors PX4 has no home
             self.missing = "waiting for the autopilot's home position"
+
+    def _follow_ground(self, telemetry: Telemetry, grounded: bool) -> None:
+        """Keep the estimator's altitude of the pad, which is the place where the vehicle last stood."""
+        if telemetry.motion is not None and grounded:
+            self._ground = telemetry.motion.position[2]
+            self.ground_deviation = telemetry.deviation[1]
+        elif self._ground is None and telemetry.home is not None:  # the driver has started in the air
+            self._ground = telemetry.home
+
+    def _follow_terrain(self, telemetry: Telemetry, grounded: bool) -> None:
+        """Keep the terrain's height at the pad. After a start in the air, the autopilot's home is the pad."""
+        if self._terrain is None or not (grounded or math.isnan(self._elevation)):
+            return
+        position = telemetry.position
+        pad = _corrected(position, telemetry) if grounded and position is not None else telemetry.home_place
+        place = None if pad is None else self._in_plane(pad[0], pad[1], telemetry, telemetry.autopilot)
+        self._elevation = math.nan if place is None else self._terrain.height(*place)
+
+    def _compare_receiver(self, telemetry: Telemetry, grounded: bool) -> None:
+        """Take the datum from the receiver on the ground, and measure the `drift` from it in flight."""
+        gnss, motion, position = telemetry.gnss, telemetry.motion, telemetry.position
+        if gnss is None or motion is None or position is None or not telemetry.has_fix:
+            return
+        datum, slack = gnss.altitude + position[2], LATENCY_S * abs(motion.velocity[2])
+        if grounded or self._datum is None:
+            self._datum = datum
+            self.datum_accuracy = gnss.vertical
+        self.drift = _followed(self.drift, datum - self._datum, slack)
+        self.hidden = min(slack, NOISE)
+
+    def _compare_barometer(self, telemetry: Telemetry) -> None:
+        """Average the barometer on the ground, and measure the `stray` from it in flight."""
+        if telemetry.altitudes is None or self._ground is None:
+            return
+        barometer, height = telemetry.altitudes[0], telemetry.altitudes[1] + self._ground
+        if self._pad is None:
+            self._pad = barometer - height
+        elif not telemetry.armed:  # the downwash disturbs the barometer on the ground
+            self._pad += SMOOTHING * (barometer - self._pad)
+        self.stray = height - (barometer - self._pad) if telemetry.airborne else 0.0
 
     def _missing(self, telemetry: Telemetry, now: float) -> str:
         theirs = telemetry.origin
@@ -173,7 +197,9 @@ class Bound:
         needed = math.ceil(min(needed, WIDEST) * 10.0 - 1e-6) / 10.0
         self._needed = max(self._needed, needed)
         if needed >= self.value or now - self._since >= SETTLE_S:
-            self.value, self._since, self._needed = self._needed, now, 0.0
+            self.value = self._needed
+            self._since = now
+            self._needed = 0.0
 
 
 class Accuracy:
@@ -184,8 +210,10 @@ class Accuracy:
     """
 
     def __init__(self, outdoors: bool, level: bool) -> None:
-        self.horizontal, self.vertical = Bound(), Bound()
-        self._outdoors, self._level = outdoors, level
+        self.horizontal = Bound()
+        self.vertical = Bound()
+        self._outdoors = outdoors
+        self._level = level
         self._apart = 0.0  # m, horizontally, between the receiver's position and the odometry
         self._had_fix = True  # at the last `update`; the bounds do not cover a fix that has returned since
 

@@ -46,12 +46,16 @@ class Tuning:
     """
 
     def __init__(self, autopilot: Autopilot, stated: Stated, configure: bool) -> None:
-        self._autopilot, self._stated, self._configure = autopilot, stated, configure
+        self._autopilot = autopilot
+        self._stated = stated
+        self._configure = configure
         self._found: dict[str, ParameterValue] = {}
         self._asked = dict.fromkeys(names_of(autopilot.rules), 0)
         self._set: dict[str, int] = {}
-        self._probe, self._answers = "", 0  # the known parameter, and its replies minus its losses
-        self._due = self._rechecked = 0.0
+        self._probe = ""  # the known parameter
+        self._answers = 0  # its replies minus its losses
+        self._due = 0.0
+        self._rechecked = 0.0
         self._open = self._unread()
         self.faults: tuple[ParameterFault, ...] = ()
         self.is_fenced = False
@@ -103,7 +107,8 @@ class Tuning:
             self._rechecked = now
             names = sorted(self._open or self._missing(), key=self._asked.__getitem__)[:HANDFUL]
             if self._open and not untold(self._autopilot.rules, self._found):
-                self._probe, self._answers = next(iter(self._found)), max(self._answers - 1, -1)
+                self._probe = next(iter(self._found))
+                self._answers = max(self._answers - 1, -1)
                 names = [*names[: HANDFUL - 1], self._probe]
             for name in names:
                 self._asked[name] += 1
@@ -174,7 +179,8 @@ class Traffic:
 
     def crowding(self) -> list[int]:
         """Return the numbers of the frequent streams if the link is crowded, else none; call it once a second."""
-        counts, self._counts = self._counts, Counter()
+        counts = self._counts
+        self._counts = Counter()
         names = [name for name, n in counts.items() if n > 1 and not name.startswith(_NO_STREAMS)]
         is_crowded = counts["ATTITUDE_QUATERNION"] < CROWDED or self.delay > QUEUED_S  # PX4 thins, ArduPilot queues
         return [self.heard[name][1].get_msgId() for name in names if is_crowded]
@@ -206,30 +212,51 @@ def telemetry_requests(
     autopilot = telemetry.autopilot
     if autopilot is None:
         return []
+    requests = _rate_requests(autopilot, telemetry, throttle, traffic, now)
+    if throttle.due("messages", now):  # PX4 sends its origin only once by itself
+        received = {VERSION: telemetry.version, ORIGIN: telemetry.origin}
+        requests += [_one_message(number) for number, content in received.items() if content is None]
+    if autopilot.streamed:
+        requests += _px4_polls(telemetry, throttle, now, barred)
+    return requests
+
+
+def _rate_requests(
+    autopilot: Autopilot, telemetry: Telemetry, throttle: Throttle, traffic: Traffic, now: float
+) -> list[Request]:
+    """Set the rates of the streams that the driver needs, and slow down other streams that crowd the link."""
     requests: list[Request] = []
-    complete = telemetry.names >= STREAMS and not telemetry.silent(now)
-    # ArduPilot sends everything four times more slowly while a ground station downloads its parameters
     rates = RATES | {autopilot.estimator: 5} | (PX4_RATES if autopilot.streamed else {GNSS: 10})
+    is_complete = telemetry.names >= STREAMS and not telemetry.silent(now)
+    # ArduPilot sends everything four times more slowly while a ground station downloads its parameters
     is_late = LATE_S < now - traffic.heard.get("LOCAL_POSITION_NED", (now,))[0] < GONE_S
-    if throttle.due("rates", now, REFRESH_S if complete and not is_late else AGAIN_S):
+    if throttle.due("rates", now, REFRESH_S if is_complete and not is_late else AGAIN_S):
         again = dict.fromkeys(sorted(traffic.slowed), 1) if is_late and not autopilot.streamed else {}  # also reset
-        requests += [FlightOrder(SET_INTERVAL, (float(number), 1e6 / rate)) for number, rate in (rates | again).items()]
+        requests += [_stream(number, rate) for number, rate in (rates | again).items()]
     if throttle.due("others", now):  # a ground station still gets them once a second
         others = [number for number in traffic.crowding() if number not in rates]
         traffic.slowed.update(others)
-        requests += [FlightOrder(SET_INTERVAL, (float(number), 1e6)) for number in others]
-    if throttle.due("messages", now):  # PX4 sends its origin only once by itself
-        wanted = [
-            number for number, known in ((VERSION, telemetry.version), (ORIGIN, telemetry.origin)) if known is None
-        ]
-        requests += [FlightOrder(REQUEST_MESSAGE, (float(number),)) for number in wanted]
-    # poll the heartbeat on the ground, where only it shows arming, or if CURRENT_MODE is missing
-    late = not telemetry.airborne or "CURRENT_MODE" not in telemetry.names
-    if autopilot.streamed and late and throttle.due("heartbeat", now, POLL_S):
-        requests.append(FlightOrder(REQUEST_MESSAGE, (float(HEARTBEAT),)))
-    refuses = now - telemetry.refused < AGAIN_S or (
-        (barred is not False or telemetry.fails_checks) and not telemetry.armed
-    )
-    if autopilot.streamed and refuses and throttle.due("checks", now, AGAIN_S if barred is None else REFRESH_S):
+        requests += [_stream(number, 1) for number in others]
+    return requests
+
+
+def _px4_polls(telemetry: Telemetry, throttle: Throttle, now: float, barred: bool | None) -> list[Request]:
+    """Ask for what PX4 sends too rarely by itself: its heartbeat, and the list of its failed checks."""
+    requests: list[Request] = []
+    needs_heartbeat = not telemetry.airborne or "CURRENT_MODE" not in telemetry.names  # only it shows arming
+    if needs_heartbeat and throttle.due("heartbeat", now, POLL_S):
+        requests.append(_one_message(HEARTBEAT))
+    has_just_refused = now - telemetry.refused < AGAIN_S
+    may_refuse = (barred is not False or telemetry.fails_checks) and not telemetry.armed
+    if (has_just_refused or may_refuse) and throttle.due("checks", now, AGAIN_S if barred is None else REFRESH_S):
         requests.append(FlightOrder(RUN_CHECKS))  # PX4 lists failed checks only when they change, or on request
     return requests
+
+
+def _stream(number: int, rate: int) -> FlightOrder:
+    """Return the request for a message at a `rate`, Hz."""
+    return FlightOrder(SET_INTERVAL, (float(number), 1e6 / rate))
+
+
+def _one_message(number: int) -> FlightOrder:
+    return FlightOrder(REQUEST_MESSAGE, (float(number),))

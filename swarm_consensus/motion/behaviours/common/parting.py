@@ -60,9 +60,12 @@ class Parting:
     """One explorer's side of the rounds. `budget` is the work of one tick while it stands, and half of it otherwise."""
 
     def __init__(self, briefing: Briefing, site: SiteMap, budget: int) -> None:
-        self._briefing, self._site, self._excursion = briefing, site, briefing.excursion
+        self._briefing = briefing
+        self._site = site
+        self._excursion = briefing.excursion
         self._sight = max(map(free_range, briefing.scanners), default=0.0)  # m
-        self._budget, self._rate = budget, 1.0 / briefing.period
+        self._budget = budget
+        self._rate = 1.0 / briefing.period
         self._reach = min(OUTWARD * briefing.speed * briefing.excursion.longest, FARTHEST)  # m
         self.borders: StaticLayer | None = None  # what territories close to the robot
         self._shape: shapely.Geometry | None = None  # that they are made of
@@ -70,42 +73,79 @@ class Parting:
         self._note: RoundNote | None = None  # that it obeys and repeats
         self._work: Work[None] | None = None
         self._now: Situation
-        self._last = self._next_test = self._limit = -math.inf  # ticks: last update, next test, latest end of a round
-        self._met = self._grown = self._tiles = 0  # ticks of the last meeting and of the last new tile; their number
+        self._last = -math.inf  # tick of the last update
+        self._next_test = -math.inf  # tick
+        self._limit = -math.inf  # latest tick at which a round may end
+        self._met = 0  # tick of the last meeting
+        self._grown = 0  # tick of the last new tile
+        self._tiles = 0  # number of tiles in the map
         self._unknown = math.inf  # m^2 that the last round was to explore
         self._calls = False  # its work needs the team to stand
 
     def update(self, situation: Situation, is_held: bool) -> PreferredVelocity | None:
         """Return how the robot waits for its team, or None if it explores. `is_held`: it makes no progress."""
-        excursion, tick, rate, self._now = self._excursion, situation.tick, self._rate, situation
+        self._now = situation
+        excursion, tick, rate = self._excursion, situation.tick, self._rate
         is_apart = excursion.phase is not ExcursionPhase.TOGETHER
-        if (shape := excursion.area if is_apart else excursion.closed) is not self._shape:
-            inside = shape.buffer(self._site.clearance - CELL, join_style="mitre") if is_apart else EVERYWHERE - shape
-            self._shape, self.borders = shape, None if shape.is_empty else StaticLayer((), inside)
+        self._follow_borders(is_apart, tick)
+        was_busy_elsewhere = tick > self._last + CALL_S * rate
+        if is_apart or was_busy_elsewhere:
             self._met = tick
-        if is_apart or tick > self._last + CALL_S * rate:  # or it has been busy with something else
-            self._met, self._work, self._note = tick, None, None
+            self._work = None
+            self._note = None
         if is_apart:
             return None
         awaited = [left for left, due in excursion.away if tick < due + LATE_S * rate]
         self._limit = min(awaited, default=tick) + excursion.longest * rate  # or those would wait for too long
         if (tiles := len(self._site.keys())) != self._tiles:
-            self._tiles, self._grown = tiles, tick
+            self._tiles = tiles
+            self._grown = tick
         self._last = tick
         self._hear(situation)
-        if self._note is None or not self._note.routes:
-            if self._scouts()[:1] != [self._briefing.index] or 2 * (len(situation.others) + 1) <= situation.count:
-                self._work = None
-            elif self._work is None and tick >= self._next_test:
-                self._work, self._calls = self._propose(is_held and not awaited), False
+        if not self._has_plan:
+            self._consider_proposing(is_held and not awaited)
         if self._work is not None and advance(self._work, self._budget // (1 if self._note else 2)):
-            self._work, self._next_test = None, tick + TEST_S * rate
-        if self._work is not None and self._calls:
+            self._work = None
+            self._next_test = tick + TEST_S * rate
+        self._renew_note(tick)
+        return self._waiting(situation) if self._note is not None or awaited else None
+
+    @property
+    def _has_plan(self) -> bool:
+        """Whether the robot's note has the routes of a round, and is not only a call to stand."""
+        return self._note is not None and bool(self._note.routes)
+
+    def _follow_borders(self, is_apart: bool, tick: int) -> None:
+        """Keep `borders` around the robot's own territory while it is apart, and else around those of the others."""
+        shape = self._excursion.area if is_apart else self._excursion.closed
+        if shape is not self._shape:
+            inside = shape.buffer(self._site.clearance - CELL, join_style="mitre") if is_apart else EVERYWHERE - shape
+            self._shape = shape
+            self.borders = None if shape.is_empty else StaticLayer((), inside)
+            self._met = tick
+
+    def _consider_proposing(self, is_held: bool) -> None:
+        """Begin a test if one is due. Only the first scout proposes, and only while a majority is present."""
+        now = self._now
+        is_first_scout = self._scouts()[:1] == [self._briefing.index]
+        has_majority = 2 * (len(now.others) + 1) > now.count
+        if not (is_first_scout and has_majority):
+            self._work = None
+        elif self._work is None and now.tick >= self._next_test:
+            self._work = self._propose(is_held)
+            self._calls = False
+
+    def _renew_note(self, tick: int) -> None:
+        """Repeat this robot's call to stand. Drop an expired note, unless the robot is still deriving its share."""
+        is_working = self._work is not None
+        has_expired = self._note is not None and tick > self._note.tick + CALL_S * self._rate
+        if is_working and self._calls:
             self._note = RoundNote(tick, 0, {})
-        elif self._note and tick > self._note.tick + CALL_S * rate and not (self._work and self._note.routes):
+        elif has_expired and not (is_working and self._has_plan):
             self._note = None
-        if self._note is None and not awaited:
-            return None
+
+    def _waiting(self, situation: Situation) -> PreferredVelocity:
+        """Return the velocity that makes room for the borders between the robots, with the note to repeat."""
         away = repulsion(situation.offset, situation.distance, situation.separation, ELBOW, 3.0 * situation.speed)
         note = None if self._note is None else msgspec.msgpack.encode(self._note)
         return PreferredVelocity(saturate(away, situation.speed), arrived=False, note=note, keeps_course=True)
@@ -116,8 +156,10 @@ class Parting:
             if note is None or abs(note.tick - situation.tick) > CALL_S * self._rate:
                 continue
             if own is None or (not own.routes and (note.routes or note.tick > own.tick)):
-                self._note, self._work = note, self._leave(note) if note.routes else self._work
-                self._calls &= not note.routes
+                self._note = note
+                if note.routes:
+                    self._work = self._leave(note)
+                    self._calls = False
 
     def _scouts(self) -> list[int]:
         """Return the robots that are present and have contributed to the map, except the base and relays."""
@@ -133,7 +175,8 @@ class Parting:
         while has_met and self._now.tick < min(max(self._grown, met) + SETTLED_S * rate, met + EXCHANGE_S * rate):
             yield self._budget
         if self._calls:
-            (routes, duration), self._calls = (yield from self._plan(is_held)), False
+            routes, duration = yield from self._plan(is_held)
+            self._calls = False
             if routes:
                 tick = self._now.tick
                 self._note = RoundNote(tick, round(min(tick + duration * rate, self._limit)), routes)
@@ -180,7 +223,8 @@ class Parting:
         if is_sound and self._briefing.index in note.routes:
             shares = yield from self._shares()
             areas, number = (yield from shares.divide(routes)), list(note.routes).index(self._briefing.index)
-            self._unknown, self.has_much = areas.sum(), areas[number] > MUCH
+            self._unknown = areas.sum()
+            self.has_much = areas[number] > MUCH
             while self._now.tick < heard + ECHO_S * self._rate:
                 yield self._budget
             self._excursion.request(shares.area(routes, number), (note.due - self._now.tick) / self._rate, partly=True)
