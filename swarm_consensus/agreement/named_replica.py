@@ -8,7 +8,7 @@ from numpy.random import Generator
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.machines import Machines
-from swarm_consensus.agreement.raft.identity import UNCHECKED, identity_text
+from swarm_consensus.agreement.raft.identity import UNKNOWN, identity_text
 from swarm_consensus.agreement.raft.membership import Members
 from swarm_consensus.agreement.raft.messages import Ready, Saved, Snapshot
 from swarm_consensus.agreement.raft.named_node import NamedNode
@@ -75,7 +75,10 @@ class NamedReplica(Replica):
         alone_after: int = 0,
         node: type[NamedNode] = NamedNode,
     ) -> None:
-        self._machines, self._roster, self._rng, self._kind = machines, roster, rng, node
+        self._machines = machines
+        self._roster = roster
+        self._rng = rng
+        self._kind = node
         self._initial = initial
         self._saved_identity = storage.load().identity
         self.notice = ""  # says where a foreign log was set aside
@@ -83,7 +86,7 @@ class NamedReplica(Replica):
         machines.show(roster.names)
 
     def _start(
-        self, own: int, settings: Settings, saved: Saved, rng: Generator, alone_after: int, expected: int = UNCHECKED
+        self, own: int, settings: Settings, saved: Saved, rng: Generator, alone_after: int, expected: int = UNKNOWN
     ) -> NamedNode:
         machines, roster = self._machines, self._roster
         machines.first = saved.roster
@@ -99,7 +102,8 @@ class NamedReplica(Replica):
                 news = ReplicaNews([], [], [], anew=True)
             elif not self._saved_identity and (identity := state.fixed or state.members.at(state.log.commit).log):
                 self._storage.label(identity, self._machines.first)
-                self._saved_identity = state.fixed = identity
+                self._saved_identity = identity
+                state.fixed = identity
         except StorageError as error:
             self.stopped = error
             raise
@@ -112,7 +116,8 @@ class NamedReplica(Replica):
         where = self._storage.set_aside(f"aside-{ours}", self._roster.founders)
         self._sessions.restore(self._initial)
         self._forget_writes()
-        saved, self._saved_identity = adopt(self._storage, state.own, self._roster), 0
+        saved = adopt(self._storage, state.own, self._roster)
+        self._saved_identity = 0
         self.node = self._start(state.own, state.settings, saved, self._rng, 0, other)
         self.notice = (
             f"most members have log {identity_text(other) or 'of 0.1.0'}, so this member has joined it and set its own "

@@ -4,14 +4,18 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import msgspec
 import pytest
 from named_site import NamedSite, unpacked
 
+from swarm_consensus import Simulation
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.participant import LogParticipant
 from swarm_consensus.agreement.raft.identity import identity_text
-from swarm_consensus.agreement.raft.messages import LogClaim, Message
+from swarm_consensus.agreement.raft.messages import COMMAND, Append, Entry, LogClaim, Message
 from swarm_consensus.agreement.raft.named_node import NamedNode
+from swarm_consensus.agreement.raft.state import State
+from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.shared_log.disk_copy import read_disk, read_journal
 
 FIVE, THREE = ("a", "b", "c", "d", "e"), ("bea", "cid", "dan")
@@ -162,7 +166,7 @@ def test_a_member_of_0_2_0_that_has_missed_a_change_of_disks_keeps_its_log(tmp_p
     (tmp_path / "cid.sqlite").unlink()
     site.start(THREE)
     for member in site.running.values():
-        member._replica.node._identify_at = site.now + 100  # as while a member of 0.2.0 is still running
+        member._replica.node._identify_at = site.now + 100  # the identity is fixed only after `dan` has left
     site.run(70).stop(["dan"])
     unpacked("log_of_0_2_0/kept_dan", tmp_path / "dan.sqlite")
     site.run(100).start(THREE, ["dan"])
@@ -186,6 +190,37 @@ def test_a_log_of_0_1_0_gets_an_identity_which_then_keeps_other_such_logs_out(tm
     unpacked("log_format_1/rover_3", tmp_path / "rover_3.sqlite")  # nothing shows that it is the same log
     assert site.start(names, ["rover_3"]).run(100).identities() == {identity}
     assert "aside-0.1.0" in site["rover_3"].notice
+
+
+def unidentified_append(state: State, sender: int) -> Append:
+    """Return an entry of a leader in a later term, without the field ``log``, which 0.1.0 and 0.2.0 lack."""
+    term, log = state.term + 1, state.log
+    return Append(term, sender, state.own, log.last, log.last_term, (Entry(term, COMMAND, b"foreign"),), 0, 1)
+
+
+@pytest.mark.parametrize("ticks", [0, 60], ids=["blank log", "established log"])
+def test_a_message_without_an_identity_is_refused_and_counted(ticks: int) -> None:
+    site = NamedSite().start(THREE).run(ticks)
+    state = site["bea"].state
+    before = (state.term, state.log.last)
+    site["bea"].act(site.now + 1, [unidentified_append(state, sender=1)])
+    assert (state.term, state.log.last) == before
+    assert state.faults == 1
+
+
+def test_a_robot_shows_messages_without_an_identity_in_its_status() -> None:
+    robots = [{"name": name, "vehicle": "rover", "position_m": [2 * x, 0]} for x, name in enumerate(THREE)]
+    world = {"file_version": 1, "name": "three", "bounds_m": [[-5, -5], [9, 5]], "robots": robots, "duration_s": 1}
+    simulation = Simulation(world | {"radio": {"range_m": 10}, "agreement": {}})
+    simulation.step()
+    agent = simulation._loop.agents[0]
+    node = agent.parts.systems.find(LogComponent).log_node
+    before = (node.state.term, node.state.log.last)
+    fields = msgspec.msgpack.decode(msgspec.msgpack.encode(unidentified_append(node.state, sender=1)))
+    node.take_in(1, msgspec.msgpack.encode(fields[:-1]))
+    simulation.step()
+    assert (node.state.term, node.state.log.last) == before
+    assert dict(agent.refused())["log unidentified"] == 1
 
 
 def test_no_member_reports_another_log_that_is_set_aside_promptly() -> None:

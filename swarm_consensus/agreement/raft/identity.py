@@ -15,7 +15,7 @@ Members with different identities exchange a `LogClaim`:
 - If neither prevails, both sides refuse each other and say so.
 
 Logs of 0.1.0 have no disk IDs, so they look alike until a leader of this version has given them an identity.
-Messages of 0.1.0 and 0.2.0 carry none and are accepted, so that robots can be updated one at a time.
+A message without an identity, as robots of 0.1.0 and 0.2.0 send, could belong to any log and is refused.
 """
 
 from __future__ import annotations
@@ -32,7 +32,10 @@ from swarm_consensus.agreement.raft.roster import Roster, abbreviated, with_name
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
 
-UNCHECKED, BLANK, ANONYMOUS = 0, 1, 2  # in place of an identity: an older version, no entries, a log of 0.1.0
+# In place of an identity
+UNKNOWN = 0  # none is known or stated
+BLANK = 1  # the log has no entries
+ANONYMOUS = 2  # the log was stored by 0.1.0
 
 
 @lru_cache(maxsize=16)
@@ -62,9 +65,10 @@ class NamedState(State):
         vote = saved.vote if saved.vote.voted_for is None else Vote(saved.vote.term, own)
         super().__init__(own, settings, Saved(vote, snapshot, entries, saved.disk))
         self.members = Members(snapshot, entries, roster.local)
-        self.roster, self.fresh = roster, fresh
+        self.roster = roster
+        self.fresh = fresh
         self.fixed = saved.identity or snapshot.config.log  # the identity, once it is known to be committed
-        self.joined = UNCHECKED  # identity of the leader whose entries this member began with
+        self.joined = UNKNOWN  # identity of the leader whose entries this member began with
         self.identifies = False  # as leader, it writes an identity into the next configuration
 
     @property
@@ -103,14 +107,12 @@ class NamedState(State):
         self.members = Members(snapshot, (), self.roster.local)
 
     def _complete(self, entry: Entry) -> Entry:
-        """Add names and identity to a configuration that this member has made, or a leader of an older version."""
+        """Add names and identity to a configuration that this member has made as the leader."""
         config = config_of(entry)
-        if config.names:
+        if config.names or self.leader != self.own:
             return entry
         identity = self.fixed or self.members.current.log
-        if not identity and self.leader == self.own and (self.identifies or self.log.last == 0):
+        if not identity and (self.identifies or self.log.last == 0):
             identity = self.identity if self.identity > ANONYMOUS else self.fresh
-        config = self.roster.named(config)
-        if self.leader == self.own:
-            config = abbreviated(config, self.members.current)
+        config = abbreviated(self.roster.named(config), self.members.current)
         return entry_of(msgspec.structs.replace(config, log=identity), entry.term)

@@ -53,7 +53,7 @@ class Snapshot(msgspec.Struct, array_like=True, frozen=True):
 
 
 class _Marked(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
-    log: Count = 0  # identity of the sender's log, 0 if it is not checked; encoded last, where 0.2.0 ignores it
+    log: Count = 0  # identity of the sender's log, encoded last; 0 in a log without a roster
 
 
 class _RaftMessage(_Marked, frozen=True):

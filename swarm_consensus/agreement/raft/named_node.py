@@ -11,7 +11,7 @@ from swarm_consensus.agreement.raft.errors import AgreementError
 from swarm_consensus.agreement.raft.identity import (
     ANONYMOUS,
     BLANK,
-    UNCHECKED,
+    UNKNOWN,
     NamedState,
     identity_from,
     identity_text,
@@ -23,7 +23,7 @@ from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
 
 RECENT = 2  # election timeouts for which a member counts as responding
-LONG = 10  # election timeouts for which a member waits for another log, or for a robot that is being updated
+LONG = 10  # election timeouts for which a member waits for another log
 
 
 class NamedNode(Node):
@@ -44,13 +44,16 @@ class NamedNode(Node):
         alone_after: int,
         roster: Roster,
         opening: Callable[[Iterable[Entry]], Iterable[bytes]],
-        expected: int = UNCHECKED,
+        expected: int = UNKNOWN,
     ) -> None:
-        self._roster, self._names, self._opening = roster, roster.names, opening
+        self._roster = roster
+        self._names = roster.names
+        self._opening = opening
         self._fresh = identity_from(saved.disk, repr(rng.bit_generator.state))
         super().__init__(own, settings, saved, rng, alone_after)
-        self.yields_to = UNCHECKED  # identity of a prevailing log; the driver must then set this one aside
-        self._timeout, self._expected = settings.election_ticks, expected
+        self.yields_to = UNKNOWN  # identity of a prevailing log; the driver must then set this one aside
+        self._timeout = settings.election_ticks
+        self._expected = expected
         self._heard: dict[int, int] = {}  # by member of this log: tick of its last message
         self._foreign: dict[int, int] = {}  # by member of another log: tick of its last claim
         self._foreign_since = 0  # tick at which the first of these appeared
@@ -95,7 +98,9 @@ class NamedNode(Node):
         return self._roster.missing(self.state.members.current) if self.state.log.last else []
 
     def step(self, message: Message) -> None:
-        if isinstance(message, LogClaim):
+        if message.log == UNKNOWN:
+            self.state.faults += 1
+        elif isinstance(message, LogClaim):
             self._on_claim(message)
         elif self._admits(message):
             super().step(message)
@@ -105,10 +110,8 @@ class NamedNode(Node):
     def _admits(self, message: Message) -> bool:
         """Return whether a message belongs to this member's log."""
         state, theirs = self.state, message.log
-        if theirs == UNCHECKED:
-            self._identify_at = state.now + LONG * self._timeout
         if state.log.last == 0:
-            if self._expected not in (UNCHECKED, theirs) and state.now < LONG * self._timeout:
+            if self._expected not in (UNKNOWN, theirs) and state.now < LONG * self._timeout:
                 return False
             if isinstance(message, Append | Chunk):
                 state.joined = theirs
@@ -119,7 +122,7 @@ class NamedNode(Node):
             theirs == ANONYMOUS or (message.sender, message.term) == (state.leader, state.term)
         ):
             self._aliases[message.sender] = theirs  # they stay in contact while the leader gives the log an identity
-        if theirs not in (UNCHECKED, state.identity, self._aliases.get(message.sender)):
+        if theirs not in (state.identity, self._aliases.get(message.sender)):
             return False
         self._heard[message.sender] = state.now
         self._foreign.pop(message.sender, None)
@@ -180,7 +183,7 @@ class NamedNode(Node):
 
     def _become_leader(self) -> None:
         super()._become_leader()
-        self._identify_at = max(self._identify_at, self.state.now + self._timeout)
+        self._identify_at = self.state.now + self._timeout  # it first hears which members have this log
         self._open()
 
     def _open(self) -> None:

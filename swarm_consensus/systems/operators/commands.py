@@ -146,7 +146,7 @@ class Objection(msgspec.Struct, array_like=True, frozen=True):
 
 
 class BroughtWithObjection(BroughtWithFleet, array_like=True, frozen=True):
-    """The same for an order that is to be denied. Versions up to 0.2.0 ignore the further fields."""
+    """The same for an order that is to be denied."""
 
     objection: Objection | None = None
 

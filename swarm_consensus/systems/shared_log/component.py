@@ -35,7 +35,8 @@ class GuardedMachine:
     """
 
     def __init__(self, name: str, machine: Machine) -> None:
-        self._name, self._machine = name, machine
+        self._name = name
+        self._machine = machine
         self.fault = ""
 
     def apply(self, index: int, command: bytes) -> bytes:
@@ -98,7 +99,8 @@ class LogComponent(SystemComponent):
         self.anew: list[Callable[[], None]] = []  # called when the log and the journal have been set aside
         self._names = config.names
         self._revision = -1  # of the membership ledger
-        self._relay, self._robot = relay_of(robot, orders.mesh), robot
+        self._relay = relay_of(robot, orders.mesh)
+        self._robot = robot
         self.devices = Devices(config.trust)  # authenticates the devices that act on entries of the log
         self._tick = 0
 
@@ -153,8 +155,10 @@ class LogComponent(SystemComponent):
         self._tick = tick
         fleet, roster = self._robot.fleet, self.log_node.roster
         if roster is not None and fleet.revision != self._revision:
-            self._revision, robots = fleet.revision, range(len(fleet.seats))
-            roster.retired, roster.gone = set(filter(fleet.is_retired, robots)), set(filter(fleet.is_gone, robots))
+            self._revision = fleet.revision
+            robots = range(len(fleet.seats))
+            roster.retired = set(filter(fleet.is_retired, robots))
+            roster.gone = set(filter(fleet.is_gone, robots))
         self.log_node.begin(tick)
 
     def grow(self) -> None:
@@ -196,10 +200,11 @@ class LogComponent(SystemComponent):
         return {} if report is None else {"reports": (report,)}
 
     def refused(self) -> Mapping[str, int]:
-        if not (self.query_server.refused or self.devices.refused):  # this runs in every tick
+        unidentified = self.log_node.unidentified
+        if not (self.query_server.refused or self.devices.refused or unidentified):  # this runs in every tick
             return {}
         questions = Counter({f"question {cause}": count for cause, count in self.query_server.refused.items()})
-        return questions + self.devices.refused
+        return questions + self.devices.refused + Counter({"log unidentified": unidentified})
 
     def close(self) -> None:
         self.log_node.close()

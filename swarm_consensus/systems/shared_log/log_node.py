@@ -22,7 +22,7 @@ from swarm_consensus.agreement.lease_client import LockClient
 from swarm_consensus.agreement.machines import LOCKS, REPORTS, Report, Reports, pack, pack_report
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.quorum import founding_quorum
-from swarm_consensus.agreement.raft.identity import NamedState, identity_text
+from swarm_consensus.agreement.raft.identity import UNKNOWN, NamedState, identity_text
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Config, Forward, Message
 from swarm_consensus.agreement.raft.roster import Roster
@@ -112,8 +112,11 @@ class LogNode(LogHost):
         storage = MemoryStorage(config.config(count)) if storage is None else storage
         roster = Roster(names, config.config(count)) if names else None
         super().__init__(own, config.settings, storage, self._fenced(machines), alone_after, roster)
-        self.mesh, self._config, self._rate = mesh, config, rate
+        self.mesh = mesh
+        self._config = config
+        self._rate = rate
         self.faults = 0  # malformed or misattributed messages
+        self.unidentified = 0  # messages that name no log, as those of 0.1.0 and 0.2.0
         self.shed = 0  # forwarded commands dropped because the backlog was full
         self.reads: list[int] = []  # tokens of the reads served in this tick
         self.outcomes: list[Outcome] = []  # of the commands applied in this tick
@@ -159,10 +162,12 @@ class LogNode(LogHost):
         super().begin(tick)
 
     def take_in(self, origin: int, payload: bytes) -> bool:
-        """Queue a message from the mesh; an invalid one is counted in `faults`."""
+        """Queue a message from the mesh; an invalid one is counted in `faults` or `unidentified`."""
         message = try_decode(_decoder, payload)
         if message is None or message.sender != origin:
             self.faults += 1
+        elif message.log == UNKNOWN and self.roster is not None:
+            self.unidentified += 1
         else:
             self._received.append(msgspec.structs.replace(message, to=self._own))
         return True
@@ -179,12 +184,16 @@ class LogNode(LogHost):
         differ from those of other replicas, and no snapshot must replace the stored entries.
         """
         replica, received = self._replica, self._received
-        self.reads, self.outcomes, self.anew = [], [], False
+        self.reads = []
+        self.outcomes = []
+        self.anew = False
         if replica is not None and not replica.stopped and not replica.is_congested():
             replica.node.state.crowded = self.mesh.lags
             try:
                 output = self.step(received)
-                self.reads, self.outcomes, self.anew = output.reads, output.outcomes, output.anew
+                self.reads = output.reads
+                self.outcomes = output.outcomes
+                self.anew = output.anew
                 self._post(output.messages)
             except StorageError:
                 pass  # `stopped` has the reason

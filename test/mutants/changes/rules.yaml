@@ -243,7 +243,7 @@ a command passes without a check of its arc:
   guarantee: commands that pass through
 entries of another log are accepted:
   file: agreement/raft/named_node.py
-  old: 'if theirs not in (UNCHECKED, state.identity, self._aliases.get(message.sender)):'
+  old: 'if theirs not in (state.identity, self._aliases.get(message.sender)):'
   new: 'if False:'
   origin: docs/specification/agreement.md
   guarantee: logs never mix
