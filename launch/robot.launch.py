@@ -26,6 +26,7 @@ from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.network.link_settings import DESCRIPTIONS
 from swarm_consensus.ros.environment import on_board_variables
 from swarm_consensus.ros.launching.caller import call
+from swarm_consensus.vehicles.bases import NEEDS_DEADMAN
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES
 from swarm_consensus.vehicles.scanners import scan_topic
 
@@ -53,7 +54,6 @@ BASES = {  # topics relative to the robot's namespace; config/ has a parameter f
     "gazebo": {},
 }
 SWITCHES = ("rejoin", "goals", "stamped", "record", "on_board")  # the node's boolean parameters among the arguments
-NEEDS_DEADMAN = {"turtlebot3", "gazebo"}  # bases without a command timeout, which need the deadman node
 MOCAP_ODOM = "mocap/odom"  # not `odom`, on which the base publishes its own
 DEADMAN_GRACE_S = 1.0  # the deadman outlives the robot node by its timeout (0.4 s) and the time to send the stop
 

@@ -26,7 +26,7 @@ from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array, length
 
-_NAMES = ("law_velocity", "law_assisted", "law_filtered")
+STAGES = ("law_velocity", "law_assisted", "law_filtered")  # series: before assistance, after it, and after the shield
 _ABSENT = (math.nan,) * 9
 _UNCHANGED = 0.1  # share of a command by which the setpoint's velocity may differ from it in a measurement of the rate
 _SLOW = 1e-3  # m/s, difference that is too small to count
@@ -57,7 +57,7 @@ class LawJudge(Judge):
         has_offsets = mission.behaviour not in SHIPPED and len(mission.slots_m) == count
         self._offsets = slots_of(mission.slots_m)[:, :2] if has_offsets else np.zeros((count, 2))
         self._ticks = 0
-        self._velocities: list[Column] = []  # one for each of `_NAMES`
+        self._velocities: list[Column] = []  # one for each of `STAGES`
         self._graph = _UsedGraph(count)
         self._disagreement: Column | None = None
         self._meter = DecayMeter()
@@ -79,7 +79,7 @@ class LawJudge(Judge):
         count = len(steps)
         rows = [_ABSENT if step is None else step.velocity + step.assisted + step.filtered for step in steps]
         velocities = np.fromiter(chain.from_iterable(rows), float, 9 * count).reshape(count, 3, 3).swapaxes(0, 1)
-        self._velocities = self._velocities or [self._column(count, 3, dtype=np.float32) for _ in _NAMES]
+        self._velocities = self._velocities or [self._column(count, 3, dtype=np.float32) for _ in STAGES]
         for stage, column in enumerate(self._velocities):
             column.append(velocities[stage])
         if self._disagreement is None and any(step.neighbours for step in steps if step is not None):
@@ -141,7 +141,7 @@ class LawJudge(Judge):
         return self._meter.decay(cycle / self._scenario.control.rate_hz)
 
     def series(self) -> dict[str, NDArray[Any] | Column]:
-        found: dict[str, NDArray[Any] | Column] = dict(zip(_NAMES, self._velocities, strict=False))
+        found: dict[str, NDArray[Any] | Column] = dict(zip(STAGES, self._velocities, strict=False))
         if self._disagreement is not None:
             found["law_graph"] = self._graph.shares()
             found["disagreement"] = self._disagreement

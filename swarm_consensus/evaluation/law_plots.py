@@ -11,6 +11,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.evaluation.drawing import ReportFigure, log_plot, time_axes, tooltip
+from swarm_consensus.evaluation.law import STAGES
 from swarm_consensus.evaluation.plots import BLACK, BLUE, GREY, MOST_NAMED, MOST_ON_MAP, ORANGE, RED, Series
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.graphs import graph_nodes, schedule_of
@@ -19,7 +20,6 @@ from swarm_consensus.utilities.arrays import Array, length
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-STAGES = ("law_velocity", "law_assisted", "law_filtered")
 _UNCHANGED = 1e-3  # m/s
 _CLIMBS = 0.05  # m/s, from which the vertical velocity gets a plot
 _SHADES = (  # of an edge: least share of the time, opacity and label
@@ -65,11 +65,17 @@ def disagreement(series: Series, axes: Axes) -> None:
     known = np.flatnonzero(np.isfinite(values))
     if math.isfinite(predicted) and len(known):
         anchor = known[np.abs(time[known] - np.nan_to_num(begin)).argmin()]
-        exponent = np.clip(-predicted * (time - time[anchor]), -50.0, 50.0)  # far beyond the axis
-        axes.plot(time, values[anchor] * np.exp(exponent), "--", color=RED, label=f"predicted: {predicted:.3g} 1/s")
+        line = predicted_decay(time, values, anchor, predicted)
+        axes.plot(time, line, "--", color=RED, label=f"predicted: {predicted:.3g} 1/s")
     if end > begin:
         axes.axvspan(begin, end, color=GREY, alpha=0.12, linewidth=0, label="window of the fit")
     time_axes(axes, "RMS disagreement, m", from_zero=False)
+
+
+def predicted_decay(time: Array, values: Array, anchor: int, rate: float) -> Array:
+    """Return the exponential decay at a `rate`, 1/s, that passes through the value with the index `anchor`."""
+    exponent = np.clip(-rate * (time - time[anchor]), -50.0, 50.0)  # far beyond the axis
+    return np.asarray(values[anchor] * np.exp(exponent))
 
 
 def law_changes(law: Array, assisted: Array, filtered: Array) -> tuple[Array, Array]:

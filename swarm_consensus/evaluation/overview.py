@@ -14,7 +14,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.evaluation.column import StoredArray
-from swarm_consensus.evaluation.law_plots import STAGES, law_changes
+from swarm_consensus.evaluation.law import STAGES
+from swarm_consensus.evaluation.law_plots import law_changes
 from swarm_consensus.evaluation.series import SeriesFile
 
 SAMPLES = 30_000  # rows times robots, within these limits on the rows:

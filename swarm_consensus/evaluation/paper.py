@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import errno
+import warnings
 from collections.abc import Iterable
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.evaluation.drawing import ReportFigure, figure_of
 from swarm_consensus.utilities.whole_file import replacing
 
-_COLUMN, _PAGE = 3.5, 7.16  # inches: one and two columns of an IEEE paper
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
+    from matplotlib.transforms import Bbox
+
+COLUMN, _PAGE = 3.5, 7.16  # inches: one and two columns of an IEEE paper
 _HEIGHT, _MAP_HEIGHT = 2.4, 4.5  # inches; a map is cropped to its proportions
 _PAD = 0.03  # inches around a label that leaves the figure
 _DPI = 300
@@ -20,7 +25,9 @@ _METADATA: dict[str, dict[str, Any]] = {  # without dates, so that the same run 
     "svg": {"Date": None},
     "png": {},
 }
-_FONTS: Any = {
+FORMATS = tuple(_METADATA)
+_FILE_STYLE: Any = {
+    "svg.hashsalt": "swarm_consensus",  # the same figure gives the same bytes
     "pdf.fonttype": 42,  # TrueType; publishers refuse Type 3
     "svg.fonttype": "path",  # an SVG file embeds no font, so its text becomes outlines
 }
@@ -31,8 +38,8 @@ def write_figures(figures: Iterable[ReportFigure], folder: Path, file_format: st
 
     Raises `InputError` if the format is unknown or the folder cannot be written, and `SwarmError` if its disk is full.
     """
-    if not isinstance(file_format, str) or file_format not in _METADATA:
-        raise InputError([f"the format of the figures is {file_format!r}, must be one of {', '.join(_METADATA)}"])
+    if not isinstance(file_format, str) or file_format not in FORMATS:
+        raise InputError([f"the format of the figures is {file_format!r}, must be one of {', '.join(FORMATS)}"])
     paths = []
     try:
         folder.mkdir(parents=True, exist_ok=True)
@@ -49,16 +56,24 @@ def write_figures(figures: Iterable[ReportFigure], folder: Path, file_format: st
     return paths
 
 
-def _write(shown: ReportFigure, path: Path, file_format: str) -> None:
+def save_figure(figure: Figure, path: Path, file_format: str, box: Bbox | None = None) -> None:
+    """Save a figure, or its part in a `box`, in one of the `FORMATS`, with fonts that publishers accept."""
     import matplotlib as mpl  # noqa: PLC0415 - an on-board install does not have it
+
+    with mpl.rc_context(_FILE_STYLE), warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "Glyph .* missing from")
+        figure.savefig(path, format=file_format, dpi=_DPI, bbox_inches=box, metadata=_METADATA[file_format])
+
+
+def _write(shown: ReportFigure, path: Path, file_format: str) -> None:
     from matplotlib.transforms import Bbox  # noqa: PLC0415
 
-    size = (_PAGE, shown.size[1]) if shown.needs_width else (_COLUMN, _MAP_HEIGHT if shown.is_map else _HEIGHT)
-    with figure_of(shown.plot, *size) as figure, mpl.rc_context(_FONTS):
+    size = (_PAGE, shown.size[1]) if shown.needs_width else (COLUMN, _MAP_HEIGHT if shown.is_map else _HEIGHT)
+    with figure_of(shown.plot, *size) as figure:
         for artist in figure.findobj():
             artist.set_gid(None)  # tooltips
         drawn = figure.get_tightbbox()
         box = figure.bbox_inches
         if drawn.x0 < 0.0 or drawn.x1 > box.x1:  # a long label widens the figure, and is not cut off
             box = Bbox.union([box, drawn.padded(_PAD)])
-        figure.savefig(path, format=file_format, dpi=_DPI, bbox_inches=box, metadata=_METADATA[file_format])
+        save_figure(figure, path, file_format, box)

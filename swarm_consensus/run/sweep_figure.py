@@ -14,6 +14,8 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from swarm_consensus.errors import InputError, nearest
+from swarm_consensus.evaluation.law_plots import predicted_decay
+from swarm_consensus.evaluation.paper import COLUMN, FORMATS, save_figure
 from swarm_consensus.evaluation.plots import BLACK, PALETTE
 from swarm_consensus.run.settings import label
 from swarm_consensus.run.sweep_metrics import Arrays
@@ -36,22 +38,18 @@ _LABELS = {
     "link": "longest maintained link (m)",
     "lambda2": "algebraic connectivity",
 }
-_METADATA: dict[str, dict[str, None]] = {".pdf": {"CreationDate": None}, ".svg": {"Date": None}, ".png": {}}
 _MARKERS = "os^Dv"  # with the seven colours, each setting has a pair of its own
 _MOST_CURVES = 20
 _POINTS = 600  # per curve, at most
 _DECADES = 6  # of a logarithmic axis, at most: smaller values are mostly round-off
-_WIDTH, _HEIGHT, _LEGEND_ROW = 3.5, 2.3, 0.135  # inches; the width is one column of a two-column paper
+_HEIGHT, _LEGEND_ROW = 2.3, 0.135  # inches
 _LETTERS = 58  # in a row of the legend
 _DASHED: Any = {"linewidth": 0.8, "dashes": (4, 3)}
 _STYLE: Any = {
     "font.size": 8,
     "legend.fontsize": 7,
-    "pdf.fonttype": 42,  # publishers refuse Type 3 fonts
-    "svg.hashsalt": "swarm_consensus",  # the same sweep gives the same bytes
     "text.usetex": False,
     "axes.formatter.min_exponent": 4,  # 0.01 and 2, not powers of ten
-    "savefig.dpi": 300,
     "axes.spines.top": False,
     "axes.spines.right": False,
     "axes.xmargin": 0.0,
@@ -95,7 +93,8 @@ class SweepFigure:
     def __init__(
         self, path: Path, settings: Sequence[Mapping[str, Any]], series: str | None, scale: str | None
     ) -> None:
-        if path.suffix.lower() not in _METADATA:
+        self._format = path.suffix.lower().removeprefix(".")
+        if self._format not in FORMATS:
             raise InputError([f"--plot {path}: the file name must end in .pdf, .svg or .png"])
         if scale not in (None, *SCALES):
             raise InputError([f"--plot-scale is {scale!r}, must be log or linear"])
@@ -119,11 +118,9 @@ class SweepFigure:
         """Write the file. Every setting must have a run."""
         import matplotlib as mpl  # noqa: PLC0415 - slow to import
 
-        suffix = self.path.suffix.lower()
         self.path.parent.mkdir(parents=True, exist_ok=True)
-        with mpl.rc_context(_STYLE), warnings.catch_warnings(), replacing(self.path) as partial:
-            warnings.filterwarnings("ignore", "Glyph .* missing from")
-            self.draw().savefig(partial, format=suffix[1:], metadata=_METADATA[suffix])
+        with mpl.rc_context(_STYLE), replacing(self.path) as partial:
+            save_figure(self.draw(), partial, self._format)
 
     def draw(self) -> Figure:
         """Return the figure."""
@@ -199,7 +196,7 @@ def _draw_prediction(axes: Axes, line: Any, rate: float, start: float) -> None:
 
     time, median = line.get_data()
     first = int(np.argmax((time >= start) & np.isfinite(median)))
-    decay = median[first] * np.exp(-rate * (time[first:] - time[first]))
+    decay = predicted_decay(time, median, first, rate)[first:]
     axes.plot(time[first:], decay, color=0.5 * np.array(to_rgb(line.get_color())), **_DASHED)
 
 
@@ -219,7 +216,7 @@ def _add_legend(figure: Figure, entries: Sequence[tuple[Any, str]], title: str |
     lines, texts = zip(*entries, strict=True)
     columns = 2 if 2 * max(map(len, texts)) + 10 <= _LETTERS else 1
     rows = math.ceil(sum(1 + text.count("\n") for text in texts) / columns) + bool(title)
-    figure.set_size_inches(_WIDTH, _HEIGHT + _LEGEND_ROW * rows)
+    figure.set_size_inches(COLUMN, _HEIGHT + _LEGEND_ROW * rows)
     looks: dict[str, Any] = {"frameon": False, "labelspacing": 0.3, "title_fontsize": 7, "alignment": "left"}
     legend = figure.legend(lines, texts, loc="outside lower center", ncols=columns, title=title, **looks)
     for text in legend.get_texts():

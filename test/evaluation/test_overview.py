@@ -10,7 +10,8 @@ import numpy as np
 import pytest
 
 from swarm_consensus.evaluation.fleet import site_paths
-from swarm_consensus.evaluation.law_plots import STAGES, law_changes
+from swarm_consensus.evaluation.law import STAGES
+from swarm_consensus.evaluation.law_plots import law_changes
 from swarm_consensus.evaluation.overview import MOST_ROWS, overview
 from swarm_consensus.evaluation.running import RunningMean, WorstValue
 from swarm_consensus.evaluation.series import SeriesFile, save_series

@@ -16,6 +16,7 @@ from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, RECORD, WO
 from swarm_consensus.ground_station.fleet.starter import arguments_of
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.utilities.plugins import use_copies
+from swarm_consensus.vehicles.bases import NEEDS_DEADMAN, SIMULATED
 
 LOCAL = "local"
 _SOURCE_LOCAL = '. ./local >&2; for each in "$@"; do printf "%s\\0" "$each"; done; printf "\\0"; env -0'
@@ -82,10 +83,12 @@ def _local_settings(folder: Path, variables: dict[str, str]) -> tuple[list[str],
 
 def _check_watchdogs(robots: Sequence[RobotLaunch]) -> None:
     """Refuse several bases without a command timeout, since this computer can be on board only one of them."""
-    names = [each.arguments["robot"] for each in robots if each.arguments.get("base") == "turtlebot3"]
-    if len(names) > 1:
+    unguarded = [each.arguments for each in robots if each.arguments.get("base") in NEEDS_DEADMAN - SIMULATED]
+    if len(unguarded) > 1:
+        first, second = unguarded[:2]
+        found = f"{first['robot']} and {second['robot']} have base:={first['base']}"
         risk = "which has no command timeout and would drive on if the network failed"
-        raise InputError([f"{names[0]} and {names[1]} have base:=turtlebot3, {risk}; run 'sh start' on each robot"])
+        raise InputError([f"{found}, {risk}; run 'sh start' on each robot"])
 
 
 def _check_distinct(robots: Sequence[RobotLaunch]) -> None:
