@@ -51,20 +51,6 @@ plugins:
             show_signature_annotations: true
             show_source: false
 
-# Released addresses, which docs/hooks.py turns into redirects.
-not_in_nav: |
-  /agreement.md
-  /averaging.md
-  /cluster.md
-  /design.md
-  /flight-tests.md
-  /frames.md
-  /graphs.md
-  /optimization.md
-  /traffic.md
-  /trust.md
-  /tutorials/radio.md
-
 nav:
   - Home: index.md
   - Start:

@@ -6,6 +6,7 @@ import argparse
 import ast
 import html
 import json
+import posixpath
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -20,8 +21,29 @@ WORKER_SHIM = """if (location.protocol === "file:") {
   window.Worker = class extends Worker { constructor() { super(url); } };
 }
 """
-MOVED = re.compile(r"Moved to \[.*\]\(([^)#]*)\.md(#.*)?\)\.\s*")
-REDIRECT = '<script>location.replace("{0}.html" + ("{1}" || location.hash))</script>'
+# Released pages that have moved, and their new addresses. A reader's anchor is kept unless the address has one.
+REDIRECTS = {
+    "agreement.md": "specification/agreement.md",
+    "averaging.md": "specification/averaging.md",
+    "cluster.md": "command-line.md#sweeps-on-a-cluster",
+    "design.md": "concepts.md",
+    "flight-tests.md": "specification/flight-tests.md",
+    "frames.md": "specification/frames.md",
+    "graphs.md": "specification/graphs.md",
+    "optimization.md": "specification/optimization.md",
+    "traffic.md": "specification/traffic.md",
+    "trust.md": "specification/trust.md",
+    "tutorials/radio.md": "tutorials/first-run.md#when-the-radio-fails",
+}
+REDIRECT_PAGE = """<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="robots" content="noindex">
+<title>Moved</title>
+<script>location.replace("{page}" + ("{anchor}" || location.hash))</script>
+<p>This page has moved to <a href="{page}{anchor}">{page}</a>.</p>
+</html>
+"""
 OUTSIDE_LINK = re.compile(r"\[([^]]*)\]\(((?:\.\./)+)[^)]*\)")
 
 
@@ -72,9 +94,6 @@ def benchmark_rows() -> Iterator[str]:
 
 def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
     """Expand the directives, and reduce links to files outside docs/, which the site lacks, to their text."""
-    if moved := MOVED.fullmatch(markdown):
-        page.meta["search"] = {"exclude": True}
-        return f"{markdown}\n{REDIRECT.format(moved[1], moved[2] or '')}\n"
     depth = page.file.src_uri.count("/")
     markdown = OUTSIDE_LINK.sub(lambda link: link[1] if link[2].count("/") > depth else link[0], markdown)
     markdown = markdown.replace("|\n#", "|\n\n#")  # a heading ends a table, as on GitHub
@@ -90,9 +109,20 @@ def on_page_content(content: str, **_: Any) -> str:
     return re.sub(r"<p>\.\. math::(.*?)</p>", r"<p><code>\1</code></p>", content, flags=re.S).replace(":math:", "")
 
 
+def write_redirects(site: Path) -> None:
+    """Write a page at each old address that sends the browser to the new one."""
+    for old, new in REDIRECTS.items():
+        name, mark, anchor = new.partition("#")
+        page = posixpath.relpath(name, posixpath.dirname(old) or ".").removesuffix(".md") + ".html"
+        path = (site / old).with_suffix(".html")
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(REDIRECT_PAGE.format(page=page, anchor=mark + anchor), encoding="utf-8")
+
+
 def on_post_build(config: Any) -> None:
-    """Embed the theme's search worker in a script, because browsers refuse to start a worker from ``file://``."""
+    """Write the redirects, and embed the search worker in a script: browsers start no worker from ``file://``."""
     site = Path(config.site_dir)
+    write_redirects(site)
     (worker,) = site.glob("assets/javascripts/workers/search.*.js")
     shim = WORKER_SHIM.replace("SOURCE", json.dumps(worker.read_text(encoding="utf-8")))
     (site / config.extra["polyfills"][0]).write_text(shim, encoding="utf-8")

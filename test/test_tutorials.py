@@ -24,7 +24,7 @@ import swarm_consensus as sc
 from swarm_consensus.cli import main
 
 ROOT = Path(__file__).parents[1]
-TUTORIALS = sorted(page for page in (ROOT / "docs" / "tutorials").glob("*.md") if page.stem not in ("python", "radio"))
+TUTORIALS = sorted(page for page in (ROOT / "docs" / "tutorials").glob("*.md") if page.stem != "python")
 JOBS = [
     ROOT / "docs" / "how-to" / f"{name}.md"
     for name in ("deliveries", "building", "survey", "explore", "patrol", "formation", "external", "learning")
@@ -32,6 +32,7 @@ JOBS = [
 AGREE = ROOT / "docs" / "how-to" / "agree.md"
 PAGES = [ROOT / "README.md", *TUTORIALS, *JOBS, AGREE]  # test/run/api runs the Python tutorial
 MANUAL = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
+HOOKS = runpy.run_path(str(ROOT / "docs" / "hooks.py"))
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 FILE = re.compile(r"# (\S+\.\w+)\n")
 FASTER = {
@@ -190,21 +191,24 @@ def test_launch_arguments_that_tutorials_name_exist() -> None:
     assert all(f'"{name}"' in launch for name in named)
 
 
+def has_anchor(page: Path, place: str) -> bool:
+    text = page.read_text(encoding="utf-8")
+    headings = re.findall(r"^#+ (.*)$", text, re.MULTILINE)
+    anchors = {anchor(re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", each)) for each in headings}
+    return place in anchors or f'<a id="{place}">' in text
+
+
 @pytest.mark.parametrize("page", MANUAL, ids=lambda page: page.relative_to(ROOT).as_posix())
 def test_links_between_pages_lead_somewhere(page: Path) -> None:
     for target in re.findall(r"\]\((?!https?:)([^)\s]+)\)", page.read_text(encoding="utf-8")):
         name, _, place = target.partition("#")
         to = (page.parent / name).resolve() if name else page
         assert to.exists(), target
-        if place:
-            text = to.read_text(encoding="utf-8")
-            headings = re.findall(r"^#+ (.*)$", text, re.MULTILINE)
-            anchors = {anchor(re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", each)) for each in headings}
-            assert place in anchors or f'<a id="{place}">' in text, target
+        assert not place or has_anchor(to, place), target
 
 
 def test_the_site_hook_expands_the_command_line_reference() -> None:
-    hook = runpy.run_path(str(ROOT / "docs" / "hooks.py"))["on_page_markdown"]
+    hook = HOOKS["on_page_markdown"]
     page = SimpleNamespace(file=SimpleNamespace(src_uri="command-line.md"))
     text = hook((ROOT / "docs" / "command-line.md").read_text(encoding="utf-8"), page)
     assert "\n## swarm run\n" in text
@@ -213,8 +217,8 @@ def test_the_site_hook_expands_the_command_line_reference() -> None:
 
 
 def test_the_site_hook_removes_only_links_that_leave_the_manual() -> None:
-    hook = runpy.run_path(str(ROOT / "docs" / "hooks.py"))["on_page_markdown"]
-    page = SimpleNamespace(file=SimpleNamespace(src_uri="tutorials/radio.md"))
+    hook = HOOKS["on_page_markdown"]
+    page = SimpleNamespace(file=SimpleNamespace(src_uri="tutorials/first-run.md"))
     assert hook("[a](../worlds.md) [b](../../worlds/swap.yaml)", page) == "[a](../worlds.md) b"
 
 
@@ -227,15 +231,21 @@ tutorials/your-behaviour tutorials/your-robot tutorials/your-world vehicles worl
 """
 
 
-@pytest.mark.slow
-def test_every_released_page_remains_or_redirects_to_a_page_that_does() -> None:
-    hook = runpy.run_path(str(ROOT / "docs" / "hooks.py"))["on_page_markdown"]
-    for name in RELEASED.split():
-        path = ROOT / "docs" / f"{name}.md"
-        text = hook(path.read_text("utf-8"), SimpleNamespace(file=SimpleNamespace(src_uri=f"{name}.md"), meta={}))
-        if redirect := re.search(r'location.replace\("(.*).html"', text):
-            text = (path.parent / f"{redirect[1]}.md").read_text("utf-8")
-        assert text.startswith("# "), name
+def test_every_released_page_remains_or_has_a_redirect() -> None:
+    gone = {f"{name}.md" for name in RELEASED.split() if not (ROOT / "docs" / f"{name}.md").exists()}
+    assert gone <= HOOKS["REDIRECTS"].keys()
+
+
+@pytest.mark.parametrize("old", HOOKS["REDIRECTS"])
+def test_a_redirect_replaces_no_page_and_leads_to_one(old: str, tmp_path: Path) -> None:
+    HOOKS["write_redirects"](tmp_path)
+    written = (tmp_path / old).with_suffix(".html").read_text(encoding="utf-8")
+    ((name, place),) = re.findall(r'location.replace\("(.*)\.html" \+ \("#?(.*)" \|\| location.hash\)\)', written)
+    page = ROOT / "docs" / old
+    target = page.parent / f"{name}.md"
+    assert not page.exists()
+    assert target.is_file()
+    assert not place or has_anchor(target, place)
 
 
 def test_the_manual_has_at_most_32000_words() -> None:
