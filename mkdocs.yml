@@ -6,6 +6,7 @@ use_directory_urls: false
 exclude_docs: |
   hooks.py
   key_reference.py
+  refused_pairs.py
   __pycache__
 hooks: [docs/hooks.py]
 
@@ -120,6 +121,7 @@ nav:
       - specification/calibration.md
       - specification/scanners.md
       - specification/keys.md
+      - specification/refused-pairs.md
       - specification/maps.md
       - specification/surveys.md
       - specification/terrain.md
