@@ -6,7 +6,7 @@ The operators' system and the robot's local services both write them. The tick r
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.robot.messages import Descent, Motors
@@ -81,12 +81,21 @@ class ActiveOrders:
         self.motors: Motors = "disarmed"
         self.stop: Hold | None = None  # the halt, landing or disarming in force, whoever ordered it
         self.landed_at = -1  # tick of the last landing, which ends the orders to move that were given before it
+        self._trip_goal: TripGoal | None = None  # of the last tick
         self.is_new = False  # the robot has yet to take the last `change`
 
     def change(self, task: Task, area: Area | None) -> None:
         self.task = task
         self.area = area
         self.is_new = True
+
+    def follow_trip(self, goal: TripGoal | None) -> None:
+        """Make the goal of a trip that of the task, for as long as the trip lasts."""
+        before, self._trip_goal = self._trip_goal, goal
+        if goal is not None and self.task.goal is not goal.position:
+            self.change(replace(self.task, goal=goal.position, stay=goal.stay), self.area)
+        elif goal is None and before is not None and self.task.goal is before.position:
+            self.change(replace(self.task, goal=None, stay=None), self.area)
 
     def take_change(self) -> bool:
         """Return whether the task or the geofence changed since the last call."""

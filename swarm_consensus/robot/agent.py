@@ -83,7 +83,7 @@ class Agent:
             robot.switch_on(tick)
         self._given, admission.unready = given, self.unready
         pose = tracking.observe(given, admission.started)
-        self._notes = robot.radio.receive(given.frames, tick, robot.guidance.arbiter.topic)
+        self._notes = robot.radio.receive(given.frames, tick, robot.guidance.mission.topic)
         sortie.vehicle.observe(given, pose)
         is_apart = robot.neighbours.is_apart and admission.started  # after a restart it goes on without admission
         if (
@@ -145,7 +145,7 @@ class Agent:
         robot, now = self.parts, self._now
         if now is None:
             return b""
-        topic = robot.guidance.arbiter.topic
+        topic = robot.guidance.mission.topic
         return robot.radio.send(robot.shield, robot.tracking.body, self.decision, topic, now.tick)
 
     def _output(self, command: VelocityCommand, frame: bytes, report: bool) -> TickOutput:
@@ -163,7 +163,7 @@ class Agent:
 
     def situation(self) -> Situation | None:
         """Return what a behaviour sees after `perceive`; None until the robot has had a position."""
-        return None if self._now is None else self.parts.guidance.arbiter.situation(self._now)
+        return None if self._now is None else self.parts.guidance.mission.situation(self._now)
 
     @property
     def sensed(self) -> Odometry | None:

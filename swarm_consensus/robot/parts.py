@@ -16,6 +16,7 @@ from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.guidance.excursions import ExcursionControl
 from swarm_consensus.robot.guidance.guidance import MotionGuidance
 from swarm_consensus.robot.identity import Secrets
+from swarm_consensus.robot.intents import Intents
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
@@ -44,6 +45,7 @@ class Parts:
         geofence = self.geofence = Geofence(config, turning_clearance(config))
         planner = self.planner = PathPlanner(config, clearance)
         systems = self.systems = Components()
+        intents = self.intents = Intents()
         self.neighbours = Neighbours(config, 0, planner.map, fleet if config.anywhere else None)
         stored, save = load_territories(config, disk), partial(save_territories, config, disk)
         territories = Territories(config, self.neighbours, stored, save)
@@ -67,12 +69,13 @@ class Parts:
             geofence,
             planner,
             self.excursions,
+            intents,
         )
         requests, people = guidance.deadlock.requests, self.shield.filter.perception.people
         self.radio = Transceiver(
             config, secrets, self.neighbours, systems, requests, self.admission, people, territories
         )
-        situation, progress = guidance.arbiter.situation, guidance.progress
+        situation, progress = guidance.mission.situation, guidance.progress
         shared = RobotContext(
             config,
             orders,
@@ -88,8 +91,11 @@ class Parts:
             fleet,
             territories,
             self.shield.zones,
+            intents,
         )
         systems.make(config.systems, shared)
+        for source in systems.sources:
+            intents.add(source)
 
     def switch_on(self, tick: int) -> None:
         """Set the tick at which the robot starts."""
@@ -102,5 +108,5 @@ class Parts:
         self.names = self.config.names
         self.neighbours.grow()
         self.radio.grow()
-        self.guidance.arbiter.grow()
+        self.guidance.mission.grow()
         self.systems.grow()

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 from swarm_consensus.motion.behaviour import Situation
-from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter
+from swarm_consensus.robot.guidance.mission import MissionSource
 from swarm_consensus.robot.planning.lazy_situation import LazySituation, whole
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
@@ -29,16 +29,16 @@ FIELDS = {name: getattr(Situation, name) for name in dir(Situation) if not name.
 @pytest.mark.slow
 @pytest.mark.parametrize("vehicle", ["rover", "multirotor"])
 def test_lazy_and_full_situation_agree_in_every_field_and_query(vehicle: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    ask, pushed = BehaviourArbiter.situation, []
+    ask, pushed = MissionSource.situation, []
 
-    def situation(self: BehaviourArbiter, context: object) -> Situation:
+    def situation(self: MissionSource, context: object) -> Situation:
         lazy = ask(self, context)
         if lazy.tick % 20 == 3:  # the lazy situation is valid during this tick only
             _compare(lazy, whole(lazy))
             pushed.append(lazy.repulsion(2.0, 1.0))
         return lazy
 
-    monkeypatch.setattr(BehaviourArbiter, "situation", situation)
+    monkeypatch.setattr(MissionSource, "situation", situation)
     spawn = "spacing_m: 1, altitude_m: 1" if vehicle == "multirotor" else "spacing_m: 1"
     judged_run(parse(WORLD.replace("VEHICLE", vehicle).replace("spacing_m: 1", spawn), "seen"), 0)
     assert np.count_nonzero(pushed) > 20

@@ -27,7 +27,7 @@ def imports(scenario, seconds):
         outputs = [agent.tick(each) if each else None for agent, each in zip(loop.agents, inputs)]
         inside.clear()
         loop.finish(outputs)
-    return found, {agent.parts.guidance.arbiter.topic for agent in loop.agents}
+    return found, {agent.parts.guidance.mission.topic for agent in loop.agents}
 
 def check(path, behaviour):
     scenario = load(path)

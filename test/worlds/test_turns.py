@@ -11,7 +11,7 @@ from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
 from swarm_consensus.robot.guidance import guidance
-from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter, TickContext
+from swarm_consensus.robot.guidance.arbiter import Arbiter, TickContext
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -35,17 +35,17 @@ duration_s: 60
 """
 
 
-class Torn(BehaviourArbiter):
+class Torn(Arbiter):
     """Stretches its link at first: the northern robot moves east, the southern one west."""
 
     def preferred(self, context: TickContext) -> PreferredVelocity:
         preferred = super().preferred(context)
-        east = 0.5 if self._config.index == 0 else -0.5
+        east = 0.5 if context.here.y > 0.0 else -0.5
         return PreferredVelocity(np.array([east, 0.0]), arrived=False) if context.tick < APART else preferred
 
 
 def ran() -> Verdict:
-    with mock.patch.object(guidance, "BehaviourArbiter", Torn):
+    with mock.patch.object(guidance, "Arbiter", Torn):
         return judged_run(parse(WORLD, "doors"), 0)
 
 

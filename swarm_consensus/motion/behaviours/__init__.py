@@ -36,6 +36,8 @@ class _Shipped(Set[str]):
 SHIPPED = _Shipped()
 WITH_GOAL = ("rendezvous", "go_to", "formation", "flocking")  # those that move to a goal
 LAWS = ("consensus", "flocking", "formation")  # those whose output a run records even if they are assisted
+ON_GRAPH = ("consensus",)  # those that listen only to their neighbours in ``mission.graph``
+COUPLED = ("consensus", "flocking", "formation", "follow")  # those in which robots go after each other
 
 
 def shipped(name: str) -> Maker:

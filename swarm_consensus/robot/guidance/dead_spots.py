@@ -7,8 +7,12 @@ import math
 
 import numpy as np
 
+from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.backing_out import FOLLOWING, BackingOut
+from swarm_consensus.robot.guidance.mission import MissionSource
+from swarm_consensus.robot.intents import Intent, Source
+from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
 from swarm_consensus.robot.tick_context import TickContext
@@ -29,11 +33,18 @@ _HEAD_ON = 0.2  # m off its course, within which it passes on the right
 
 
 class DeadSpotPilot:
-    """Call `observe` in each tick. While `goal`, (3,) m, is set, it replaces that of the mission for a `cause`."""
+    """Call `observe` in each tick."""
 
     def __init__(
-        self, config: AgentConfig, rule: TeammateRule, progress: ProgressMonitor, planner: PathPlanner
+        self,
+        config: AgentConfig,
+        rule: TeammateRule,
+        progress: ProgressMonitor,
+        planner: PathPlanner,
+        mission: MissionSource,
     ) -> None:
+        self.source = Source.DEAD_SPOT
+        self._mission = mission
         self._config = config
         self._rule = rule
         self._progress = progress
@@ -44,8 +55,8 @@ class DeadSpotPilot:
         self._backing = BackingOut(self._passing, config.period)
         self._sought: Array | None = None  # m, where it expects contact
         self._turn = 0.0  # rad
-        self.goal: Array | None = None
-        self.cause = _SEEKING
+        self._goal: Array | None = None  # (3,) m, that place, or one at which it makes way
+        self._cause = _SEEKING
 
     def observe(self, context: TickContext) -> None:
         contact = self._rule.contact
@@ -59,8 +70,15 @@ class DeadSpotPilot:
         (x, y, z), is_blocked = context.here.numbers, self._progress.report()[0] is Reason.BLOCKED
         self._backing.update(complex(x, y), is_blocked, self._rule.nearest, self._planner.guidance)
         lay_by = self._backing.goal
-        self.goal = self._sought if lay_by is None else np.array((lay_by.real, lay_by.imag, z))
-        self.cause = _SEEKING if lay_by is None else _BACKING
+        self._goal = self._sought if lay_by is None else np.array((lay_by.real, lay_by.imag, z))
+        self._cause = _SEEKING if lay_by is None else _BACKING
+
+    def intent(self) -> Intent | None:
+        return None if self._goal is None else Intent(steer=self._steer)
+
+    def _steer(self, situation: Situation) -> Override:
+        assert self._goal is not None
+        return Override(self._mission.travel(situation, self._goal), yields=False, cause=self._cause)
 
     def steered(self, velocity: Vector) -> Vector:
         """Turn a preferred velocity, m/s, to give a possible teammate a wide berth, since the gap sets the speed."""

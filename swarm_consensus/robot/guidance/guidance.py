@@ -12,13 +12,25 @@ from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.airspace import Airspace
-from swarm_consensus.robot.guidance.arbiter import BehaviourArbiter
+from swarm_consensus.robot.guidance.arbiter import Arbiter
 from swarm_consensus.robot.guidance.dead_spots import DeadSpotPilot
 from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
 from swarm_consensus.robot.guidance.docking import leaving
 from swarm_consensus.robot.guidance.excursions import RETURNING, ExcursionControl
 from swarm_consensus.robot.guidance.ground_avoidance import lifted
+from swarm_consensus.robot.guidance.mission import MissionSource
+from swarm_consensus.robot.guidance.sources import (
+    ExcursionReturn,
+    GeofenceReturn,
+    GivingWay,
+    OrderedDescent,
+    ShadowExit,
+    SortieFlight,
+    StandingBase,
+)
+from swarm_consensus.robot.intents import Intents, Source
 from swarm_consensus.robot.messages import LawStep, VelocityCommand
+from swarm_consensus.robot.override import LawOutput
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
@@ -62,8 +74,9 @@ class MotionGuidance:
         geofence: Geofence,
         planner: PathPlanner,
         excursions: ExcursionControl,
+        intents: Intents,
     ) -> None:
-        self._excursions = excursions
+        self._intents = intents
         self._config = config
         self._shield = shield
         self._neighbours = neighbours
@@ -75,23 +88,31 @@ class MotionGuidance:
         self._planner = planner
         self._perception = shield.filter.perception
         self._dims: int = config.vehicle.dims
-        self._period: float = config.period
         self._speed: float = config.roster[config.index].speed
         self.deadlock = DeadlockResolver(config, planner.ahead)
         self.progress = ProgressMonitor(config)
-        rule = shield.filter.teammates
-        self._dead_spots = None if rule is None else DeadSpotPilot(config, rule, self.progress, planner)
-        self.arbiter = BehaviourArbiter(
-            config, orders, geofence, planner, systems, self.deadlock.requests, self._dead_spots
-        )
+        mission = self.mission = MissionSource(config, orders, geofence, planner, systems)
+        self.arbiter = Arbiter(config, intents, mission, systems, self.deadlock.requests)
         self._airspace = Airspace(config)
+        self.giving_way = GivingWay(config, neighbours, geofence, self._airspace)
+        intents.add(self.giving_way)
+        intents.add(ExcursionReturn(excursions, mission))
+        intents.add(SortieFlight(self._speed, sortie, mission))
+        intents.add(OrderedDescent(self._speed, orders))
+        intents.add(GeofenceReturn(geofence, planner))
+        intents.add(ShadowExit(self._speed, neighbours))
+        intents.add(StandingBase(mission))
+        intents.add(mission)
+        self._dead_spots: DeadSpotPilot | None = None
+        if shield.filter.teammates is not None:
+            self._dead_spots = DeadSpotPilot(config, shield.filter.teammates, self.progress, planner, mission)
+            intents.add(self._dead_spots)
         self._pass_through = PassThrough(config, tracking.body.traits)
         self._pilot: PassagePilot | None = None
         if shield.filter.passage is not None:
             from swarm_consensus.robot.guidance import passage_pilot  # noqa: PLC0415 - round robots start without it
 
             self._pilot = passage_pilot.PassagePilot(config, shield.filter.passage)
-        self._way_out: tuple[int, Vector] | None = None  # the drone that it gives way to, and the velocity to do so
         self._preferred: PreferredVelocity | None = None  # of this tick; None if the robot stops
         self._original: Vector | None = None  # m/s, before deadlock resolution; None if that did not apply
         self.decision = TickDecision()
@@ -99,33 +120,32 @@ class MotionGuidance:
     def follow_orders(self, fleet: Ledger) -> None:
         """Switch to a new task, trip, geofence or fleet."""
         self.deadlock.follow(self._config, fleet)
-        self.arbiter.follow_trip()
+        self._orders.follow_trip(self.arbiter.trip_goal())
         if self._orders.take_change():
             self._geofence.order(self._orders.area)
-            self.arbiter.reconfigure()
+            self.mission.reconfigure()
 
     def observe(self, now: TickContext, started: bool) -> None:
         """Update the geofence and, once the start pose has passed its check, the path planner and the systems."""
         self._geofence.look(self._shield.setpoint, self._shield.tail)
         if started:
-            self.arbiter.observe(now)
+            self._planner.update(now)
             self._systems.observe(now)
             if self._dead_spots is not None:
                 self._dead_spots.observe(now)
 
     def look_out(self) -> None:
         """Check whether a drone needs the space that this robot is in."""
-        neighbours = self._neighbours
-        gives_way = neighbours.has_cylinders and not (self._shield.reserves or neighbours.is_apart)
-        self._way_out = self._airspace.give_way(neighbours, self._geofence.band) if gives_way else None
+        self.giving_way.look_out(not (self._shield.reserves or self._neighbours.is_apart))
 
     @property
     def is_urgent(self) -> bool:
         """Whether the robot descends or gives way, which overrides the mission's reasons to wait."""
-        return self._orders.descends or self._way_out is not None
+        return self._orders.descends or self.giving_way.cause is not None
 
     def request(self, now: TickContext, stop: ActiveStop | None) -> MotionRequest | None:
         """Return this tick's request, or None to stand. A user's behaviour or system that fails stops the robot."""
+        self.arbiter.begin()
         self._preferred = None
         self._original = None
         self._shield.filter.corridor.requested = None
@@ -137,7 +157,7 @@ class MotionGuidance:
         if stop is not None or pose is None:
             return self._regain(now) if stop is not None and stop.regains and not self._shield.stays else None
         try:
-            preferred = self._preferred = self._mind_corridor(now, pose, self._prefer(now))
+            preferred = self._preferred = self._mind_corridor(now, pose, self.arbiter.preferred(now))
         except PluginError as fault:
             self.decision = TickDecision(Hold(Reason.FAULT, str(fault)))
             return None
@@ -164,16 +184,6 @@ class MotionGuidance:
             return MotionRequest(decision.velocity)
         return self._steer(preferred, now)
 
-    def _prefer(self, now: TickContext) -> PreferredVelocity:
-        if self._way_out is not None:
-            return PreferredVelocity(np.array(self._way_out[1][: self._dims]), arrived=False, pushing=True)
-        sortie, back = self._sortie, self._excursions.goal
-        if back is not None:
-            return self.arbiter.head_back(now, back)
-        if sortie.has_goal:
-            return self.arbiter.head_for(now, sortie.goal(now), sortie.is_vertical)
-        return self.arbiter.preferred(now)
-
     def _mind_corridor(self, now: TickContext, pose: VehiclePose, preferred: PreferredVelocity) -> PreferredVelocity:
         """Pass on a request for an approach corridor. A rover that wants to go anywhere else first leaves its own."""
         override = self.arbiter.override
@@ -187,7 +197,7 @@ class MotionGuidance:
     def _constraints(self, tick: int) -> Constraints:
         """Add those of the systems to the shield's, unless they could keep the robot below a descending drone."""
         constraints = self._shield.constraints(self._systems.closed())
-        if self._way_out is None:
+        if self.giving_way.cause is None:
             self._systems.add_constraints(constraints)
         if self._systems.take_commands:
             self.deadlock.excuse_if_apart(tick, constraints)
@@ -230,9 +240,10 @@ class MotionGuidance:
         if shield.reserves:
             decision.pushing, decision.note = False, None
             return MotionRequest((0.0, 0.0, -self._speed), True)
-        if not (self.arbiter.is_assisted or tracking.body.strayed or tracking.body.off is not None):
+        law = self.arbiter.law
+        if not (law is None or law.is_assisted or tracking.body.strayed or tracking.body.off is not None):
             return MotionRequest(self._paced(original))
-        if self._neighbours.uncertain and preferred.pushing and self._dims == 3 and self._way_out is None:
+        if self._neighbours.uncertain and preferred.pushing and self._dims == 3 and self.giving_way.cause is None:
             original = self._airspace.overfly(self._neighbours, original, self._geofence.band)
             original = original if preferred.keeps_course else self._airspace.keep_right(self._neighbours, original)
         self._original, body, perception = original, tracking.body, self._perception
@@ -246,7 +257,7 @@ class MotionGuidance:
             velocity = shortened(velocity[0], velocity[1], velocity[2], tracking.speed)
         before = tracking.velocity
         before = before if perception.people is None else perception.people.resumed(before, velocity)
-        x, y, z = self._paced(eased(body.traits, velocity, before, self._period))
+        x, y, z = self._paced(eased(body.traits, velocity, before, self._config.period))
         # away from its setpoint, a drone only descends
         return MotionRequest((x, y, z)) if body.off is None else MotionRequest((0.0, 0.0, z), True)
 
@@ -272,7 +283,7 @@ class MotionGuidance:
         if not (recovery.active and recovery.is_far):
             return MotionRequest(body.towards(shield.setpoint))
         # around the walls, and around the robots in between
-        (u, v, _), period = shield.setpoint, self._period
+        (u, v, _), period = shield.setpoint, self._config.period
         x, y, _ = spatial(self._planner.past_known(np.array((u, v)), np.array(body.rest_point[:2])))
         self._original = shortened((x - u) / period, (y - v) / period, 0.0, self._speed)
         return MotionRequest(self.deadlock.before_filter(self._original, self._can_ask()))
@@ -297,26 +308,25 @@ class MotionGuidance:
         override = self.arbiter.override
         if tracking.stall.blocked:
             decision.is_moving, decision.cause = False, STALLED
-        elif self._way_out is not None:
-            name = self._config.roster[self._way_out[0]].name
-            decision.cause = Hold(Reason.GIVING_WAY, f"giving way to {name}", name)
+        elif self.giving_way.cause is not None:
+            decision.cause = self.giving_way.cause
         elif not decision.is_moving:
             decision.cause = Hold(Reason.BLOCKED, "held", blocker(decision.active, self._config.names))
-        elif self._excursions.goal is not None:
+        elif self._intents.driver is Source.EXCURSION:
             decision.cause = RETURNING
         else:
             decision.cause = self._sortie.cause or (None if override is None else override.cause)
         return decision
 
     def _law_step(
-        self, law: PreferredVelocity, preferred: PreferredVelocity, request: MotionRequest | None, tick: int
+        self, law: LawOutput, preferred: PreferredVelocity, request: MotionRequest | None, tick: int
     ) -> LawStep:
         assisted = self.decision.desired if request is None else request.velocity
         turned = 0.0 if self._original is None or preferred.keeps_course else self.deadlock.angle
-        neighbours = f"{self._neighbours.listened(tick):x}" if self.arbiter.is_graph_law else ""
-        x, y, z = spatial(law.velocity)
+        neighbours = f"{self._neighbours.listened(tick):x}" if law.reads_graph else ""
+        x, y, z = spatial(law.preferred.velocity)
         own = shortened(x, y, z, _FASTEST_LAW)
-        return LawStep(own, assisted, self._shield.velocity, turned, self.arbiter.is_users_law, neighbours)
+        return LawStep(own, assisted, self._shield.velocity, turned, law.is_users, neighbours)
 
     def _learn_filtered(self, tick: int, requested: Vector, step: ShieldStep) -> None:
         decision, preferred, original, tracking = self.decision, self._preferred, self._original, self._tracking
@@ -334,12 +344,19 @@ class MotionGuidance:
                 active = (*active, TEAMMATES)
             if pose is not None and self._perception.is_working and not preferred.arrived:
                 tracking.gaze.update(requested, step.result, pose.heading)
-            override = self.arbiter.override
+            override, law = self.arbiter.override, self.arbiter.law
             if pose is not None and override is not None and override.heading is not None and self._dims == 3:
                 tracking.gaze.face(override.heading, pose.heading)
             active = (*active, _STRAYED) if tracking.body.strayed else active
             near_cylinder, decision.is_moving = bool(self._neighbours.uncertain), step.result.feasible
             decision.pushing = deadlock.after_filter(
-                tick, preferred, original, requested, velocity, active, near_cylinder, self.arbiter.is_graph_law
+                tick,
+                preferred,
+                original,
+                requested,
+                velocity,
+                active,
+                near_cylinder,
+                law is not None and law.reads_graph,
             )
         decision.velocity, decision.active = velocity, active or decision.active

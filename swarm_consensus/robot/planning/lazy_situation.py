@@ -156,6 +156,13 @@ class LazySituation:
         return Situation(*copies)
 
 
+def context_of(situation: Situation) -> TickContext:
+    """Return the tick of a situation that the robot itself has made, and not `whole`."""
+    seen: Any = situation
+    context: TickContext = seen.context
+    return context
+
+
 def whole(situation: Situation) -> Situation:
     """Return a complete `Situation`, whose arrays a user's code may change."""
     seen: Any = situation

@@ -12,18 +12,15 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import Any, TypeAlias
 
-import msgspec
 from msgspec import Raw
 
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import PacketHandler
 from swarm_consensus.robot.active_orders import TripGoal
-from swarm_consensus.robot.messages import VelocityCommand
+from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.filter import Closed
-from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.utilities.arrays import Array
 
 __all__ = ["Closed", "Override", "Priority", "Subscriber", "Switch", "SystemComponent", "VelocityConstraint"]
@@ -40,22 +37,6 @@ class Priority(IntEnum):
     OFFERED = 2  # sent if they fit
     TASK = 3  # in the space that relayed states and link advertisements leave
     REST = 4  # in whatever is left
-
-
-class Override(msgspec.Struct, frozen=True):
-    """A preferred velocity that replaces the behaviour's."""
-
-    preferred: PreferredVelocity
-    turn: int | None = None  # rank in yield requests, lowest first; None: neither sends nor follows them
-    waits: bool = False  # the robot has no target, and follows any yield request
-    hurries: bool = False  # ignore a lower speed that the swarm agreed on
-    # The fields below are for shipped systems.
-    yields: bool = True  # right of way may change the velocity
-    command: VelocityCommand | None = None  # passes through the filter instead, unless right of way changes that
-    cause: Hold | None = None  # for the status
-    heading: float | None = None  # rad, counter-clockwise from east, that a multirotor turns to face
-    corridor: ApproachCorridor | None = None  # that a rover wants to enter or stay in, with a `command`
-    is_law: bool = False  # a user's policy, which counts as the mission's behaviour
 
 
 # Not in a compiled module, which would refuse numpy arrays and numpy numbers.

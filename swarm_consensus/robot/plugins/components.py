@@ -8,7 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 import numpy as np
 from msgspec import Raw
@@ -16,10 +16,11 @@ from msgspec import Raw
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import Demultiplexer
-from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.failures import INTERNAL_ERROR, InternalErrors, described
-from swarm_consensus.robot.plugins.component import Override, Priority, Subscriber, Switch, SystemComponent
+from swarm_consensus.robot.intents import Intent, MotionSource, Source, row_of
+from swarm_consensus.robot.plugins.component import Priority, Subscriber, Switch, SystemComponent
+from swarm_consensus.robot.plugins.released_hooks import ReleasedHooks
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.filter import Closed
@@ -30,21 +31,46 @@ from swarm_consensus.utilities.plugins import PluginError
 _Kind = TypeVar("_Kind")
 
 
+class SystemSource:
+    """A system's source of motion. One that fails to state its intent has none, and stops the robot."""
+
+    def __init__(self, inner: MotionSource, errors: InternalErrors) -> None:
+        self.source: Source = inner.source
+        self._intent: Callable[[], Intent | None] = inner.intent
+        self._errors = errors
+
+    def intent(self) -> Intent | None:
+        try:
+            return self._intent()
+        except Exception as error:
+            self._errors.stop(error)
+            return None
+
+
+def _source_of(part: Any) -> MotionSource | None:
+    if hasattr(part, "intent"):
+        return cast(MotionSource, part)
+    if type(part).prefer is SystemComponent.prefer:
+        return None
+    is_worker = type(part).__name__ == "TasksComponent"  # the last shipped system with the released hooks
+    return ReleasedHooks(part, Source.TASK if is_worker else getattr(part, "source", Source.USER_SYSTEM))
+
+
 class Components:
     """The components, in the order of their systems. Where one answer is needed, the first that is not None counts."""
 
     def __init__(self) -> None:
         self._all: list[SystemComponent] = []
         self.errors: InternalErrors = InternalErrors()
+        self.sources: list[SystemSource] = []  # of motion, in the order of their table
         # the hooks that run several times per tick, without the empty ones
-        self._trip_goals: list[Callable[[], TripGoal | None]] = []
         self._greeters: list[Callable[[int], None]] = []
         self._listeners: list[Callable[[int, int, Message], None]] = []
         self.take_commands = False
         self._kinds: Demultiplexer | None = None  # None: no component handles packets other than frames
 
     def make(self, systems: Iterable[Equipment], robot: object) -> None:
-        """Create the components; `robot` is the `RobotContext`."""
+        """Create the components, and collect their sources of motion; `robot` is the `RobotContext`."""
         for system in systems:
             part = system.part(system.orders, robot)
             if part is not None:
@@ -52,6 +78,8 @@ class Components:
         for part in self._all:
             part.complete()
         self._collect_hooks()
+        found = [source for part in self._all if (source := _source_of(part)) is not None]
+        self.sources = [SystemSource(source, self.errors) for source in sorted(found, key=row_of)]
         self.take_commands = any(part.takes_commands for part in self._all)
         handlers = {kind: taker for part in self._all for kind, taker in part.packet_handlers().items()}
         guarded = {kind: partial(self._handle, f"a packet of type {kind!r}", taker) for kind, taker in handlers.items()}
@@ -64,7 +92,6 @@ class Components:
             self.errors.drop(what, error)
 
     def _collect_hooks(self) -> None:
-        self._trip_goals = self._overridden("trip_goal")
         self._greeters = self._overridden("meet")
         self._listeners = self._overridden("hear")
 
@@ -111,13 +138,6 @@ class Components:
             except Exception as error:
                 self.errors.stop(error)
 
-    def trip_goal(self) -> TripGoal | None:
-        for trip_goal in self._trip_goals:
-            goal = trip_goal()
-            if goal is not None:
-                return goal
-        return None
-
     def observe(self, context: TickContext) -> None:
         for part in self._all:
             try:
@@ -131,38 +151,33 @@ class Components:
             return None
         return _first([part.reason_to_hold() for part in self._all if part.binding == binding])
 
-    def prefer(self, situation: Situation) -> Override | None:
-        """Raises `PluginError` if a component fails, which stops the robot in this tick."""
-        try:
-            for part in self._all:
-                override = part.prefer(situation)
-                if override is not None:
-                    return override
-        except Exception as error:
-            raise self._stopped(error) from error
-        return None
-
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
-        """Raises as `prefer` does."""
+        """Raises `PluginError` if a component fails, which stops the robot in this tick."""
         try:
             for part in self._all:
                 preferred = part.adjust(situation, preferred)
         except Exception as error:
-            raise self._stopped(error) from error
+            raise self.stopped(error) from error
         return preferred
 
-    def _stopped(self, error: Exception) -> PluginError:
-        """A user's system fails only for this tick, and has described the error itself."""
+    def stopped(self, error: Exception) -> PluginError:
+        """Return why a failure stops the robot. A user's system fails only for this tick, and has described that."""
         if isinstance(error, PluginError):
             return PluginError(str(error))
         self.errors.stop(error)
         return PluginError(self.errors.text)
 
     def aim(self) -> Array | None:
-        return _first([part.aim() for part in self._all])
+        return _first([*self._paths(True), *[part.aim() for part in self._all]])
 
     def route(self) -> Array | None:
-        return _first([part.route() for part in self._all])
+        return _first([*self._paths(False), *[part.route() for part in self._all]])
+
+    def _paths(self, to_dock: bool) -> list[Array | None]:
+        """Return what the systems that state an intent would answer to `aim` or `route`."""
+        intents = [intent for source in self.sources if (intent := source.intent()) is not None]
+        paths = [each.path() for each in intents if each.path is not None and each.is_dock_visit == to_dock]
+        return [path[0] if to_dock else path for path in paths if path is not None]
 
     def closed(self) -> list[Closed]:
         return [disc for part in self._all for disc in part.closed()]

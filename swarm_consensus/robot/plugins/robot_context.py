@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from swarm_consensus.motion.behaviour import Situation
@@ -11,6 +11,7 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.identity import Secrets
+from swarm_consensus.robot.intents import Intents
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
@@ -42,6 +43,7 @@ class RobotContext:
     fleet: Ledger  # read only; with ``starts: file`` every robot is a member
     territories: Territories = _UNSET  # to leave radio range, ask ``planner.excursion``
     zones: ZoneRule | None = None  # None without zones, and for a user's system
+    intents: Intents = field(default_factory=Intents)  # who drives the robot; empty for a user's system
 
     def __post_init__(self) -> None:
         if self.territories is _UNSET:  # a caller of version 0.3; it gets a table that stays empty

@@ -24,9 +24,11 @@ from swarm_consensus.evaluation.video import Film
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.loading import checked
 from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.messages import ExternalInput, Goal
+from swarm_consensus.robot.override import LawOutput, Override
 from swarm_consensus.robot.planning.lazy_situation import unplanned, whole
-from swarm_consensus.robot.plugins.component import Override, SystemComponent
+from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.run.api.arguments import external_inputs, refused_goals, robot_index, rows, velocities_by_robot
 from swarm_consensus.run.api.state import SwarmState, state_of
@@ -62,7 +64,8 @@ class Steering:
     """
 
     def __init__(self, policy: Policy | None, journal: InputJournal) -> None:
-        self.policy, self._journal = policy, journal
+        self.policy = policy
+        self._journal = journal
         self.replayed: Iterator[Any] | None = None  # while a copy is made: a journal with the earlier answers
         self.velocities: dict[int, Sequence[float]] = {}
         self.error: Exception | None = None
@@ -88,15 +91,19 @@ class Steering:
         self._journal.add(answer)
         return answer
 
-    def preferred(self, robot: RobotContext, situation: Situation) -> PreferredVelocity | None:
-        """Return a robot's preferred velocity, or None if it follows an operator, a charging trip or its mission."""
-        orders, velocity = robot.active_orders, self.velocities.get(robot.config.index)
+    def drives(self, robot: RobotContext) -> bool:
+        """Return whether the program has a velocity or a policy for a robot that follows no operator's order."""
+        orders = robot.active_orders
         if orders.is_directed and orders.task.behaviour != "external":
-            return None
+            return False
+        return self.policy is not None or robot.config.index in self.velocities
+
+    def preferred(self, robot: RobotContext, situation: Situation) -> PreferredVelocity:
+        """Return the preferred velocity of a robot that the program `drives`."""
+        velocity = self.velocities.get(robot.config.index)
         if velocity is not None:
             return _preferring(velocity, situation)
-        if self.policy is None or robot.components.aim() is not None:
-            return None
+        assert self.policy is not None
         situation = situation if robot.config.assist else unplanned(situation)
         return self._answer(partial(_asked, self.policy, situation)) or _preferring((0.0, 0.0), situation)
 
@@ -109,12 +116,19 @@ def _asked(policy: Policy, situation: Situation) -> PreferredVelocity:
 
 
 class _SteeredRobot(SystemComponent):
-    def __init__(self, steering: Steering, robot: RobotContext) -> None:
-        self._steering, self._robot = steering, robot
+    source = Source.POLICY
 
-    def prefer(self, situation: Situation) -> Override | None:
+    def __init__(self, steering: Steering, robot: RobotContext) -> None:
+        self._steering = steering
+        self._robot = robot
+
+    def intent(self) -> Intent | None:
+        return Intent(steer=self._steer) if self._steering.drives(self._robot) else None
+
+    def _steer(self, situation: Situation) -> Override:
         preferred = self._steering.preferred(self._robot, situation)
-        return None if preferred is None else Override(preferred, yields=False, is_law=True)
+        law = LawOutput(preferred, is_users=True, reads_graph=True, is_assisted=self._robot.config.assist)
+        return Override(preferred, yields=False, law=law)
 
 
 def _preferring(velocity: Sequence[float], situation: Situation) -> PreferredVelocity:

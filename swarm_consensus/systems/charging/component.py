@@ -16,6 +16,7 @@ from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.network.kinds import DOCK, PacketHandler
 from swarm_consensus.robot.devices import Devices
 from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
+from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.plugins.component import Override, Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -38,6 +39,7 @@ class ChargingComponent(SystemComponent):
     """
 
     priority = Priority.ALWAYS
+    source = Source.CHARGING
 
     def __init__(self, settings: DockConfig | None, robot: RobotContext) -> None:
         config = robot.config

@@ -16,6 +16,7 @@ import numpy as np
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
+from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.messages import STOP, ExternalInput, Goal, VelocityCommand
 from swarm_consensus.robot.plugins.component import Override, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -93,6 +94,7 @@ class ExternalConfig:
 
 class ExternalControl(SystemComponent):
     takes_commands = True
+    source = Source.EXTERNAL
 
     def __init__(self, settings: ExternalConfig, robot: RobotContext) -> None:
         self._settings, self._robot = settings, robot

@@ -13,6 +13,7 @@ from swarm_consensus.motion.behaviours import SHIPPED, load_solvers, shipped
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import ORDER, PacketHandler
 from swarm_consensus.robot.active_orders import Area, TripGoal
+from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.plugins.component import Override, Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -46,6 +47,8 @@ class OperatorConfig:
 
 class OperatorsComponent(SystemComponent):
     """Needs the replicated log and authentication."""
+
+    source = Source.ORDER
 
     def __init__(self, settings: OperatorConfig, robot: RobotContext) -> None:
         log, config, trust = robot.components.find(LogComponent), robot.config, robot.config.trust

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from swarm_consensus.motion.behaviours import COUPLED
 from swarm_consensus.robot.messages import Obeyed, OrdersStatus
 from swarm_consensus.scenario import Mission
 from swarm_consensus.scenario.roster import goal_named
 
 RELEASING = ("resume", "reinstate", "empty")  # these only end a state, so none is listed as in force
-_COUPLED = ("consensus", "flocking", "formation", "follow")  # behaviours in which robots go after each other
 
 
 def applying(report: OrdersStatus) -> list[Obeyed]:
@@ -26,7 +26,7 @@ def applying(report: OrdersStatus) -> list[Obeyed]:
 def follows_others(mission: Mission, name: str, behaviour: str) -> bool:
     """Return whether a robot without an ordered goal goes after a robot that is sent away, in its `behaviour`."""
     has_goal = mission.base or mission.agreed_goal or goal_named(mission, name) is not None
-    is_coupled = behaviour in _COUPLED or (behaviour == "rendezvous" and not has_goal)
+    is_coupled = behaviour in COUPLED or (behaviour == "rendezvous" and not has_goal)
     return is_coupled and name not in (mission.base, mission.leader)
 
 

@@ -21,6 +21,7 @@ from swarm_consensus.motion.behaviours.go_to import GAIN
 from swarm_consensus.motion.planning.path_planner import GRAZE
 from swarm_consensus.motion.potential import attraction, saturate
 from swarm_consensus.robot.guidance.yield_requests import FIRST, HOME
+from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.component import Override, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -39,6 +40,8 @@ THERE = 0.2  # m
 
 class RelayComponent(SystemComponent):
     """`relays` are robot indices. If the world file does not name them, they act only while the base is cut off."""
+
+    source = Source.RELAY
 
     def __init__(self, relays: tuple[int, ...], robot: RobotContext) -> None:
         assert robot.config.task.base is not None

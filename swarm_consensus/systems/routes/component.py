@@ -11,6 +11,7 @@ from swarm_consensus.motion.behaviour import Situation, Task
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.trip import THERE, Trip
+from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -39,6 +40,8 @@ class Route:
 
 
 class RouteComponent(SystemComponent):
+    source = Source.ROUTE
+
     def __init__(self, route: Route, robot: RobotContext) -> None:
         self._route, self._robot, self._mission = route, robot, robot.active_orders.task
         self._next, self._stayed = 0, 0  # the next waypoint, and the ticks spent there

@@ -543,8 +543,8 @@ a drone arms at its boot:
   origin: test/support/experiments/sorties.py
   guarantee: S10
 a robot stays below a descending drone:
-  file: robot/guidance/guidance.py
-  old: gives_way = neighbours.has_cylinders and
+  file: robot/guidance/sources.py
+  old: gives_way = self._neighbours.has_cylinders and
   new: gives_way = False and
   origin: test/support/experiments/sorties.py
 a drone that is cut off does not descend:

@@ -144,7 +144,7 @@ def test_ignoring_offers_misses_the_optimum(world: Scenario) -> None:
 def test_flying_at_another_speed_is_detected() -> None:
     def wilful(config: AgentConfig, **parts: Any) -> Agent:
         agent = Agent(config, **parts)
-        agent.parts.guidance.arbiter._pace = lambda: 0.6  # type: ignore[method-assign]
+        agent.parts.guidance.mission._pace = lambda: 0.6  # type: ignore[method-assign]
         return agent
 
     assert failed(flight(), wilful) == ["flown_within_m_s"]

@@ -204,9 +204,9 @@ def test_what_behaviours_say_goes_by_a_topic_that_a_frame_takes_with_any_fence()
     for name in BEHAVIOURS:
         agent.parts.orders.change(Task(name, leader=1, base=1, slots=np.zeros((3, 3)), spread=1.0), None)
         agent.parts.geofence.order(Area(2**40 + 999, SQUARE))
-        agent.parts.guidance.arbiter.reconfigure()
-        assert len(agent.parts.guidance.arbiter.topic) <= 16
-        assert agent.parts.guidance.arbiter.topic.startswith(f"{name} ")
+        agent.parts.guidance.mission.reconfigure()
+        assert len(agent.parts.guidance.mission.topic) <= 16
+        assert agent.parts.guidance.mission.topic.startswith(f"{name} ")
 
 
 def test_ways_in_an_ordered_fence_are_those_of_a_map_made_for_it() -> None:

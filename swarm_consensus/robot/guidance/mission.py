@@ -1,0 +1,187 @@
+"""The mission's behaviour as a source of motion, and the `Situation` that all sources see."""
+
+from __future__ import annotations
+
+import dataclasses
+import math
+from contextlib import suppress
+from copy import deepcopy
+from typing import Final, cast
+
+from msgspec.structs import replace
+
+from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, Task, straight
+from swarm_consensus.motion.behaviours import SHIPPED, WITH_GOAL
+from swarm_consensus.motion.behaviours.go_to import GAIN, go_to
+from swarm_consensus.motion.behaviours.loading import topic_of
+from swarm_consensus.motion.potential import saturate
+from swarm_consensus.network.walls import unmapped_range
+from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.guidance.running_behaviour import RunningBehaviour
+from swarm_consensus.robot.intents import Intent, Source
+from swarm_consensus.robot.override import Override
+from swarm_consensus.robot.planning.geofence import Geofence
+from swarm_consensus.robot.planning.lazy_situation import LazySituation, whole
+from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.robot.plugins.components import Components
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.tracking.following import APPROACH
+from swarm_consensus.safety.filter import turning_clearance
+from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.plugins import PluginError
+
+LEVEL: Final = 0.3  # m, within which an ordered altitude is reached
+
+
+class MissionSource:
+    """Runs the behaviour of the task in force. Call `reconfigure` whenever that task or the geofence has changed."""
+
+    def __init__(
+        self, config: AgentConfig, orders: ActiveOrders, geofence: Geofence, planner: PathPlanner, systems: Components
+    ) -> None:
+        self.source = Source.MISSION
+        self._config = config
+        self._orders = orders
+        self._geofence = geofence
+        self._planner = planner
+        self._systems = systems
+        self._dims = config.vehicle.dims
+        self._link = config.radio_range - config.margin - 2.0 * (config.vehicle.reach + config.vehicle.uncertainty)
+        self._speed = config.roster[config.index].speed
+        # m/s^2, twice the deceleration of an approach
+        self.braking: float = 2.0 * APPROACH * config.vehicle.braking if self._dims == 3 else math.inf
+        self._intent = Intent(steer=self._steer)
+        self.reconfigure()
+
+    def reconfigure(self) -> None:
+        """Construct the behaviour for the task and the geofence that are in force."""
+        task, ceiling = self._orders.task, self._geofence.band[1]
+        if self._dims == 3:  # it may have started above the ordered ceiling
+            task = self._at_ordered_altitude(task)
+            task = dataclasses.replace(task, altitude=min(task.altitude, ceiling - self._config.vehicle.headroom))
+        self._planner.reconfigure(task, self._geofence.corners, ceiling)
+        self._task = task
+        self.is_base: bool = task.base == self._config.index
+        self._goal = None if task.goal is None else task.goal[: self._dims]
+        follows_goal = task.goal is not None and task.behaviour in WITH_GOAL
+        self._stops_at_goal = self.braking < math.inf and task.behaviour in ("go_to", "tasks")
+        self._climbs = self._dims == 3 and self._orders.altitude is not None and not follows_goal
+        # The topic of the behaviour's messages includes the geofence, since they may describe the shared area.
+        ordered = self._geofence.index
+        topic = topic_of(task.behaviour)
+        self.topic = f"{topic} {ordered % 1000}" if ordered else topic  # at most 16 characters
+        self.behaviour = RunningBehaviour(self._briefing(), self._config)
+
+    def _at_ordered_altitude(self, task: Task) -> Task:
+        """Apply an ordered altitude, and move an ordered goal into the altitude band and above a wall under it."""
+        orders, level = self._orders, self._geofence.level
+        if orders.altitude is not None:
+            task = dataclasses.replace(task, altitude=level(orders.altitude))
+        if task.goal is None or (orders.altitude is None and not orders.has_goal):
+            return task
+        goal = task.goal.copy()
+        goal[2] = goal[2] if orders.has_goal else task.altitude
+        goal[2] = self._geofence.above_ground(goal[0], goal[1], self._planner.above_walls(goal, level))
+        return dataclasses.replace(task, goal=goal)
+
+    def grow(self) -> None:
+        """Tell the behaviour of a longer roster. A user's behaviour without ``grow`` is constructed again."""
+        if not self.behaviour.grow(self._briefing()):
+            with suppress(PluginError):  # the old one goes on, and stops the robot if it fails
+                self.behaviour = RunningBehaviour(self._briefing(), self._config)
+
+    def intent(self) -> Intent | None:
+        return self._intent
+
+    def _steer(self, situation: Situation) -> Override:
+        behaviour = self.behaviour
+        preferred = behaviour.preferred(situation)
+        law = behaviour.recorded(preferred)
+        if behaviour.is_assisted and self._stops_at_goal and situation.goal is not None:
+            preferred = self._braked(preferred, situation, situation.goal)
+        if self._climbs:
+            preferred = self._keep_altitude(situation, preferred)
+        return Override(preferred, yields=behaviour.yields, law=law)
+
+    def travel(self, situation: Situation, place: Array) -> PreferredVelocity:
+        """Return the velocity to a place, (3,) m, for another source. It leads around walls, and ignores links."""
+        goal = place[: self._dims]
+        situation = replace(whole(situation), waypoint=self._planner.ahead, beside=straight)
+        return self._braked(go_to(situation, goal), situation, goal)
+
+    def _braked(self, preferred: PreferredVelocity, situation: Situation, goal: Array) -> PreferredVelocity:
+        """Slow a drone down early enough to stop at its goal, since its velocity may change only gradually."""
+        left = math.dist(situation.position.tolist(), goal.tolist())
+        if not left * self.braking < self._speed * self._speed:
+            return preferred
+        return replace(preferred, velocity=saturate(preferred.velocity, math.sqrt(left * self.braking)))
+
+    def _keep_altitude(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
+        """Steer a behaviour without a goal to the ordered altitude, except where its path must cross over a wall."""
+        aim = self._planner.asked if situation.goal is None else situation.goal
+        if aim is not None and not self._planner.guidance.leads(situation.position, aim):
+            return preferred
+        velocity, error = preferred.velocity.copy(), self._task.altitude - float(situation.position[2])
+        velocity[2] = min(max(GAIN * error, -self._speed), self._speed)
+        arrived = bool(preferred.arrived) and abs(error) < LEVEL
+        return replace(preferred, velocity=saturate(velocity, self._speed), arrived=arrived)
+
+    def paced(self, preferred: PreferredVelocity) -> PreferredVelocity:
+        """Limit a velocity to the speed that the swarm has agreed on, if there is one."""
+        if self._task.agreed_speed is None:
+            return preferred
+        return replace(preferred, velocity=saturate(preferred.velocity, self._pace()))
+
+    def situation(self, context: TickContext) -> Situation:
+        """Return this tick as behaviours and systems see it."""
+        goal, count = self._present_goal(context.reference), len(self._config.roster)
+        seen = LazySituation(context, self._planner, self._dims, goal, self._pace(), count, self._task.base)
+        return cast(Situation, seen)  # a `LazySituation` has all attributes of a `Situation`
+
+    def _pace(self) -> float:
+        """Return the speed limit, m/s, lowered to this robot's estimate of an agreed speed."""
+        name = self._task.agreed_speed
+        agreed = None if name is None else self._systems.value(name)
+        return self._speed if agreed is None else min(max(float(agreed[0]), 0.0), self._speed)
+
+    def _present_goal(self, setpoint: Array) -> Array | None:
+        """Return the goal, (d,) m: the task's, or else the one that the swarm agrees on. The base has none."""
+        if self.is_base:
+            return None
+        if self._goal is not None:  # an operator's goal takes precedence over the swarm's decision
+            return self._goal
+        place, name = self._systems.goal(), self._task.agreed_goal
+        if place is None and name is not None:
+            place = self._systems.value(name)
+        return None if place is None else self._task.above(place, setpoint[: self._dims])
+
+    def _briefing(self) -> Briefing:
+        config, planner = self._config, self._planner
+        task, fence, obstacles = self._task, self._geofence.corners, config.obstacles
+        if task.behaviour not in SHIPPED:  # a user's code may write to arrays; the options are its own objects
+            task, fence = deepcopy(task, {id(task.options): task.options}), fence.copy()
+            obstacles = tuple([Prism(each.polygon.copy(), each.height) for each in obstacles])
+        return Briefing(
+            task=task,
+            index=config.index,
+            count=len(config.roster),
+            dims=self._dims,
+            period=config.period,
+            speed=self._speed,
+            link=self._link,
+            clearance=turning_clearance(config),
+            fence=fence,
+            obstacles=obstacles,
+            guidance=planner.lasting_guidance,
+            way=planner.ahead,
+            rise=planner.rise,
+            speeds=tuple([peer.speed for peer in config.roster]),
+            map=planner.map,
+            scanners=config.vehicle.scanners,
+            walls_block=config.walls_block,
+            wall_range=unmapped_range(config.wall_ranges)[0],
+            excursion=planner.excursion,
+            roams=config.teammates is not None,
+        )

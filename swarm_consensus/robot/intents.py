@@ -1,0 +1,150 @@
+"""Who drives the robot: all sources of motion, in the order of their priority. `stops` says why it stands instead.
+
+Each source states an `Intent`, or None. In each tick without a stop, the arbiter goes down the table, and the first
+intent that steers wins. An intent may also name the goal of a trip. The mission's behaviour drives to the first such
+goal, so any source that steers outranks a trip. All of this only proposes: the shield comes afterwards.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from enum import Enum, auto
+from typing import Final, Protocol, TypeAlias
+
+import msgspec
+
+from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.robot.active_orders import TripGoal
+from swarm_consensus.robot.destination import Destination
+from swarm_consensus.robot.override import Override
+from swarm_consensus.utilities.arrays import Array
+
+Steer: TypeAlias = Callable[[Situation], Override | None]
+
+
+class Source(Enum):
+    GIVING_WAY = auto()  # out of the space that another drone needs to take off or land
+    EXCURSION = auto()  # back to the others, from a territory
+    SORTIE = auto()  # the climb after a take-off, the return to the pad, and the landing
+    DESCENT = auto()  # straight down, by an order
+    GEOFENCE = auto()  # back inside an ordered geofence
+    RADIO_SHADOW = auto()  # out from behind a wall, to where a link can form
+    BASE = auto()  # the base robot stays where it is
+    ORDER = auto()  # an operator's goal or route
+    EXTERNAL = auto()  # a command or a goal of the user's program
+    TASK = auto()  # a delivery, a survey, or the parking of an idle robot
+    CHARGING = auto()  # to a dock, in it, and out of it
+    RELAY = auto()  # to a post between the workers and the base
+    ROUTE = auto()  # the mission's waypoints
+    USER_SYSTEM = auto()  # `prefer` of a user's system
+    POLICY = auto()  # the velocities or the policy of a `Simulation`
+    DEAD_SPOT = auto()  # back into radio contact, or out of the way of a robot that cannot be heard
+    MISSION = auto()  # the mission's behaviour, which always steers
+
+
+TABLE: Final = tuple(Source)
+# These see the goal of a trip in their `Situation`. While one of them steers, the trip's source counts as the driver.
+SERVE_TRIPS: Final = (Source.USER_SYSTEM, Source.POLICY, Source.MISSION)
+# While any other source steers, the behaviour is asked for its notes to the other robots, with ``meanwhile``.
+WITHOUT_MEANWHILE: Final = (
+    Source.GIVING_WAY,
+    Source.SORTIE,
+    Source.DESCENT,
+    Source.GEOFENCE,
+    Source.RADIO_SHADOW,
+    Source.BASE,
+    Source.MISSION,
+)
+
+
+class Intent(msgspec.Struct, frozen=True, kw_only=True):
+    """What one source wants of the robot now. Stating it changes nothing, and is cheap.
+
+    Attributes
+    ----------
+    goal
+        Where the mission's behaviour is to drive.
+    steer
+        Returns the velocity or the command. Only the arbiter calls it, at most once per tick, and only if this intent
+        wins. If it returns None, the next source drives.
+    path
+        Returns the rest of the path along which it steers, (k, 2) m, or only the end. Right of way and zones call it.
+    is_dock_visit
+        The trip outranks all others in traffic, and keeps its right of way at its end.
+    has_arrived
+        For the status; None: the preferred velocity tells.
+    queues_behind
+        A robot that is ahead of this one at a station.
+    awaits_controller
+        The place at which the robot waits for the user's docking controller.
+    awaits_log
+        The work cannot go on without the replicated log, so the robot should be in radio contact.
+    is_manual
+        A joystick has taken the robot over from its mission.
+    """
+
+    goal: TripGoal | None = None
+    steer: Steer | None = None
+    path: Callable[[], Array | None] | None = None
+    is_dock_visit: bool = False
+    has_arrived: bool | None = None
+    queues_behind: int | None = None
+    awaits_controller: Destination | None = None
+    awaits_log: bool = False
+    is_manual: bool = False
+
+
+class MotionSource(Protocol):
+    """Whatever may drive the robot. The component of a shipped system is one if it has these two members."""
+
+    @property
+    def source(self) -> Source:
+        """Its row of the table."""
+
+    def intent(self) -> Intent | None:
+        """Return what it wants now, or None."""
+
+
+def row_of(source: MotionSource) -> int:
+    return TABLE.index(source.source)
+
+
+class Intents:
+    """One robot's sources of motion, and the arbiter's last decision between them.
+
+    Attributes
+    ----------
+    sources
+        In the order of the table. Those with the same row stand in the order in which they were added.
+    driver
+        The source that drives in this tick or, until the arbiter has run, that drove in the last. None under a stop.
+    winner
+        The intent of that source. It stays while the robot is stopped.
+    yielded_at
+        The last tick in which right of way and zones were free to change the velocity.
+    """
+
+    def __init__(self) -> None:
+        self.sources: list[MotionSource] = []
+        self.driver: Source | None = None
+        self.winner = Intent()
+        self.yielded_at = -1
+
+    def add(self, source: MotionSource) -> None:
+        self.sources.append(source)
+        self.sources.sort(key=row_of)
+
+    def of(self, source: Source) -> Intent | None:
+        """Return what a source wants now, whether or not it drives."""
+        for each in self.sources:
+            if each.source is source:
+                return each.intent()
+        return None
+
+    def is_overruled(self, source: Source) -> bool:
+        """Return whether a stop or a higher row of the table keeps a source from driving."""
+        return self.driver is None or TABLE.index(self.driver) < TABLE.index(source)
+
+    def path(self) -> Array | None:
+        """Return the rest of the winner's path, (k, 2) m, or only its end; None if it does not know where it leads."""
+        return None if self.winner.path is None else self.winner.path()

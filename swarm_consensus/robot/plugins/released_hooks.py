@@ -1,0 +1,17 @@
+"""Turns the released hooks `prefer` and `aim` of a user's component into an `Intent`."""
+
+from __future__ import annotations
+
+from swarm_consensus.robot.intents import Intent, Source
+from swarm_consensus.robot.plugins.component import SystemComponent
+
+
+class ReleasedHooks:
+    """Such a component states nothing in advance: its `prefer` returns None in the ticks in which it does not drive."""
+
+    def __init__(self, component: SystemComponent, source: Source) -> None:
+        self.source = source
+        self.component = component
+
+    def intent(self) -> Intent:
+        return Intent(goal=self.component.trip_goal(), steer=self.component.prefer)
