@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+import numpy as np
+
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.robot.messages import Descent, Motors
 from swarm_consensus.safety.reasons import Hold
@@ -56,7 +58,9 @@ class ActiveOrders:
     """The orders in force; `task` is the initial one."""
 
     def __init__(self, task: Task) -> None:
+        self._mission = task
         self.task = task
+        self.keeps_mission = True  # the last `change` has left the mission's behaviour and goal as they were
         self.area: Area | None = None  # None: no geofence was ordered
         self.halted: Hold | None = None  # by an operator
         self.halt_yields = False  # a `disarm` is newer than that halt, and takes precedence
@@ -85,6 +89,8 @@ class ActiveOrders:
         self.is_new = False  # the robot has yet to take the last `change`
 
     def change(self, task: Task, area: Area | None) -> None:
+        mission = self._mission
+        self.keeps_mission = task.behaviour == mission.behaviour and _is_same(task.goal, mission.goal)
         self.task = task
         self.area = area
         self.is_new = True
@@ -93,11 +99,17 @@ class ActiveOrders:
         """Make the goal of a trip that of the task, for as long as the trip lasts."""
         before, self._trip_goal = self._trip_goal, goal
         if goal is not None and self.task.goal is not goal.position:
-            self.change(replace(self.task, goal=goal.position, stay=goal.stay), self.area)
+            self.task = replace(self.task, goal=goal.position, stay=goal.stay)
+            self.is_new = True
         elif goal is None and before is not None and self.task.goal is before.position:
-            self.change(replace(self.task, goal=None, stay=None), self.area)
+            self.task = replace(self.task, goal=None, stay=None)
+            self.is_new = True
 
     def take_change(self) -> bool:
         """Return whether the task or the geofence changed since the last call."""
         is_new, self.is_new = self.is_new, False
         return is_new
+
+
+def _is_same(one: Array | None, other: Array | None) -> bool:
+    return one is other if one is None or other is None else bool(np.array_equal(one, other))

@@ -7,11 +7,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from swarm_consensus.motion.behaviour import Situation, Task
-from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.trip import THERE, Trip
-from swarm_consensus.robot.intents import Source
+from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -43,10 +41,11 @@ class RouteComponent(SystemComponent):
     source = Source.ROUTE
 
     def __init__(self, route: Route, robot: RobotContext) -> None:
-        self._route, self._robot, self._mission = route, robot, robot.active_orders.task
-        self._next, self._stayed = 0, 0  # the next waypoint, and the ticks spent there
+        self._route = route
+        self._robot = robot
+        self._next = 0  # waypoint
+        self._stayed = 0  # ticks spent there
         self._trip = self._next_trip()
-        self._is_trying = False  # the behaviour steered in the last tick: no stop, dock or input came first
         self._occupant: int | None = None  # the other robot that was last at the waypoint
         self._turn_ends = 0  # tick by which that robot should leave
         self._skipped: tuple[SkippedWaypoints, ...] = ()
@@ -55,32 +54,39 @@ class RouteComponent(SystemComponent):
         stay = self._route.stay * self._robot.config.period
         return Trip(self._robot, Destination(self._route.places[self._next]), stay)
 
-    def trip_goal(self) -> TripGoal | None:
-        """The route pauses while an operator's order is in force."""
-        return self._trip.goal if self._is_in_force(self._robot.active_orders.task) else None
+    @property
+    def _is_in_force(self) -> bool:
+        """Whether no order has replaced the mission's goal or behaviour. Withdrawing one restores the mission."""
+        orders = self._robot.active_orders
+        return orders.keeps_mission and not orders.has_goal
+
+    def intent(self) -> Intent | None:
+        return Intent(goal=self._trip.goal) if self._is_in_force else None
 
     def observe(self, context: TickContext) -> None:
         """Advance to the next waypoint after the wait, or if the robot is blocked."""
-        trip, route, task = self._trip, self._route, self._robot.active_orders.task
-        is_trying, self._is_trying = self._is_trying, False
-        if not self._is_in_force(task):
+        trip, route, robot = self._trip, self._route, self._robot
+        if not self._is_in_force:
             trip.restart()
             return
         if self._queues(context):
             trip.restart()
-        # a leader that nothing blocks is waiting for its formation
-        trip.update(context, is_trying and (task.behaviour == "go_to" or bool(context.active)))
+        awaits_formation = robot.active_orders.task.behaviour != "go_to" and not context.active
+        trip.update(context, is_trying=not (robot.intents.is_overruled(self.source) or awaits_formation))
         self._stayed += trip.is_there
         at_wall = bool(context.active) and all(each.robot is None for each in context.active)
         why = trip.blocker if at_wall and trip.remaining < COVERED and trip.watch.idle > COVERED_S else trip.obstacle
         if (self._stayed > route.stay or why) and (route.repeats or self._next < len(route.places) - 1):
             if why:
                 self._skipped = (SkippedWaypoints(sum(old.count for old in self._skipped) + 1, self._next, why),)
-            self._next, self._stayed, self._occupant, self._turn_ends = (self._next + 1) % len(route.places), 0, None, 0
-            self._trip = self._next_trip()
+            self._advance()
 
-    def prefer(self, situation: Situation) -> None:
-        self._is_trying = True
+    def _advance(self) -> None:
+        self._next = (self._next + 1) % len(self._route.places)
+        self._stayed = 0
+        self._occupant = None
+        self._turn_ends = 0
+        self._trip = self._next_trip()
 
     def status(self) -> Mapping[str, Any]:
         return {"reports": self._skipped}
@@ -92,14 +98,7 @@ class RouteComponent(SystemComponent):
         for other in context.neighbours.placed:
             place = places.x[other], places.y[other], places.z[other]
             if other != self._occupant and math.dist(place[: len(there)], there) < THERE:
-                self._occupant, self._turn_ends = other, context.tick + self._route.stay
+                self._occupant = other
+                self._turn_ends = context.tick + self._route.stay
                 break
         return context.tick <= self._turn_ends
-
-    def _is_in_force(self, task: Task) -> bool:
-        """Return whether no order has replaced the mission's goal or behaviour.
-
-        Withdrawing one restores the mission.
-        """
-        ours = (self._mission.goal, *self._route.places)
-        return task.behaviour == self._mission.behaviour and any(task.goal is goal for goal in ours)
