@@ -22,6 +22,7 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.excursion import Excursion
 from swarm_consensus.network.gossip import ChunkStore
 from swarm_consensus.robot.disk import PROTECTED_FILES, Disk
+from swarm_consensus.robot.energy import EnergyState
 from swarm_consensus.robot.intents import Intents
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -162,4 +163,5 @@ def context_for_user(robot: RobotContext) -> RobotContext:
     def situation(context: Any) -> Situation:
         return whole(robot.situation(context._target if isinstance(context, ReadOnly) else context))
 
-    return replace(robot, disk=SystemDisk(robot.disk), situation=situation, zones=None, intents=Intents(), **views)
+    withheld: dict[str, Any] = {"zones": None, "intents": Intents(), "energy": EnergyState()}
+    return replace(robot, disk=SystemDisk(robot.disk), situation=situation, **withheld, **views)

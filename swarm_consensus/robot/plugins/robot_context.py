@@ -10,6 +10,7 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.energy import EnergyState
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.intents import Intents
 from swarm_consensus.robot.planning.geofence import Geofence
@@ -44,6 +45,7 @@ class RobotContext:
     territories: Territories = _UNSET  # to leave radio range, ask ``planner.excursion``
     zones: ZoneRule | None = None  # None without zones, and for a user's system
     intents: Intents = field(default_factory=Intents)  # who drives the robot; empty for a user's system
+    energy: EnergyState = field(default_factory=EnergyState)  # likewise
 
     def __post_init__(self) -> None:
         if self.territories is _UNSET:  # a caller of version 0.3; it gets a table that stays empty

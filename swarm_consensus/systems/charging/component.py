@@ -6,6 +6,7 @@ import dataclasses
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+import numpy as np
 from msgspec import Raw
 
 from swarm_consensus.agreement.machines import PERMITS
@@ -16,7 +17,7 @@ from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.network.kinds import DOCK, PacketHandler
 from swarm_consensus.robot.devices import Devices
 from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
-from swarm_consensus.robot.intents import Source
+from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import Override, Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -43,13 +44,14 @@ class ChargingComponent(SystemComponent):
 
     def __init__(self, settings: DockConfig | None, robot: RobotContext) -> None:
         config = robot.config
-        self._robot, self._devices = robot, Devices(config.trust)
+        self._robot = robot
+        self._devices = Devices(config.trust)
         self.claims = None if settings is None else DockClaims(config.index, settings, self._devices)
         self.errand = ChargingTask()
         self.is_idle = False
         self._trip: Trip | None = None  # to a dock at a named place, while the robot may enter it
         self._tick = 0
-        self._place: Array | None = None  # (2,) m, where the robot is
+        self._place: Array = np.zeros(2)  # m, where the robot is
 
     @classmethod
     def with_log(cls, config: DockConfig, robot: RobotContext) -> ChargingComponent:
@@ -68,7 +70,8 @@ class ChargingComponent(SystemComponent):
         self.charging = ChargingPlanner(
             robot.config, rights, robot.fleet, planner.ahead, planner.cut_off, robot.clearance, planner.past_walls
         )
-        self._fence, self._excursion = robot.geofence.corners, DockExcursion(robot, self.charging)
+        self._fence = robot.geofence.corners
+        self._excursion = DockExcursion(robot, self.charging)
 
     def _permits(self) -> DockPermits:
         log = self._robot.components.find(LogComponent)
@@ -113,11 +116,14 @@ class ChargingComponent(SystemComponent):
         if fence is not self._fence:
             self._fence = fence
             self.charging.keep_to(fence)
-        self._place, self.charging.is_idle = context.reference[:2], self.is_idle
+        self._place = context.reference[:2]
+        self.charging.is_idle = self.is_idle
         self.charging.occupancy.territories = self._robot.territories.table.entries
         self._excursion.update(context)
         self.errand = self.charging.tick(context.tick, context.reference, charge, context.neighbours, context.view)
         self._follow_trip(context)
+        self._robot.energy.spare = self.charging.spare
+        self._robot.energy.must_charge = self.charging.must_charge
 
     def _follow_trip(self, context: TickContext) -> None:
         """At a named place, the robot presents its token only once it is at rest at the pose."""
@@ -137,21 +143,20 @@ class ChargingComponent(SystemComponent):
         """Wait for the first battery reading: the robot would otherwise assume a full battery and run it flat."""
         return None if self.charging.knows else "waiting for the battery state"
 
-    def prefer(self, situation: Situation) -> Override | None:
+    def intent(self) -> Intent | None:
+        return Intent(steer=self._steer, path=self._path, is_dock_visit=True) if self.errand.what else None
+
+    def _steer(self, situation: Situation) -> Override:
         """Approach, wait for or leave a dock. A docked robot neither sends nor follows yield requests."""
         errand = self.errand
-        if not errand.what:
-            return None
         if self._trip is not None and (override := self._trip.override(situation)) is not None:
             return override
         preferred, turn = self.charging.preferred(errand, situation), errand.turn if errand.token is None else None
         return Override(preferred, turn, waits=errand.target is None, hurries=True)
 
-    def aim(self) -> Array | None:
+    def _path(self) -> Array:
         """Return the target on or beside a dock, or the robot's own position while it waits."""
-        if not self.errand.what:
-            return None
-        return self._place if self.errand.target is None else self.errand.target
+        return (self._place if self.errand.target is None else self.errand.target)[None]
 
     def closed(self) -> Sequence[Closed]:
         """Return the docks that the robot must not enter now."""
