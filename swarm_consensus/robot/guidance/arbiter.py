@@ -50,9 +50,8 @@ class Arbiter:
 
     def trip_goal(self) -> TripGoal | None:
         """Return the first goal in the table, to which the mission's behaviour is to drive."""
-        for source in self._systems.sources:
-            intent = source.intent()
-            if intent is not None and intent.goal is not None:
+        for intent in self._systems.intents():
+            if intent.goal is not None:
                 return intent.goal
         return None
 

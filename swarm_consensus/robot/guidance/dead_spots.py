@@ -33,7 +33,7 @@ _HEAD_ON = 0.2  # m off its course, within which it passes on the right
 
 
 class DeadSpotPilot:
-    """Call `observe` in each tick."""
+    """Call `observe` in each tick, after the systems have observed."""
 
     def __init__(
         self,
@@ -58,9 +58,10 @@ class DeadSpotPilot:
         self._goal: Array | None = None  # (3,) m, that place, or one at which it makes way
         self._cause = _SEEKING
 
-    def observe(self, context: TickContext) -> None:
+    def observe(self, context: TickContext, intents: list[Intent]) -> None:
+        """`intents` are those of the systems, whether or not they drive."""
         contact = self._rule.contact
-        self._rule.is_manual = self._progress.is_manual
+        self._rule.is_manual = any(each.is_manual for each in intents)
         if contact.is_in_contact and self._home is None:
             self._home = context.reference
         if contact.is_in_contact or not (contact.must_return or self._progress.awaits_log):

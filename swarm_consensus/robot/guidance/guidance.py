@@ -132,7 +132,7 @@ class MotionGuidance:
             self._planner.update(now)
             self._systems.observe(now)
             if self._dead_spots is not None:
-                self._dead_spots.observe(now)
+                self._dead_spots.observe(now, self._systems.intents())
 
     def look_out(self) -> None:
         """Check whether a drone needs the space that this robot is in."""

@@ -37,7 +37,6 @@ class ProgressMonitor:
         self._awaited: int | None = None  # that robot, once this one stands in the queue
         self.awaited_zone = ""  # for whose lease, door or reopening it waits
         self.awaits_log = False  # its work cannot go on without the log
-        self.is_manual = False  # a joystick has taken it over from its mission
         self.handover = "", -1  # the place and tick at which the robot last waited for the user's docking controller
 
     def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...]) -> None:

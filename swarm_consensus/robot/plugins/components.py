@@ -151,6 +151,10 @@ class Components:
             return None
         return _first([part.reason_to_hold() for part in self._all if part.binding == binding])
 
+    def intents(self) -> list[Intent]:
+        """Return what the systems want now, in the order of the table."""
+        return [intent for source in self.sources if (intent := source.intent()) is not None]
+
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Raises `PluginError` if a component fails, which stops the robot in this tick."""
         try:
@@ -175,8 +179,7 @@ class Components:
 
     def _paths(self, to_dock: bool) -> list[Array | None]:
         """Return what the systems that state an intent would answer to `aim` or `route`."""
-        intents = [intent for source in self.sources if (intent := source.intent()) is not None]
-        paths = [each.path() for each in intents if each.path is not None and each.is_dock_visit == to_dock]
+        paths = [each.path() for each in self.intents() if each.path is not None and each.is_dock_visit == to_dock]
         return [path[0] if to_dock else path for path in paths if path is not None]
 
     def closed(self) -> list[Closed]:

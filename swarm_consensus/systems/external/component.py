@@ -16,15 +16,15 @@ import numpy as np
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
-from swarm_consensus.robot.intents import Source
+from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.messages import STOP, ExternalInput, Goal, VelocityCommand
+from swarm_consensus.robot.planning.lazy_situation import context_of
 from swarm_consensus.robot.plugins.component import Override, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.scenario.basics import LARGEST
-from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.external.goals import REPLACED, GoalProgress, GoalState, trip_to, unreachable
 from swarm_consensus.systems.external.status import ExternalStatus
 from swarm_consensus.utilities.arrays import Array
@@ -97,22 +97,17 @@ class ExternalControl(SystemComponent):
     source = Source.EXTERNAL
 
     def __init__(self, settings: ExternalConfig, robot: RobotContext) -> None:
-        self._settings, self._robot = settings, robot
+        self._settings = settings
+        self._robot = robot
         self._context: TickContext | None = None
         self._command: VelocityCommand | None = None  # None: stale
-        self._commanded = self._used = -math.inf  # ticks of the last command, and of the last input in force
+        self._commanded = -math.inf  # tick of the last command
+        self._used = -math.inf  # last tick at which a command or a goal was in force
         self._has_controller = any(each.is_controlled for each in robot.config.places.values())
         self._plan: UserPlan | None = None
         self._trip: Trip | None = None
         self._arrived = False  # at its last goal
         self.progress: GoalProgress | None = None  # towards the last goal
-
-    def complete(self) -> None:
-        self._charging = self._robot.components.find(ChargingComponent)
-
-    @property
-    def _must_charge(self) -> bool:
-        return self._charging is not None and self._charging.must_charge
 
     def refusal(self, goal: Goal) -> str:
         """Return why the robot would reject a goal now; '' if it would accept it."""
@@ -139,12 +134,13 @@ class ExternalControl(SystemComponent):
         if context.tick - self._commanded >= self._settings.timeout:
             self._command = None
         if order := self._order():
-            self._command, self._used = None, -math.inf
+            self._command = None
+            self._used = -math.inf
             self._end_trip(GoalState.ABORTED, order)
         if self._command is not None or self._trip is not None:
             self._used = context.tick
-        has_mission = self._robot.active_orders.task.behaviour != "external"
-        self._robot.progress.is_manual = has_mission and self._command is not None
+        if self._trip is not None and self._command is None and self._robot.energy.must_charge:
+            self._trip.restart()
 
     def _take(self, received: ExternalInput, context: TickContext) -> None:
         if received.path is not None:
@@ -155,62 +151,46 @@ class ExternalControl(SystemComponent):
             self._end_trip(GoalState.CANCELED)
         if received.goal is not None:
             self._end_trip(GoalState.ABORTED, REPLACED)
-            self.progress, self._arrived = GoalProgress(received.goal), False
+            self.progress = GoalProgress(received.goal)
+            self._arrived = False
             if reason := self.refusal(received.goal):
-                self.progress.state, self.progress.reason = GoalState.ABORTED, reason
+                self.progress.state = GoalState.ABORTED
+                self.progress.reason = reason
             else:
                 patience = self._settings.patience * self._robot.config.period
                 self._trip = trip_to(received.goal, context.reference, self._robot, patience)
         if received.command is not None:
-            self._command, self._commanded = _usable(received.command), context.tick
+            self._command = _usable(received.command)
+            self._commanded = context.tick
             self._arrived = self._arrived and self._command is STOP
 
     def _end_trip(self, state: GoalState, reason: str = "") -> None:
         if self._trip is not None and self.progress is not None:
-            self.progress.state, self.progress.reason = state, reason
+            self.progress.state = state
+            self.progress.reason = reason
         self._trip = None
 
-    def _travel(self, trip: Trip, context: TickContext, situation: Situation) -> Override | None:
-        """Return how to move; None once the trip has ended."""
-        trip.update(context)
-        assert self.progress is not None
-        self.progress.remaining = trip.remaining
-        if trip.outcome is TripOutcome.UNDER_WAY:
-            return trip.steer(situation)
-        self._arrived = trip.outcome is TripOutcome.ARRIVED
-        if self._arrived:
-            self._end_trip(GoalState.SUCCEEDED)
-        else:
-            self._end_trip(GoalState.ABORTED, ": ".join(filter(None, ("no progress", trip.blocker))))
-        return None
-
-    def prefer(self, situation: Situation) -> Override | None:
-        context = self._context
+    def intent(self) -> Intent | None:
+        context, settings, robot = self._context, self._settings, self._robot
         if context is None or context.odometry is None:
             return None
+        has_mission = robot.active_orders.task.behaviour != "external"
         if self._command is not None:
-            return self._follow(self._command, heading_of(context.odometry.orientation), situation)
-        if self._must_charge:
-            if self._trip is not None:
-                self._trip.restart()
-            if context.tick - self._commanded >= self._settings.timeout + self._settings.release:
+            return Intent(steer=self._follow, path=self._rest_of_plan, is_manual=has_mission)
+        if robot.energy.must_charge:
+            if context.tick - self._commanded >= settings.timeout + settings.release:
                 return None
-        elif self._trip is not None and (override := self._travel(self._trip, context, situation)) is not None:
-            return override
-        robot = self._robot
-        has_mission = robot.active_orders.task.behaviour != "external" or robot.components.aim() is not None
-        if has_mission and context.tick - self._used >= self._settings.release:
-            return None
-        dims = len(situation.position)
-        return Override(
-            PreferredVelocity(np.zeros(dims), arrived=True, keeps_course=True),
-            command=STOP if dims == 2 else None,  # a multirotor holds its position against the wind
-            yields=False,
-            cause=None if self._arrived else _NO_INPUT,
-        )
+        elif self._trip is not None:
+            return Intent(steer=self._travel, path=self._end_of_trip)
+        has_other_work = has_mission or robot.intents.of(Source.CHARGING) is not None
+        is_released = has_other_work and context.tick - self._used >= settings.release
+        return None if is_released else Intent(steer=self._stand)
 
-    def _follow(self, command: VelocityCommand, heading: float, situation: Situation) -> Override:
-        forward, left, up = command.linear.tolist()
+    def _follow(self, situation: Situation) -> Override:
+        command, context = self._command, context_of(situation)
+        assert command is not None
+        assert context.odometry is not None
+        (forward, left, up), heading = command.linear.tolist(), heading_of(context.odometry.orientation)
         dims, cosine, sine = len(situation.position), math.cos(heading), math.sin(heading)
         left = left if dims == 3 else 0.0
         velocity = np.array((cosine * forward - sine * left, sine * forward + cosine * left, up)[:dims])
@@ -221,11 +201,38 @@ class ExternalControl(SystemComponent):
     def _follows_plan(self) -> bool:
         return self._plan is not None and self._command is not None and self._command is not STOP
 
-    def route(self) -> Array | None:
-        if self._plan is not None and self._context is not None and self._follows_plan:
-            return self._plan.rest(self._context.reference)
-        trip = None if self._must_charge else self._trip
-        return None if self._command is not None or trip is None or trip.is_there else trip.target[None, :2]
+    def _rest_of_plan(self) -> Array | None:
+        if self._plan is None or self._context is None or not self._follows_plan:
+            return None
+        return self._plan.rest(self._context.reference)
+
+    def _travel(self, situation: Situation) -> Override:
+        """Advance the trip to the goal, whose patience therefore runs only while it drives."""
+        trip, progress = self._trip, self.progress
+        assert trip is not None
+        assert progress is not None
+        trip.update(context_of(situation))
+        progress.remaining = trip.remaining
+        if trip.outcome is TripOutcome.UNDER_WAY:
+            return trip.steer(situation)
+        self._arrived = trip.outcome is TripOutcome.ARRIVED
+        if self._arrived:
+            self._end_trip(GoalState.SUCCEEDED)
+        else:
+            self._end_trip(GoalState.ABORTED, ": ".join(filter(None, ("no progress", trip.blocker))))
+        return self._stand(situation)
+
+    def _end_of_trip(self) -> Array | None:
+        return None if self._trip is None or self._trip.is_there else self._trip.target[None, :2]
+
+    def _stand(self, situation: Situation) -> Override:
+        dims = len(situation.position)
+        return Override(
+            PreferredVelocity(np.zeros(dims), arrived=True, keeps_course=True),
+            command=STOP if dims == 2 else None,  # a multirotor holds its position against the wind
+            yields=False,
+            cause=None if self._arrived else _NO_INPUT,
+        )
 
     def publications(self) -> Mapping[str, Sequence[str]]:
         """Ask the user's docking controller to drive, about twice a second while the robot waits for that."""

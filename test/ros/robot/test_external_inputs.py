@@ -221,7 +221,7 @@ def test_a_plan_becomes_the_route_of_the_commanded_robot(rig: Rig) -> None:
     rig.until(lambda: rig.robot._external._plan._data)
     send_velocity(rig, rig.publisher(Twist, "cmd_vel_in"), twist(0.1, kind=Twist))
     rig.step()
-    assert rig.control.route()[-2:].tolist() == [[1.0, 0.0], [1.0, -2.0]]
+    assert rig.control.intent().path()[-2:].tolist() == [[1.0, 0.0], [1.0, -2.0]]
 
 
 def test_the_frame_altitude_and_heading_of_a_goal() -> None:
