@@ -12,6 +12,7 @@ from robot.recovery_rig import RATE, Rig, world
 
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.motion.behaviour import PreferredVelocity
+from swarm_consensus.robot.intents import Intent
 from swarm_consensus.robot.planning.progress_monitor import BLOCKED_S, ProgressMonitor
 from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.safety.limits import Limit
@@ -51,17 +52,17 @@ def test_robot_that_a_link_holds_back_names_it() -> None:
 def test_blocked_is_reported_after_some_seconds_and_ends_with_progress(orders: Any, active: Any, detail: str) -> None:
     monitor, reports = ProgressMonitor(orders()), []
     for tick in range(round((BLOCKED_S + 1.0) * RATE)):
-        monitor.update(EAST, (0.0, 0.1 * (tick % 2), 1.0), active)  # sidestepping is not progress
+        monitor.update(EAST, (0.0, 0.1 * (tick % 2), 1.0), active, Intent())  # sidestepping is not progress
         reports.append(monitor.report())
     assert set(reports[: round(BLOCKED_S * RATE) - 1]) == {(Reason.NONE, "")}
     assert reports[-1] == (Reason.BLOCKED, detail)
-    monitor.update(EAST, (0.4, 0.0, 1.0), active)
+    monitor.update(EAST, (0.4, 0.0, 1.0), active, Intent())
     assert monitor.report() == (Reason.NONE, "")
 
 
 def test_robot_that_slides_along_a_wall_or_oscillates_by_itself_is_not_blocked(orders: Any) -> None:
     slides, hovers = ProgressMonitor(orders()), ProgressMonitor(orders())
     for tick in range(20 * RATE):
-        slides.update(EAST, (0.0, 0.1 * tick / RATE, 1.0), (WALL,))
-        hovers.update(PreferredVelocity(EAST.velocity * (-1) ** tick, arrived=False), (0.0, 0.0, 1.0), ())
+        slides.update(EAST, (0.0, 0.1 * tick / RATE, 1.0), (WALL,), Intent())
+        hovers.update(PreferredVelocity(EAST.velocity * (-1) ** tick, arrived=False), (0.0, 0.0, 1.0), (), Intent())
         assert slides.report() == hovers.report() == (Reason.NONE, "")

@@ -302,7 +302,7 @@ class MotionGuidance:
         self._shield.announce_stop(self.deadlock.stays_until)
         if preferred is None:
             return decision
-        self.progress.update(preferred, step.start, decision.active)
+        self.progress.update(preferred, step.start, decision.active, self._intents.winner)
         if preferred.arrived:
             tracking.stall.blocked = False
         override = self.arbiter.override

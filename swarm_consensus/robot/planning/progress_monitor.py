@@ -8,6 +8,7 @@ from typing import Final
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.intents import Intent
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.utilities.arrays import Vector, norm, spatial
@@ -32,16 +33,15 @@ class ProgressMonitor:
         self._arrived = False
         self._unreachable = ""
         self._waits_for: int | None = None
-        self.at_goal: bool | None = None  # whether it stands at an ordered goal; None: the behaviour tells
         self.queues_behind: int | None = None  # a robot that is ahead of it at a station; set it in each tick
         self._awaited: int | None = None  # that robot, once this one stands in the queue
         self.awaited_zone = ""  # for whose lease, door or reopening it waits
         self.awaits_log = False  # its work cannot go on without the log
         self.handover = "", -1  # the place and tick at which the robot last waited for the user's docking controller
 
-    def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...]) -> None:
-        """Update with this tick's preferred velocity, setpoint and active constraints."""
-        self._arrived = bool(preferred.arrived) if self.at_goal is None else self.at_goal
+    def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...], winner: Intent) -> None:
+        """Update with this tick's preferred velocity, setpoint, active constraints and winning intent."""
+        self._arrived = bool(preferred.arrived) if winner.has_arrived is None else winner.has_arrived
         self._waits_for = preferred.waits_for
         self._awaited = self.queues_behind if self._arrived else None
         self.queues_behind = None

@@ -12,9 +12,9 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours import SHIPPED, load_solvers, shipped
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import ORDER, PacketHandler
-from swarm_consensus.robot.active_orders import Area, TripGoal
-from swarm_consensus.robot.intents import Source
-from swarm_consensus.robot.plugins.component import Override, Priority, SystemComponent
+from swarm_consensus.robot.active_orders import Area
+from swarm_consensus.robot.intents import Intent, Source
+from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.audit_log import KEPT, SPAN, AuditLog
@@ -161,17 +161,14 @@ class OperatorsComponent(SystemComponent):
         if entry is not None and entry.tick <= tick:
             territories.revoke(entry.robot, release.claim)
 
-    def trip_goal(self) -> TripGoal | None:
-        return self._goal.goal
+    def intent(self) -> Intent | None:
+        return self._goal.intent()
 
     def observe(self, context: TickContext) -> None:
         self._present = context.neighbours.liveness.present
         self._goal.observe(context)
         if self._robot.config.teammates is not None:
             self._mind_dead_spots(context)
-
-    def prefer(self, situation: Situation) -> Override | None:
-        return self._goal.override(situation)
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         return self._goal.adjust(situation, preferred)

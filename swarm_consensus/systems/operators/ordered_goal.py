@@ -25,10 +25,9 @@ from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
-from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
-from swarm_consensus.robot.plugins.component import Override
+from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.order_syntax import ON_ROUTE, args_of, waypoints
@@ -57,12 +56,16 @@ class OrderedGoal:
     """The trips of the `goto` or `route` in force. If it `resumes`, a route continues where the robot left it."""
 
     def __init__(self, robot: RobotContext, resumes: bool) -> None:
-        self._robot, self._orders, self._rate = robot, robot.active_orders, robot.config.rate
+        self._robot = robot
+        self._orders = robot.active_orders
+        self._rate = robot.config.rate
         self._every = max(round(EVERY_S * self._rate), 1)
         self._points: list[Array] = []  # (3,) m each, those that are left; empty: the behaviour tells the arrival
         self._trip: Trip | None = None  # to the first of them, or else to the end
         self._progress: _Progress | None = None  # of the last route
-        self._is_route = self._settled = False
+        self._is_route = False
+        self._settled = False  # in a crowd at the goal
+        self._has_arrived: bool | None = None  # as in `Intent`
         self._ahead: set[int] = set()  # robots that have passed the next waypoint
         with suppress(*UNREADABLE):
             stored = msgspec.msgpack.decode(robot.disk.load(FILE) or b"", type=_Progress)
@@ -79,21 +82,24 @@ class OrderedGoal:
         `present` is the robot's own, m. A point without an altitude takes that of the point before it.
         """
         orders, z = self._orders, present if altitude is None else altitude[1]
-        orders.altitude, orders.has_goal = None if altitude is None else z, goal is not None
+        orders.altitude = None if altitude is None else z
+        orders.has_goal = goal is not None
         self._points = []
         self._trip = None
         self._is_route = False
-        self._robot.progress.at_goal = None
+        self._has_arrived = None
         if goal is None:
             return
         for x, y, *given in waypoints(args_of(goal.order)):
             z = given[0] if given and (altitude is None or altitude[0] < goal.index) else z
             self._points.append(np.array([x, y, z]))
         if orders.task.behaviour not in ON_ROUTE:  # a formation or a flock goes to the end, and tells when it is there
-            self._trip, self._points = Trip(self._robot, Destination(self._points[-1])), []
+            self._trip = Trip(self._robot, Destination(self._points[-1]))
+            self._points = []
             return
         if len(self._points) > 1:
-            known, self._is_route = self._progress, True
+            self._is_route = True
+            known = self._progress
             if known is None or (known.index, known.data) != (goal.index, goal.order.data):
                 known = self._store(_Progress(VERSION, goal.index, goal.order.data, 0))
             del self._points[: min(known.passed, len(self._points) - 1)]
@@ -113,11 +119,19 @@ class OrderedGoal:
         self._trip = Trip(self._robot, destination)
         self._settled = False
         self._ahead = set()
-        self._robot.progress.at_goal = False
+        self._has_arrived = False
+
+    def intent(self) -> Intent | None:
+        """The mission's behaviour drives, except that the trip itself comes to rest at the pose of a named place."""
+        trip = self._trip
+        if trip is None:
+            return None
+        takes_pose = trip.destination.has_pose and not self._is_docking
+        return Intent(goal=trip.goal, steer=trip.override if takes_pose else None, has_arrived=self._has_arrived)
 
     @property
-    def goal(self) -> TripGoal | None:
-        return None if self._trip is None else self._trip.goal
+    def _is_docking(self) -> bool:
+        return self._robot.intents.of(Source.CHARGING) is not None
 
     def observe(self, context: TickContext) -> None:
         """Pass a waypoint or note the arrival."""
@@ -125,8 +139,9 @@ class OrderedGoal:
         if not self._points or trip is None:
             return
         is_base = self._orders.task.base == robot.config.index
-        if is_base or self._orders.stop is not None or robot.components.aim() is not None:  # or it is docking
-            self._settled, robot.progress.at_goal = False, None
+        if is_base or self._orders.stop is not None or self._is_docking:
+            self._settled = False
+            self._has_arrived = None
             trip.restart()
             return
         trip.update(context)
@@ -136,7 +151,7 @@ class OrderedGoal:
         if len(self._points) == 1:
             self._settled = at_rest and not trip.passes and self._is_crowded(context, trip.target, 1.0)
             is_there = trip.outcome is TripOutcome.ARRIVED if trip.destination.has_pose else trip.passes
-            robot.progress.at_goal = is_there or self._settled
+            self._has_arrived = is_there or self._settled
             return
         is_held = any(limit.kind in ("link", "sight") and limit.robot in self._ahead for limit in context.active)
         is_passed = trip.passes or self._is_crowded(context, trip.target, 1.0 if at_rest else DENSE)
@@ -166,12 +181,6 @@ class OrderedGoal:
         if distance > share * spacing * math.sqrt(max(nearer, 1)):
             return False
         return bool(self._robot.planner.guidance.sees(context.reference, point))
-
-    def override(self, situation: Situation) -> Override | None:
-        """Return how to come to rest at the pose of a named place."""
-        trip = self._trip
-        has_pose = trip is not None and trip.destination.has_pose and self._robot.components.aim() is None
-        return trip.override(situation) if trip is not None and has_pose else None
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Stop `go_to` from pushing on in a crowd. The robot still makes way for others."""

@@ -242,7 +242,6 @@ def test_without_a_permit_it_waits_however_low_it_is(
     assert part is not None
     assert part.errand.what.startswith("waiting")
     (aim,) = part.intent().path()
-    assert aim is not None
     assert np.hypot(*(aim - path[-1])) < 0.3  # it aims at its own position, so others need not yield to it
 
 
