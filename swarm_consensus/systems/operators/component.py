@@ -17,6 +17,7 @@ from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.census import bits_of
 from swarm_consensus.systems.operators.audit_log import KEPT, SPAN, AuditLog
 from swarm_consensus.systems.operators.feasibility import free_objection, release_objection
 from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator, TerritoryRelease
@@ -79,14 +80,19 @@ class OperatorsComponent(SystemComponent):
         log.machines[COMMANDS] = self.desk.machine
         log.reader = self.desk
         log.journal = lambda: self.minutes.durable_lines() if self.minutes else ()
-        self._robot, self._log, self._swarm, self._config = robot, log, trust.swarm, settings
-        self._tick = self._retry = 0  # `_retry`: earliest tick for writing to the journal after a failure
+        self._robot = robot
+        self._log = log
+        self._swarm = trust.swarm
+        self._config = settings
+        self._tick = 0
+        self._retry = 0  # earliest tick for writing to the journal after a failure
         self._present = ALL  # bitmap of the robots that were received lately, directly or through others
         self.desk.release_objection = self._release_objection
         self.desk.free_objection = self._free_objection
         self._zones = ZoneFollower(robot.active_orders, robot.disk) if config.zones else None
         self.open_journal()
-        self._goal, self._rulings = OrderedGoal(robot, resumes=behind), RecentRulings(self.desk.machine, config.rate)
+        self._goal = OrderedGoal(robot, resumes=behind)
+        self._rulings = RecentRulings(self.desk.machine, config.rate)
         log.anew += [self.open_journal, self._goal.forget]
 
     def open_journal(self) -> None:
@@ -98,20 +104,20 @@ class OperatorsComponent(SystemComponent):
         return {ORDER: lambda packet: self.desk.take_request(packet, self._tick)}
 
     def begin(self, tick: int) -> None:
-        self._tick, territories, halts = tick, self._robot.territories, self.desk.halts
+        self._tick = tick
+        territories = self._robot.territories
         if territories.is_used:
-            halts.holders = sum([1 << each.robot for each in territories.table.entries.values() if each.rings])
-            self.desk.is_apart, self.priority = (
-                territories.holds,
-                Priority.TURNS if halts.awaiting else Priority.OFFERED,
-            )
+            holders = [each.robot for each in territories.table.entries.values() if each.rings]
+            self._note_unreachable(bits_of(holders), territories.holds)
 
-    def _mind_dead_spots(self, context: TickContext) -> None:
-        """Treat the robots that are out of contact like the holders of territories."""
-        halts = self.desk.halts
-        halts.holders = context.neighbours.census.lost_bits | context.is_unheard << self._robot.config.index
-        self.desk.is_apart = context.is_unheard
-        self.priority = Priority.TURNS if halts.awaiting else Priority.OFFERED
+    def _note_unreachable(self, robots: int, is_apart: bool) -> None:
+        """Note the bitmap of the robots that move out of radio contact, and whether this one does.
+
+        A halt for one of them gets a place in the frames even when these are full.
+        """
+        self.desk.halts.unreachable = robots
+        self.desk.is_apart = is_apart
+        self.priority = Priority.TURNS if self.desk.halts.undelivered else Priority.OFFERED
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         self._goal.hear(sender, message)
@@ -120,39 +126,55 @@ class OperatorsComponent(SystemComponent):
 
     def act(self, position: Array | None) -> None:
         """Write new rulings to the journal, and apply the orders in force."""
-        desk, active_orders, config = self.desk, self._robot.active_orders, self._robot.config
-        if self.minutes is not None and self._tick >= self._retry:
-            self.minutes.keep(desk.machine.lines, desk.machine.before, self._proposer)
-            if self.minutes.stopped:  # orders are obeyed all the same
-                self._retry = self._tick + RETRY_S * config.rate
-                desk.refused["journal not written"] += 1
+        desk, orders = self.desk, self._robot.active_orders
+        self._write_journal()
         while desk.machine.released:
             self._release(*desk.machine.released.pop())
-        desk.note_landing(active_orders.landed_at)
+        desk.note_landing(orders.landed_at)
         if desk.decide(self._tick):
-            altitude = float(config.altitude[0] if position is None else position[2])
-            if not active_orders.cruises or position is None or altitude < config.altitude[0]:
-                altitude = config.task.altitude or altitude  # it takes off or lands: use its start altitude
-            fence = desk.fence
-            area = None if fence is None else Area(fence[0], fence[1].corners, fence[1].altitude)
-            active_orders.change(desk.task(config.task, altitude), area)
-            active_orders.is_directed = desk.directs
-            self._goal.order(desk.goal, desk.altitude, altitude)
-        desk.log_fault, desk.leads = self._log.log_node.stopped, self._log.log_node.leads
-        desk.restrain(active_orders)
+            self._change_task(self._present_altitude(position))
+        desk.log_fault = self._log.log_node.stopped
+        desk.leads = self._log.log_node.leads
+        desk.restrain(orders)
         if self._zones is not None:
             self._zones.follow(desk.machine.zones, desk.behind)
 
-    def _free_objection(self, order: Order) -> str:
+    def _write_journal(self) -> None:
+        """If the disk fails, the robot tries again later, and obeys the orders all the same."""
+        if self.minutes is None or self._tick < self._retry:
+            return
+        self.minutes.keep(self.desk.machine.lines, self.desk.machine.before, self._proposer)
+        if self.minutes.stopped:
+            self._retry = self._tick + RETRY_S * self._robot.config.rate
+            self.desk.refused["journal not written"] += 1
+
+    def _present_altitude(self, position: Array | None) -> float:
+        """Return the altitude for goals that have none, m. During a take-off or a landing, that of the start."""
         config = self._robot.config
-        present = self._present | 1 << config.index
-        return free_objection(order, [name for robot, name in enumerate(config.names) if present >> robot & 1])
+        lowest = float(config.altitude[0])
+        if position is None:
+            return config.task.altitude or lowest
+        altitude = float(position[2])
+        is_cruising = self._robot.active_orders.cruises and altitude >= lowest
+        return altitude if is_cruising else config.task.altitude or altitude
+
+    def _change_task(self, altitude: float) -> None:
+        desk, orders, fence = self.desk, self._robot.active_orders, self.desk.fence
+        area = None if fence is None else Area(fence[0], fence[1].corners, fence[1].altitude)
+        orders.change(desk.task(self._robot.config.task, altitude), area)
+        orders.is_directed = desk.directs
+        self._goal.order(desk.goal, desk.altitude, altitude)
+
+    def _free_objection(self, order: Order) -> str:
+        names = self._robot.config.names
+        return free_objection(order, [name for robot, name in enumerate(names) if self._is_present(robot)])
 
     def _release_objection(self, order: Order) -> str:
-        config, entries = self._robot.config, self._robot.territories.table.latest.values()
-        claims = {each.robot: each.number for each in entries if each.rings}
-        received = [robot for robot in claims if self._present >> robot & 1 or robot == config.index]
-        return release_objection(order, config.names, claims, received)
+        claims = {each.robot: each.number for each in self._robot.territories.table.latest.values() if each.rings}
+        return release_objection(order, self._robot.config.names, claims, list(filter(self._is_present, claims)))
+
+    def _is_present(self, robot: int) -> bool:
+        return robot == self._robot.config.index or bool(self._present >> robot & 1)
 
     def _release(self, release: TerritoryRelease, tick: int) -> None:
         """Revoke a claim that predates the order. Numbers begin again if all robots lose their tables."""
@@ -167,8 +189,9 @@ class OperatorsComponent(SystemComponent):
     def observe(self, context: TickContext) -> None:
         self._present = context.neighbours.liveness.present
         self._goal.observe(context)
-        if self._robot.config.teammates is not None:
-            self._mind_dead_spots(context)
+        if self._robot.config.teammates is not None:  # robots with scanners drive on in dead spots
+            itself = bits_of([self._robot.config.index]) if context.is_unheard else 0
+            self._note_unreachable(context.neighbours.census.lost_bits | itself, context.is_unheard)
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         return self._goal.adjust(situation, preferred)
@@ -179,8 +202,10 @@ class OperatorsComponent(SystemComponent):
 
     def say(self, room: int) -> tuple[Raw, ...]:
         """Relay a halt, and answer ground stations; they repeat a request that gets no answer."""
-        halt, others = self.desk.halts.notes(), self.desk.notes() or self._turns.notes() or self._goal.notes(self._tick)
-        return halt + others if sum(map(len, halt + others)) <= room else halt or others
+        halts = self.desk.halts.notes()
+        other = self.desk.notes() or self._turns.notes() or self._goal.notes(self._tick)
+        both_fit = sum(map(len, halts + other)) <= room
+        return halts + other if both_fit else halts or other
 
     def status(self) -> Mapping[str, Any]:
         orders = self.desk.status(self._robot.active_orders.motors, self._robot.geofence.told)

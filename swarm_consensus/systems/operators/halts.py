@@ -1,8 +1,9 @@
 """Signed halts on one robot: obeyed on arrival, and relayed from robot to robot without the replicated log.
 
 A robot repeats each halt that it knows in its frames, whether or not the halt addresses it. It goes on after the halt
-commits, for robots whose logs lag, and ends once the halt is lifted for all robots. A halt for a robot that holds a
-territory is in every frame, since that robot may come into range at any time.
+commits, for robots whose logs lag, and ends once the halt is lifted for all robots. A robot is *unreachable* while it
+moves out of radio contact, in a territory or a dead spot. A halt for it is in every frame, since it may come into range
+at any time.
 
 Each receiver verifies the operator's signature and judges the halt by its own log. If that log has passed the request's
 number, the log alone says whether the robot is halted, so a replay cannot undo a `resume`. Otherwise the robot stops,
@@ -30,11 +31,12 @@ from swarm_consensus.systems.operators.roles import ALWAYS, Order, Request, Stan
 
 TOPIC = "halt"  # of the note: a `Heard`
 HALTED = "halted"  # file of the halts that hold this robot: a list of `Heard`, or only one up to version 0.3.0
-AWAITING = "halts_to_relay"  # file of the halts that address a holder of a territory: a list of `Heard`
+UNDELIVERED = "halts_to_relay"  # file of the halts that address an unreachable robot: a list of `Heard`
 KEPT = 16  # halts that the log lacks, and as many that it has
 CHECKS = 4  # signature verifications per tick, at most one for each neighbour
 BURST_S = 1  # s for which a new halt is in every frame
 REPEAT_S = 0.5  # s between its later repetitions
+_ANY_ROBOT = (1 << ROBOTS) - 1  # bitmap
 Heard: TypeAlias = tuple[int, bytes]  # tick at which a request first reached a robot, and its bytes
 _heard_decoder: msgspec.msgpack.Decoder[Heard] = msgspec.msgpack.Decoder(tuple[Count, bytes])
 _file_decoder: msgspec.msgpack.Decoder[list[Heard]] = msgspec.msgpack.Decoder(list[tuple[Count, bytes]])
@@ -54,7 +56,11 @@ class Halt:
     def covers(self, other: Halt) -> bool:
         """Return whether this halt replaces another: it has the same author, and is neither older nor narrower."""
         is_later = self.request.author == other.request.author and self.request.number >= other.request.number
-        return is_later and not addressed(other.order) & ~addressed(self.order)
+        return is_later and self.addresses_all(addressed(other.order))
+
+    def addresses_all(self, robots: int) -> bool:
+        """Return whether it addresses each robot of a bitmap."""
+        return not robots & ~addressed(self.order)
 
 
 def _read(heard: Heard, holds: bool = False) -> Halt | None:
@@ -70,8 +76,9 @@ def _load(data: bytes) -> list[Heard]:
     return []
 
 
-def _importance(halt: Halt) -> tuple[bool, int]:
-    return halt.holds, (addressed(halt.order) % (1 << ROBOTS)).bit_count()
+def _most_important(halts: list[Halt]) -> list[Halt]:
+    """Return at most `KEPT` halts: those that hold this robot, and then those that address most robots."""
+    return sorted(halts, key=lambda halt: (halt.holds, (addressed(halt.order) & _ANY_ROBOT).bit_count()))[-KEPT:]
 
 
 class Halts:
@@ -82,14 +89,17 @@ class Halts:
     """
 
     def __init__(self, config: AgentConfig, machine: Commands, disk: Disk, largest: int, refused: Counter[str]) -> None:
-        self._config, self._machine, self._disk, self._largest = config, machine, disk, largest
-        self._saved = {file: _load(disk.load(file) or b"") for file in (HALTED, AWAITING)}
-        self._to_save = own = self._saved[HALTED]
-        stored = dict.fromkeys([*own, *self._saved[AWAITING]])
-        self._known = [halt for heard in stored if (halt := _read(heard, holds=heard in own))]
-        self.holders = 0  # bitmap of the robots that hold territories
+        self._config = config
+        self._machine = machine
+        self._disk = disk
+        self._largest = largest
+        self._saved = {file: _load(disk.load(file) or b"") for file in (HALTED, UNDELIVERED)}
+        self._to_save = self._saved[HALTED]  # in the next tick
+        stored = dict.fromkeys([*self._saved[HALTED], *self._saved[UNDELIVERED]])
+        self._known = [halt for heard in stored if (halt := _read(heard, holds=heard in self._saved[HALTED]))]
+        self.unreachable = 0  # bitmap of robots
         self._checked: list[int] = []  # neighbours whose halts were verified in this tick
-        self._frames = 0
+        self._frames = 0  # that this robot has sent
         # cache: the machine's orders in force, and the authors and motion orders that some robot follows
         self._followed: tuple[dict[str, StandingOrder], set[tuple[bytes, Order]]] = ({}, set())
         self._refused = refused
@@ -112,12 +122,18 @@ class Halts:
             halt = _read((min(first, tick), data)) if len(data) <= self._largest else None
         if halt is None:
             self._refused["garbage"] += 1
-        elif self._is_news(halt) and len(self._checked) < CHECKS and sender not in self._checked:
-            self._checked.append(sender)
-            if self._machine.roles.is_signed(halt.request):
-                self._add(halt)
-            else:
-                self._refused["forged"] += 1
+        elif self._is_news(halt):
+            self._verify(halt, sender)
+
+    def _verify(self, halt: Halt, sender: int) -> None:
+        """Keep a relayed halt if its signature is valid. One beyond this tick's checks is ignored, and comes again."""
+        if len(self._checked) >= CHECKS or sender in self._checked:
+            return
+        self._checked.append(sender)
+        if self._machine.roles.is_signed(halt.request):
+            self._add(halt)
+        else:
+            self._refused["forged"] += 1
 
     def _is_news(self, halt: Halt) -> bool:
         is_current = self._is_pending(halt) or self._is_followed(halt)
@@ -130,7 +146,9 @@ class Halts:
     def _is_pending(self, halt: Halt) -> bool:
         """Return whether the log may yet allow a halt: its author has the role, and its number is unused."""
         roles, request = self._machine.roles, halt.request
-        return request.number > roles.numbers.get(request.author, 0) and not roles.may(request.author, ALWAYS)
+        is_unused = request.number > roles.numbers.get(request.author, 0)
+        objection = roles.may(request.author, ALWAYS)
+        return is_unused and not objection
 
     def _is_followed(self, halt: Halt) -> bool:
         """Return whether the log halts some robot by the same order of the same author."""
@@ -147,8 +165,8 @@ class Halts:
         order that lifts a halt before its restart.
         """
         self._checked = []
-        self._save(self._to_save)  # one tick late, so that a slow disk cannot delay the stop command
-        self._save([halt.heard for halt in self.awaiting if not halt.holds], AWAITING)
+        self._save(HALTED, self._to_save)  # one tick late, so that a slow disk cannot delay the stop command
+        self._save(UNDELIVERED, [halt.heard for halt in self.undelivered if not halt.holds])
         pending, settled = [], []
         for halt in self._known:
             if self._is_pending(halt):
@@ -156,7 +174,7 @@ class Halts:
                 pending.append(halt)
             elif halt.holds or self._is_followed(halt):
                 settled.append(halt)
-        self._known = [halt for group in (pending, settled) for halt in sorted(group, key=_importance)[-KEPT:]]
+        self._known = _most_important(pending) + _most_important(settled)
         self._to_save = [halt.heard for halt in self._known if halt.holds]
 
     def lift(self) -> None:
@@ -164,9 +182,9 @@ class Halts:
         for halt in self._known:
             halt.holds = halt.holds and self._is_pending(halt)
         self._to_save = [halt.heard for halt in self._known if halt.holds]
-        self._save(self._to_save)
+        self._save(HALTED, self._to_save)
 
-    def _save(self, halts: list[Heard], file: str = HALTED) -> None:
+    def _save(self, file: str, halts: list[Heard]) -> None:
         if halts != self._saved[file]:
             self._saved[file] = halts
             with suppress(StorageError):  # they are obeyed anyway
@@ -178,9 +196,9 @@ class Halts:
         return max([halt for halt in self._known if halt.holds], key=lambda halt: halt.heard[0], default=None)
 
     @property
-    def awaiting(self) -> list[Halt]:
-        """The halts that address a holder of a territory."""
-        return [halt for halt in self._known if addressed(halt.order) & self.holders]
+    def undelivered(self) -> list[Halt]:
+        """The halts that address an unreachable robot."""
+        return [halt for halt in self._known if addressed(halt.order) & self.unreachable]
 
     def to_propose(self) -> list[Halt]:
         """Return each author's oldest halt that the log lacks. A later one would use up its number."""
@@ -188,17 +206,22 @@ class Halts:
         return list({halt.request.author: halt for halt in pending}.values())
 
     def notes(self) -> tuple[Raw, ...]:
-        """Return the halt that has been due for longest, if any, after one for the holders of territories."""
+        """Return the halts for this tick's frame: one for the unreachable robots, and one that is due."""
         self._frames += 1
-        halt, rate, awaiting = (
-            min(self._known, key=lambda each: each.due, default=None),
-            self._config.rate,
-            self.awaiting,
-        )
-        widest = [each for each in awaiting if not self.holders & ~addressed(each.order)][:1] or awaiting
-        chosen = [widest[self._frames % len(widest)].heard] if widest else []
-        if halt is not None and halt.due <= self._frames:
-            halt.sent += 1
-            halt.due = self._frames + (1 if halt.sent < BURST_S * rate else round(REPEAT_S * rate))
-            chosen.append(halt.heard)
-        return tuple([raw for heard in dict.fromkeys(chosen) for raw in note(TOPIC, msgspec.msgpack.encode(heard))])
+        halts = [halt.heard for halt in (self._next_undelivered(), self._next_due()) if halt is not None]
+        return tuple([raw for heard in dict.fromkeys(halts) for raw in note(TOPIC, msgspec.msgpack.encode(heard))])
+
+    def _next_undelivered(self) -> Halt | None:
+        """Return a halt that addresses all unreachable robots, or else each undelivered one in turn."""
+        undelivered = self.undelivered
+        in_turn = undelivered[self._frames % len(undelivered)] if undelivered else None
+        return next((halt for halt in undelivered if halt.addresses_all(self.unreachable)), in_turn)
+
+    def _next_due(self) -> Halt | None:
+        """Return the halt that has been due for longest, and schedule its repetition."""
+        halt, rate = min(self._known, key=lambda each: each.due, default=None), self._config.rate
+        if halt is None or halt.due > self._frames:
+            return None
+        halt.sent += 1
+        halt.due = self._frames + (1 if halt.sent < BURST_S * rate else round(REPEAT_S * rate))
+        return halt

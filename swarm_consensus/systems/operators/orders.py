@@ -235,7 +235,7 @@ class OrderDesk:
         self._standing: tuple[dict[str, StandingOrder], dict[str, StandingOrder]] = ({}, {})
         self._resumes = not _TASK.isdisjoint(self._obeyed)  # the restored task differs from the configured one
         self.halts = Halts(config, self.machine, self._disk, self._largest, self.refused)
-        self.is_apart = False  # it holds a territory
+        self.is_apart = False  # it holds a territory, or is in a dead spot
         self.release_objection: Callable[[Order], str] = lambda _: ""  # why a `release` is impossible, or ''
         self.free_objection: Callable[[Order], str] = lambda _: ""  # likewise for a `free`
         self.leads = False  # whether this robot is the leader of its log
@@ -595,7 +595,7 @@ class OrderDesk:
     @property
     def _is_uncertain(self) -> bool:
         """Whether the robot waits for the log. One that restarts apart must return first, unless it knows of a halt."""
-        may_return = self.is_apart and not any(concerns(halt.order, self._own) for halt in self.halts.awaiting)
+        may_return = self.is_apart and not any(concerns(halt.order, self._own) for halt in self.halts.undelivered)
         return self.behind and not may_return
 
     @property
