@@ -10,13 +10,14 @@ from swarm_consensus.robot.messages import MOVING, LifeState, Status, TickInput,
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.teammates.rule import TeammateRule
 from swarm_consensus.safety.territory import ClaimStage
 
 
 def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
     """Return the status at the end of a tick."""
     shield, neighbours, life, cause = robot.shield, robot.neighbours, robot.sortie.life, decision.cause
-    refused, geofence = robot.radio.refused(), robot.geofence
+    refused = robot.radio.refused()
     status = Status(  # positional arguments, and the rest afterwards: twice as fast
         MOVING if decision.is_moving or cause is None else cause.text,
         np.array(shield.setpoint),
@@ -27,50 +28,87 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         tuple([limit.text(robot.names) for limit in decision.active]),
         sum([count for _, count in refused]),
     )
-    status.lambda2, status.reception = neighbours.link_state.lambda2, neighbours.reception
-    status.refused, status.charge, status.vehicle = refused, given.charge, given.vehicle
-    if (pose := robot.tracking.pose) is not None:
-        status.altitude, status.speed = pose.position[2], math.hypot(*pose.odometry.velocity.tolist())
-        status.heading = pose.heading
-    status.home, status.behaviour = robot.sortie.pad, robot.orders.task.behaviour
-    status.tail, status.strays = None if shield.tail is None else np.array(shield.tail), robot.tracking.body.extra_error
+    status.lambda2 = neighbours.link_state.lambda2
+    status.reception = neighbours.reception
+    status.refused = refused
+    status.behaviour = robot.orders.task.behaviour
+    _report_vehicle(status, robot, given)
     for name, reported in robot.systems.status().items():
         setattr(status, name, reported)
     status.law = decision.law
     status.internal_error = robot.systems.errors.text
-    status.members, status.state, status.armed = robot.admission.status(), life.state, life.motors
+    status.members = robot.admission.status()
+    status.state = life.state
+    status.armed = life.motors
     if shield.territories.is_used:
         _report_territories(status, robot, given.tick)
+    _report_errand(status, robot, decision)
     if cause is not None:
-        status.reason, status.detail, status.awaited = cause.reason, cause.detail, cause.awaited
+        status.reason = cause.reason
+        status.detail = cause.detail
+        status.awaited = cause.awaited
         status.faulty = cause.reason is Reason.FAULT
+    elif life.state is LifeState.IN_SWARM:
+        _report_progress(status, robot)
+    if shield.filter.teammates is not None:
+        _report_invisible(status, robot, shield.filter.teammates, decision)
+    return status
+
+
+def _report_vehicle(status: Status, robot: Parts, given: TickInput) -> None:
+    pose, tail = robot.tracking.pose, robot.shield.tail
+    status.charge = given.charge
+    status.vehicle = given.vehicle
+    status.home = robot.sortie.pad
+    status.tail = None if tail is None else np.array(tail)
+    status.strays = robot.tracking.body.extra_error
+    if pose is not None:
+        status.altitude = pose.position[2]
+        status.speed = math.hypot(*pose.odometry.velocity.tolist())
+        status.heading = pose.heading
+
+
+def _report_errand(status: Status, robot: Parts, decision: TickDecision) -> None:
+    """Say where the robot goes instead of following its mission."""
+    cause, geofence = decision.cause, robot.geofence
     if cause is not None and decision.is_moving:
         status.errand = cause.text if geofence.within else f"outside the fence: {cause.text}"
-    elif geofence.outside and (
-        cause is None or life.state is LifeState.TAKING_OFF or (geofence.index and not geofence.within)
-    ):
-        status.errand = geofence.errand
-    if cause is None and life.state is LifeState.IN_SWARM:
-        reason, detail = robot.guidance.progress.report()
-        if reason is not Reason.ARRIVED or not status.errand:  # a dock is not the goal of its mission
-            status.reason, status.detail = reason, detail
-        if shield.filter.perception.has_scanners and (unseen := robot.near_zone_store.advice):
-            status.reason = Reason.BLOCKED
-            status.detail = unseen
-        if neighbours.parking_closed:
-            _report_closed_goal(status, robot)
-    if shield.filter.teammates is not None and (invisible := shield.filter.teammates.visibility.invisible):
-        name = robot.names[min(invisible)]
-        status.errand = f"its scanner does not show {name}; make that robot visible in the scan plane, and restart"
-        if not shield.filter.teammates.pace and decision.is_moving:
-            status.mode, status.reason, status.detail = f"stopped: {status.errand}", Reason.NO_SCAN, name
-    return status
+    elif geofence.outside:
+        violates_order = geofence.index != 0 and not geofence.within
+        if cause is None or violates_order or robot.sortie.life.state is LifeState.TAKING_OFF:
+            status.errand = geofence.errand
+
+
+def _report_progress(status: Status, robot: Parts) -> None:
+    """Say whether a robot that is free to move has arrived, waits or is blocked."""
+    reason, detail = robot.guidance.progress.report()
+    if reason is not Reason.ARRIVED or not status.errand:  # a dock is not the goal of its mission
+        status.reason = reason
+        status.detail = detail
+    if robot.shield.filter.perception.has_scanners and (unseen := robot.near_zone_store.advice):
+        status.reason = Reason.BLOCKED
+        status.detail = unseen
+    if robot.neighbours.parking_closed:
+        _report_closed_goal(status, robot)
+
+
+def _report_invisible(status: Status, robot: Parts, teammates: TeammateRule, decision: TickDecision) -> None:
+    """Name a robot that the scanner should show, but does not."""
+    if not teammates.visibility.invisible:
+        return
+    name = robot.names[min(teammates.visibility.invisible)]
+    status.errand = f"its scanner does not show {name}; make that robot visible in the scan plane, and restart"
+    if not teammates.pace and decision.is_moving:
+        status.mode = f"stopped: {status.errand}"
+        status.reason = Reason.NO_SCAN
+        status.detail = name
 
 
 def _report_territories(status: Status, robot: Parts, tick: int) -> None:
     territories, present = robot.shield.territories, robot.neighbours.liveness.present
     entries = [entry for entry in territories.table.entries.values() if entry.robot < len(robot.names)]
-    status.excursion, own = robot.planner.excursion.phase, territories.own
+    own = territories.own
+    status.excursion = robot.planner.excursion.phase
     status.territories = tuple([entry for entry in entries if entry.rings])
     status.claims = tuple([(entry.robot, entry.number, entry.stage) for entry in entries])
     if own is not None and territories.holds and not territories.is_ready and not 0 < own.due < tick:
@@ -85,5 +123,6 @@ def _report_closed_goal(status: Status, robot: Parts) -> None:
     goal = robot.orders.task.goal if aim is None else aim
     area = "" if goal is None else robot.planner.closed_at(float(goal[0]), float(goal[1]))
     if area:
-        status.reason, status.detail = Reason.BLOCKED, area
+        status.reason = Reason.BLOCKED
+        status.detail = area
         status.errand = f"its goal is in {area}, which is closed while a robot is missing"

@@ -100,7 +100,8 @@ class ExcursionControl:
         stored = territories.table.entries.get(self._config.index)
         self._mind_borders(now)
         if self._orders.task.behaviour != self._behaviour:
-            self._behaviour, excursion.plan = self._orders.task.behaviour, None
+            self._behaviour = self._orders.task.behaviour
+            excursion.plan = None
         if own is None or (own.stage is ClaimStage.RELEASED and not territories.is_pending):
             self._regroup(now, own)
         elif own.stage is ClaimStage.CLAIMED:
@@ -134,7 +135,9 @@ class ExcursionControl:
             self._since = tick
             self._watched = None
             self._way_back.restart()
-            self._excursion.is_held_back, self._excursion.time_left, self._aside = False, math.inf, None
+            self._excursion.is_held_back = False
+            self._excursion.time_left = math.inf
+            self._aside = None
 
     def _mind_borders(self, now: TickContext) -> None:
         """Tell the planner of changed territories, and apply the word of ``swarm fleet away``."""
@@ -146,15 +149,19 @@ class ExcursionControl:
         borders = [territories.holds, round(self._shapes.clearance, 1), *territories.borders.values()]
         if borders == self._borders:
             return
-        self._borders, own, excursion.clearance = borders, territories.own, self._shapes.clearance
+        own = territories.own
+        self._borders = borders
+        excursion.clearance = self._shapes.clearance
         others = [border.closed for robot, border in territories.borders.items() if robot != self._config.index]
         excursion.closed = closed = shapely.union_all([shapely.Polygon(), *others])
         entries = [territories.table.entries[robot] for robot in territories.borders if robot != self._config.index]
-        excursion.area, excursion.away = shapely.Polygon(), [(each.tick, each.due) for each in entries if each.due]
+        excursion.area = shapely.Polygon()
+        excursion.away = [(each.tick, each.due) for each in entries if each.due]
         if self._planner.map is not None:
             self._planner.map.own.foreign = closed
         if own is not None and territories.holds:
-            excursion.area, closed = self._shapes.inner(own.shape), self._outside(own.shape)
+            excursion.area = self._shapes.inner(own.shape)
+            closed = self._outside(own.shape)
         self._planner.close(closed, self._shapes.clearance)
 
     def _outside(self, shape: shapely.Polygon) -> shapely.Geometry:
@@ -183,7 +190,8 @@ class ExcursionControl:
         """Note whether links leave the robot less than a third of its speed towards a goal, m."""
         is_tied = any(limit.kind in ("link", "sight") for limit in now.active)
         if goal is None or (self._watched is None and not is_tied):
-            self._watched, self._excursion.is_held_back = None, False
+            self._watched = None
+            self._excursion.is_held_back = False
             return
         since, distance, tied = self._watched or (now.tick, self._sortie.way_to(now.reference, goal), 0)
         self._watched = since, distance, tied + is_tied
@@ -241,13 +249,15 @@ class ExcursionControl:
         return plan is not None and plan is self._automatic and plan.is_urgent and math.isfinite(plan.duration)
 
     def _refuse(self, now: TickContext, why: str) -> None:
-        self._excursion.plan, self._excursion.refusal = None, why
+        self._excursion.plan = None
+        self._excursion.refusal = why
         self._retry = now.tick + round(_CLAIM_S * self._rate) * self._voters.leave_a_quorum()
         self._territories.release()
 
     def _await_grant(self, now: TickContext, own: Territory) -> None:
         """Draw the claim again around robots that have come into it, and around the claims of lower indices."""
-        plan, territories, self.hold = self._excursion.plan, self._territories, _CLAIMING
+        plan, territories = self._excursion.plan, self._territories
+        self.hold = _CLAIMING
         if plan is None:
             territories.release()
         elif now.tick - self._since > self._config.lost_after + _CLAIM_S * self._rate:
@@ -260,32 +270,45 @@ class ExcursionControl:
     # With a territory
 
     def _work_apart(self, now: TickContext, own: Territory) -> None:
-        excursion, home, goal = self._excursion, self._sortie.homeward, self._orders.task.goal
+        """Go on with the work in the territory, leave for good, or return to the others."""
+        excursion, home = self._excursion, self._sortie.homeward
         if excursion.phase is ExcursionPhase.CLAIMING and self._lingers(now, own):
             self.hold = _CLAIMING
             return
         self._partners = sorted(unpack_ids(own.links))
         if excursion.phase is not ExcursionPhase.RETURNING:
             self._enter(ExcursionPhase.APART, now.tick)
+        if self._is_obsolete(excursion.plan):
+            excursion.plan = None
         is_down = self._admission.leaves is not None or self._sortie.has_landed
         goes_home = home is not None and excursion.area.distance(shapely.Point(home)) < _THERE
-        plan = excursion.plan
-        if plan is not None and plan is self._automatic and not plan.is_urgent:
-            is_same = goal is not None and plan.area.distance(shapely.Point(goal[:2])) < _THERE
-            excursion.plan = plan if is_same else None
-        elif self._waits(plan) and self._voters.leave_a_quorum():
-            excursion.plan = None
-        if self._works_on(plan) and home is None and not is_down:
-            excursion.plan = plan if excursion.needs_grounded or not self._territories.release() else None
-            if plan is not None and plan.area.is_empty and (pad := self._sortie.pad) is not None:
-                self._narrow(now, own, pad)
-        elif self._works_on(plan) and home is not None and self._waits_for_way(now, home):
+        works_alone = self._works_on(excursion.plan)
+        if works_alone and home is None and not is_down:
+            self._work_alone(now, own)
+        elif works_alone and home is not None and self._waits_for_way(now, home):
             self.hold = _NO_WAY_HOME
             self._territories.release()
         elif is_down or goes_home or not own.due:
             self._leave_for_good(now, own, home if goes_home else None, is_down)
         elif not self._sortie.has_goal or home is not None:
             self._return_in_time(now, own, home is not None)
+
+    def _is_obsolete(self, plan: ExcursionPlan | None) -> bool:
+        """Return whether a plan that nobody has requested has lost its reason: its goal, or the lack of a quorum."""
+        if plan is None or plan is not self._automatic:
+            return False
+        if plan.is_urgent:
+            return self._waits(plan) and self._voters.leave_a_quorum()
+        goal = self._orders.task.goal
+        return goal is None or not plan.area.distance(shapely.Point(goal[:2])) < _THERE
+
+    def _work_alone(self, now: TickContext, own: Territory) -> None:
+        """Keep the territory until the others are back. Once the work is done, keep only the way to the pad."""
+        excursion, plan, pad = self._excursion, self._excursion.plan, self._sortie.pad
+        if not excursion.needs_grounded and self._territories.release():
+            excursion.plan = None
+        if plan is not None and plan.area.is_empty and pad is not None:
+            self._narrow(now, own, pad)
 
     def _works_on(self, plan: ExcursionPlan | None) -> bool:
         """Return whether a plan is a system's request to go on with its work while the others may be switched off."""
@@ -313,7 +336,8 @@ class ExcursionControl:
         self, now: TickContext, own: Territory, home: tuple[float, float] | None, is_down: bool
     ) -> None:
         """Give up the way that is behind the robot, and at its end all but the place where it stands."""
-        self._excursion.plan, sortie = None, self._sortie
+        sortie = self._sortie
+        self._excursion.plan = None
         is_over = is_down or not sortie.has_goal or (self._orders.halted is not None and home is None)
         if is_over and self._territories.release():
             return

@@ -151,7 +151,8 @@ class MotionGuidance:
         self._shield.filter.corridor.requested = None
         if self._shield.filter.passage is not None:
             self._shield.filter.passage.requested = False
-        self.decision, pose = TickDecision(None if stop is None else stop.hold), self._tracking.pose
+        self.decision = TickDecision(None if stop is None else stop.hold)
+        pose = self._tracking.pose
         if self._tracking.body.is_parked:
             self._shield.announce_stop(self.deadlock.stay(now.tick))
         if stop is not None or pose is None:
@@ -220,7 +221,8 @@ class MotionGuidance:
         decision.active = self._perception.noted(tuple(through.active), spatial(command.linear))
         if passed is None:
             return False
-        self._tracking.passes, decision.velocity = passed.command, passed.velocity if stop is None else STILL
+        self._tracking.passes = passed.command
+        decision.velocity = passed.velocity if stop is None else STILL
         if not shield.stays:
             self.deadlock.after_fixed_course(now.tick, decision.desired, decision.velocity, decision.active)
         return True
@@ -234,11 +236,13 @@ class MotionGuidance:
             return None
         blocked = self._constraints(now.tick).blocked
         if blocked is not None:
-            decision.is_moving, decision.active = False, (blocked,)
+            decision.is_moving = False
+            decision.active = (blocked,)
             self.deadlock.after_fixed_course(now.tick, original, STILL, decision.active)
             return None
         if shield.reserves:
-            decision.pushing, decision.note = False, None
+            decision.pushing = False
+            decision.note = None
             return MotionRequest((0.0, 0.0, -self._speed), True)
         law = self.arbiter.law
         if not (law is None or law.is_assisted or tracking.body.strayed or tracking.body.off is not None):
@@ -246,7 +250,8 @@ class MotionGuidance:
         if self._neighbours.uncertain and preferred.pushing and self._dims == 3 and self.giving_way.cause is None:
             original = self._airspace.overfly(self._neighbours, original, self._geofence.band)
             original = original if preferred.keeps_course else self._airspace.keep_right(self._neighbours, original)
-        self._original, body, perception = original, tracking.body, self._perception
+        self._original = original
+        body, perception = tracking.body, self._perception
         velocity = self.deadlock.before_filter(original, preferred.keeps_course)
         velocity = shield.filter.off_walls(velocity if self._dead_spots is None else self._dead_spots.steered(velocity))
         if body.strayed:
@@ -307,7 +312,8 @@ class MotionGuidance:
             tracking.stall.blocked = False
         override = self.arbiter.override
         if tracking.stall.blocked:
-            decision.is_moving, decision.cause = False, STALLED
+            decision.is_moving = False
+            decision.cause = STALLED
         elif self.giving_way.cause is not None:
             decision.cause = self.giving_way.cause
         elif not decision.is_moving:
@@ -348,15 +354,10 @@ class MotionGuidance:
             if pose is not None and override is not None and override.heading is not None and self._dims == 3:
                 tracking.gaze.face(override.heading, pose.heading)
             active = (*active, _STRAYED) if tracking.body.strayed else active
-            near_cylinder, decision.is_moving = bool(self._neighbours.uncertain), step.result.feasible
+            decision.is_moving = step.result.feasible
+            near_cylinder, has_budget = bool(self._neighbours.uncertain), law is not None and law.reads_graph
             decision.pushing = deadlock.after_filter(
-                tick,
-                preferred,
-                original,
-                requested,
-                velocity,
-                active,
-                near_cylinder,
-                law is not None and law.reads_graph,
+                tick, preferred, original, requested, velocity, active, near_cylinder, has_budget
             )
-        decision.velocity, decision.active = velocity, active or decision.active
+        decision.velocity = velocity
+        decision.active = active or decision.active
