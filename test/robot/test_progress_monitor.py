@@ -13,6 +13,7 @@ from robot.recovery_rig import RATE, Rig, world
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.robot.intents import Intent
+from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import BLOCKED_S, ProgressMonitor
 from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.safety.limits import Limit
@@ -20,6 +21,10 @@ from swarm_consensus.safety.reasons import Reason
 
 EAST = PreferredVelocity(np.array([0.5, 0.0, 0.0]), arrived=False)
 WALL = Limit("obstacle", name="obstacle 1")
+
+
+def new_monitor(config: Any) -> ProgressMonitor:
+    return ProgressMonitor(config, PathPlanner(config, 0.3))
 
 
 @pytest.mark.slow
@@ -50,7 +55,7 @@ def test_robot_that_a_link_holds_back_names_it() -> None:
     ("active", "detail"), [((WALL,), "obstacle 1"), ((WALL, Limit("near", 1)), "r1"), ((Limit("link", 1),), "link r1")]
 )
 def test_blocked_is_reported_after_some_seconds_and_ends_with_progress(orders: Any, active: Any, detail: str) -> None:
-    monitor, reports = ProgressMonitor(orders()), []
+    monitor, reports = new_monitor(orders()), []
     for tick in range(round((BLOCKED_S + 1.0) * RATE)):
         monitor.update(EAST, (0.0, 0.1 * (tick % 2), 1.0), active, Intent())  # sidestepping is not progress
         reports.append(monitor.report())
@@ -61,7 +66,7 @@ def test_blocked_is_reported_after_some_seconds_and_ends_with_progress(orders: A
 
 
 def test_robot_that_slides_along_a_wall_or_oscillates_by_itself_is_not_blocked(orders: Any) -> None:
-    slides, hovers = ProgressMonitor(orders()), ProgressMonitor(orders())
+    slides, hovers = new_monitor(orders()), new_monitor(orders())
     for tick in range(20 * RATE):
         slides.update(EAST, (0.0, 0.1 * tick / RATE, 1.0), (WALL,), Intent())
         hovers.update(PreferredVelocity(EAST.velocity * (-1) ** tick, arrived=False), (0.0, 0.0, 1.0), (), Intent())

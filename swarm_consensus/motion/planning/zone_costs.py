@@ -169,6 +169,8 @@ class ZoneTraffic:
         Those with a capacity that it may enter now.
     diversion
         Where it goes instead of to its goal, (2,) m: to wait for a zone, or to leave one. None if it goes on.
+    awaited
+        The name of the zone for whose lease, door or reopening it waits; '' if there is none.
     """
 
     def __init__(self, layout: ZoneLayout) -> None:
@@ -177,6 +179,7 @@ class ZoneTraffic:
         self.barred: frozenset[int] = frozenset()
         self.permitted: frozenset[int] = frozenset()
         self.diversion: Array | None = None
+        self.awaited = ""
         self._doors = {index: _capsule(layout.polygons[index]) for index, e in enumerate(layout.zones) if e.door}
 
     def toll(self, x: float, y: float, u: float, v: float) -> float:

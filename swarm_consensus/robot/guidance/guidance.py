@@ -90,7 +90,7 @@ class MotionGuidance:
         self._dims: int = config.vehicle.dims
         self._speed: float = config.roster[config.index].speed
         self.deadlock = DeadlockResolver(config, planner.ahead)
-        self.progress = ProgressMonitor(config)
+        self.progress = ProgressMonitor(config, planner)
         mission = self.mission = MissionSource(config, orders, geofence, planner, systems)
         self.arbiter = Arbiter(config, intents, mission, systems, self.deadlock.requests)
         self._airspace = Airspace(config)

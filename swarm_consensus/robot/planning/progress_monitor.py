@@ -9,6 +9,7 @@ from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.intents import Intent
+from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.utilities.arrays import Vector, norm, spatial
@@ -19,9 +20,10 @@ _IDLE: Final = 0.05  # share of the speed limit below which a robot does not wan
 
 
 class ProgressMonitor:
-    def __init__(self, config: AgentConfig) -> None:
+    def __init__(self, config: AgentConfig, planner: PathPlanner) -> None:
         speed: float = config.roster[config.index].speed
         self._config = config
+        self._planner = planner
         self._period: float = config.period
         self._step = min(_STEP, speed)
         self._idle = _IDLE * speed
@@ -35,7 +37,6 @@ class ProgressMonitor:
         self._waits_for: int | None = None
         self.queues_behind: int | None = None  # a robot that is ahead of it at a station; set it in each tick
         self._awaited: int | None = None  # that robot, once this one stands in the queue
-        self.awaited_zone = ""  # for whose lease, door or reopening it waits
         self.awaits_log = False  # its work cannot go on without the log
         self.handover = "", -1  # the place and tick at which the robot last waited for the user's docking controller
 
@@ -63,6 +64,12 @@ class ProgressMonitor:
     def waits(self) -> bool:
         """Whether the robot gives right of way."""
         return self._waits_for is not None
+
+    @property
+    def awaited_zone(self) -> str:
+        """The zone for whose lease, door or reopening the robot waits, or ''."""
+        zones = self._planner.zones
+        return "" if zones is None else zones.awaited
 
     def report(self) -> tuple[Reason, str]:
         """Return the status keys ``reason`` and ``detail``."""

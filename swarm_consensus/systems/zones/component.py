@@ -21,6 +21,7 @@ from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.network.kinds import DOOR, PacketHandler
 from swarm_consensus.robot.devices import EXECUTOR, Devices
+from swarm_consensus.robot.planning.behaviour_target import behaviour_target
 from swarm_consensus.robot.plugins.component import Subscriber, SystemComponent, VelocityConstraint
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -66,8 +67,7 @@ class ZonesComponent(SystemComponent):
         self._approach = ZoneApproach(robot, self._traffic, self.access)
         self._every = max(round(EVERY_S * config.rate), 1)
         self._tick = 0
-        self._steered = -math.inf  # last tick in which the robot followed a preferred velocity that may be changed
-        self._route: Array | None = None  # (k, 2) m, its goal then, or the plan of a user's program
+        self._route: Array | None = None  # (k, 2) m, the path or the target of the source that last yielded to traffic
         self._pushed: dict[int, int] = {}  # by zone: last tick at which its border held a robot that has no path
         self._speeds: dict[int, float] = {}  # m/s, mean by odometry in each zone that the robot is in
         self._too_fast: dict[int, int] = {}  # by zone: last tick at which that exceeded the limit
@@ -102,14 +102,15 @@ class ZonesComponent(SystemComponent):
             reach = _ASKS_DOOR_S * self._robot.config.roster[self._robot.config.index].speed
             near = {zone for zone, distance in approach.crossing.distances.items() if distance < reach + _AT_DOOR}
             access.update(context, rule.touched & approach.limited, approach.needed | pushed, near | pushed)
-            rule.permitted = self._traffic.permitted = access.permitted
+            rule.permitted = access.permitted
+            self._traffic.permitted = access.permitted
         awaited = self._door_ahead() if approach.awaited is None else approach.awaited
-        self._robot.progress.awaited_zone = "" if awaited is None else self._zones[awaited].name
+        self._traffic.awaited = "" if awaited is None else self._zones[awaited].name
 
     def _review(self, context: TickContext) -> None:
         access, rule, traffic = self.access, self._rule, self._traffic
         traffic.avoided = rule.closed.union(self._shut, self._recent(self._heard_shut, _HEARD_S))
-        if self._tick - self._steered > _KEPT_S * self._robot.config.rate:
+        if self._tick - self._robot.intents.yielded_at > _KEPT_S * self._robot.config.rate:
             self._route = None
         way, here = None, context.reference[:2]
         if self._route is not None and (rule.closed or access is not None):
@@ -154,7 +155,6 @@ class ZonesComponent(SystemComponent):
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Head for the place to wait at, or stand in front of a door."""
-        self._steered = self._tick
         self._route = self._route_of(situation, preferred)
         here, place = situation.position, self._traffic.diversion
         if self._approach.awaited is None and self._door_ahead() is not None:
@@ -167,20 +167,18 @@ class ZonesComponent(SystemComponent):
         return replace(preferred, velocity=velocity, arrived=False, pushing=False, left=None)
 
     def _route_of(self, situation: Situation, preferred: PreferredVelocity) -> Array | None:
-        components, planner, here = self._robot.components, self._robot.planner, situation.position
+        components, planner = self._robot.components, self._robot.planner
         if (route := components.route()) is not None:
             return route[:, :2]
         for goal in (components.aim(), situation.goal):
             if goal is not None:
                 return goal[None, :2]
-        asked = planner.asked  # where a behaviour may be heading
-        if asked is None or preferred.arrived or len(asked) != len(here):
-            return None
-        return asked[None, :2] if (planner.past_walls(here, asked) - here) @ preferred.velocity > 0.0 else None
+        target = behaviour_target(planner, situation, preferred, cosine=0.0)
+        return None if target is None else target[None, :2]
 
     def constraints(self) -> Sequence[VelocityConstraint]:
         """Keep a robot whose path is not the planner's from driving against a lane. One under manual control may."""
-        if self._steered < self._tick or (self._route is not None and len(self._route) == 1):
+        if self._robot.intents.yielded_at < self._tick or (self._route is not None and len(self._route) == 1):
             return ()
         angles = [self._zones[zone].direction for zone in sorted(self._rule.inside)]
         return [VelocityConstraint((-math.cos(e), -math.sin(e)), 0.0, "zones") for e in angles if e is not None]
