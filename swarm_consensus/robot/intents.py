@@ -36,6 +36,7 @@ class Source(Enum):
     CHARGING = auto()  # to a dock, in it, and out of it
     RELAY = auto()  # to a post between the workers and the base
     ROUTE = auto()  # the mission's waypoints
+    DECISION = auto()  # the meeting point on which the swarm has decided
     USER_SYSTEM = auto()  # `prefer` of a user's system
     POLICY = auto()  # the velocities or the policy of a `Simulation`
     DEAD_SPOT = auto()  # back into radio contact, or out of the way of a robot that cannot be heard
@@ -64,6 +65,8 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
     ----------
     goal
         Where the mission's behaviour is to drive.
+    agreed_goal
+        Where it is to drive if the task has no goal, (2,) m. Unlike with `goal`, the behaviour keeps its state.
     steer
         Returns the velocity or the command. Only the arbiter calls it, at most once per tick, and only if this intent
         wins. If it returns None, the next source drives.
@@ -84,6 +87,7 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
     """
 
     goal: TripGoal | None = None
+    agreed_goal: Array | None = None
     steer: Steer | None = None
     path: Callable[[], Array | None] | None = None
     is_dock_visit: bool = False

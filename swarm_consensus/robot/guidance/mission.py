@@ -152,7 +152,7 @@ class MissionSource:
             return None
         if self._goal is not None:  # an operator's goal takes precedence over the swarm's decision
             return self._goal
-        place, name = self._systems.goal(), self._task.agreed_goal
+        place, name = self._systems.agreed_goal(), self._task.agreed_goal
         if place is None and name is not None:
             place = self._systems.value(name)
         return None if place is None else self._task.above(place, setpoint[: self._dims])

@@ -20,7 +20,7 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.failures import INTERNAL_ERROR, InternalErrors, described
 from swarm_consensus.robot.intents import Intent, MotionSource, Source, row_of
 from swarm_consensus.robot.plugins.component import Priority, Subscriber, Switch, SystemComponent
-from swarm_consensus.robot.plugins.released_hooks import ReleasedHooks
+from swarm_consensus.robot.plugins.released_hooks import ReleasedHooks, overrides
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.filter import Closed
@@ -50,7 +50,7 @@ class SystemSource:
 def _source_of(part: Any) -> MotionSource | None:
     if hasattr(part, "intent"):
         return cast(MotionSource, part)
-    if type(part).prefer is SystemComponent.prefer:
+    if not (overrides(part, "prefer") or overrides(part, "goal")):
         return None
     is_worker = type(part).__name__ == "TasksComponent"  # the last shipped system with the released hooks
     return ReleasedHooks(part, Source.TASK if is_worker else getattr(part, "source", Source.USER_SYSTEM))
@@ -96,8 +96,7 @@ class Components:
         self._listeners = self._overridden("hear")
 
     def _overridden(self, name: str) -> list[Any]:
-        hooks = [getattr(part, name) for part in self._all]
-        return [hook for hook in hooks if getattr(hook, "__func__", None) is not getattr(SystemComponent, name)]
+        return [getattr(part, name) for part in self._all if overrides(part, name)]
 
     def add(self, part: SystemComponent) -> None:
         """Add a shared component, ahead of the one that is being created."""
@@ -217,8 +216,8 @@ class Components:
     def value(self, name: str) -> Array | None:
         return _first([part.value(name) for part in self._all])
 
-    def goal(self) -> Array | None:
-        return _first([part.goal() for part in self._all])
+    def agreed_goal(self) -> Array | None:
+        return _first([intent.agreed_goal for intent in self.intents()]) if self.sources else None
 
     @property
     def answers(self) -> bool:

@@ -1,9 +1,13 @@
-"""Turns the released hooks `prefer` and `aim` of a user's component into an `Intent`."""
+"""Turns the released hooks `prefer`, `aim`, `route` and `goal` of a user's component into an `Intent`."""
 
 from __future__ import annotations
 
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import SystemComponent
+
+
+def overrides(component: SystemComponent, hook: str) -> bool:
+    return getattr(getattr(component, hook), "__func__", None) is not getattr(SystemComponent, hook)
 
 
 class ReleasedHooks:
@@ -14,4 +18,4 @@ class ReleasedHooks:
         self.component = component
 
     def intent(self) -> Intent:
-        return Intent(goal=self.component.trip_goal(), steer=self.component.prefer)
+        return Intent(goal=self.component.trip_goal(), agreed_goal=self.component.goal(), steer=self.component.prefer)

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from swarm_consensus.network.keys import KeyFault
+from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.decisions.decisions import Decisions, DecisionsConfig, Keys
@@ -17,6 +18,7 @@ class DecisionsComponent(SystemComponent):
     """Raises `KeyFault` without a key to sign votes with, or without the other robots' keys."""
 
     binding = True
+    source = Source.DECISION
 
     def __init__(self, settings: DecisionsConfig, robot: RobotContext) -> None:
         config, secrets = robot.config, robot.secrets
@@ -39,9 +41,9 @@ class DecisionsComponent(SystemComponent):
         """Wait for the decision, unless the robot is descending."""
         return None if self._robot.active_orders.descends else self.decisions.reason_to_hold()
 
-    def goal(self) -> Array | None:
-        """Return the decided meeting point."""
-        return self.decisions.place
+    def intent(self) -> Intent | None:
+        place = self.decisions.place
+        return None if place is None else Intent(agreed_goal=place)
 
     def status(self) -> Mapping[str, Any]:
         return {"reports": self.decisions.status(self._robot.config.names)}
