@@ -17,7 +17,7 @@ from std_msgs.msg import String
 from swarm_consensus.cli import main
 from swarm_consensus.flight_record.events import TextReceived
 from swarm_consensus.flight_record.reader import read_sessions
-from swarm_consensus.systems.tasks.evaluation.judge import WITHIN
+from swarm_consensus.systems.tasks.deliveries.judge import WITHIN
 
 EXECUTOR = Path(__file__).parents[2] / "examples" / "task_executor.py"
 TASKS = """

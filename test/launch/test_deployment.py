@@ -24,7 +24,7 @@ import yaml
 from dds.lab import Lab, LabError
 from dds.machines import DESK, PATIENCE_S, ROOT, Site, nearest
 
-from swarm_consensus.systems.tasks.evaluation.judge import WITHIN
+from swarm_consensus.systems.tasks.deliveries.judge import WITHIN
 
 PREFIX = os.environ.get("SWARM_ROS", "")
 README = (ROOT / "README.md").read_text(encoding="utf-8")

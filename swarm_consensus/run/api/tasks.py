@@ -27,6 +27,7 @@ from swarm_consensus.systems.tasks.public import (
     TasksComponent,
     TaskSpec,
     cancellation,
+    kind_of,
     read_form,
     redirection,
     require_tasks,
@@ -133,7 +134,11 @@ class TaskRequests:
 
     def rows(self) -> list[TaskRow]:
         found = rows(self._board)
-        coming = [TaskRow(e.name, "submitting", e.task.kind, e.task.priority) for e in self._pending if e.task]
+        coming = [
+            TaskRow(e.name, "submitting", kind_of(e.task).label(e.task), e.task.priority)
+            for e in self._pending
+            if e.task
+        ]
         listed = {row.name for row in found}
         return found + [row for row in (*coming, *self._dropped) if row.name not in listed]
 
@@ -159,7 +164,7 @@ class TaskRequests:
     def _hand(self, request: _TaskRequest, leader: Agent) -> None:
         task, moved, tasks = request.task, request.moved, _part(leader, TasksComponent)
         if request.spec is not None:
-            self._executor.hide(request.spec)
+            self._executor.detector.hide(request.spec)
         if self._stations is not None:
             body = submission(task) if task else redirection(moved) if moved else cancellation(request.name)
             request.holder = self._sign(self._stations, body)

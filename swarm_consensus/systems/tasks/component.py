@@ -32,9 +32,9 @@ from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.board.client import TaskClient
 from swarm_consensus.systems.tasks.board.history import TaskHistory
 from swarm_consensus.systems.tasks.board.keep_alive import KeepAlives
+from swarm_consensus.systems.tasks.board.kinds import kind_of
 from swarm_consensus.systems.tasks.board.signed import SignedTasks
 from swarm_consensus.systems.tasks.board.validation import TaskValidator
-from swarm_consensus.systems.tasks.deliveries.serving import StopsExecution
 from swarm_consensus.systems.tasks.interface.milestones import HELD_S
 from swarm_consensus.systems.tasks.model.actions import (
     TOPIC,
@@ -50,9 +50,7 @@ from swarm_consensus.systems.tasks.model.parts import LEASE, RENEWAL, OpenTask, 
 from swarm_consensus.systems.tasks.model.status import Picture, TaskStatus
 from swarm_consensus.systems.tasks.model.task import NAME, StoredTask, centimetres
 from swarm_consensus.systems.tasks.model.texts import at
-from swarm_consensus.systems.tasks.surveys.execution import SurveyExecution
 from swarm_consensus.systems.tasks.topics import TaskTopics
-from swarm_consensus.systems.tasks.worker.allocation import Bidder
 from swarm_consensus.systems.tasks.worker.worker import TaskWorker
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.pictures import CONFIRM_S, PictureTaken, Trigger
@@ -89,8 +87,11 @@ class TasksComponent(SystemComponent):
     def __init__(self, settings: TasksConfig, robot: RobotContext) -> None:
         log, config = robot.components.find(LogComponent), robot.config
         assert log is not None
-        self._robot, self._log, self._name = robot, log, config.names[config.index]
-        self.board, self.validator = TaskBoard(), settings.validator
+        self._robot = robot
+        self._log = log
+        self._name = config.names[config.index]
+        self.board = TaskBoard()
+        self.validator = settings.validator
         self.needs_signature = bool(settings.scenario.operators)
         raft = log.config.settings
         lease = LeaseSettings(LEASE * raft.election_ticks, RENEWAL * raft.election_ticks, 0, raft.clock_drift)
@@ -102,13 +103,12 @@ class TasksComponent(SystemComponent):
         )
         scripted = [each.at_s for each in settings.scenario.commands if each.order == "task"]
         self._client.announced = round(max(scripted) * config.rate) + lease.lease_ticks if scripted else -1
-        bidder = self._bidder = Bidder(robot, self.board, self.validator)
         self._deck = Deck(robot.disk, config.rate)
-        self._worker = TaskWorker(robot, self.board, self._client, bidder, self._deck)
+        self._worker = TaskWorker(robot, self.board, self._client, self.validator, self._deck)
         log.machines[TASKS], log.clients[TASKS] = self.board, self._client
         log.sections["events"] = lambda question, room: history.page(question.place, room - _COUNTS)
         log.sections["task"] = lambda question, _: history.look_up(question.name)
-        log.anew += [bidder.begin_anew, self._deck.forget_tasks]
+        log.anew += [self._worker.bidder.begin_anew, self._deck.forget_tasks]
         self._context: TickContext | None = None
         self._tick = 0
         self._asked: tuple[TaskAction | None, int] = None, 0  # the last request in a frame, and its tick
@@ -123,16 +123,19 @@ class TasksComponent(SystemComponent):
 
     def complete(self) -> None:
         self._worker.charging = self._robot.components.find(ChargingComponent)
-        self.validator.workers  # noqa: B018 - a tick has no time to compute the free space
+        self.validator.site.workers  # noqa: B018 - a tick has no time to compute the free space
 
     def _objection(self, task: StoredTask) -> str:
-        knows_all = len(self._robot.config.roster) <= len(self.validator.names)  # an added robot may be able to do it
+        knows_all = len(self._robot.config.roster) <= len(
+            self.validator.site.names
+        )  # an added robot may be able to do it
         return "".join(self.validator.problems(task)[:1]) if knows_all else ""
 
     def _recheck(self, entry: OpenTask) -> str | None:
         """A task whose check raises fails, so that it does not stop the robots again after each restart."""
         try:
-            return self._objection(entry.task) if entry.task.area is None or self._bidder.is_checked(entry) else None
+            is_quick = self.validator.checks_for(entry.task).preparation(entry.task) is None
+            return self._objection(entry.task) if is_quick or self._worker.bidder.is_checked(entry) else None
         except Exception as error:
             self._robot.components.errors.drop(f"task no. {entry.number}", error)
             return described(error)
@@ -171,7 +174,7 @@ class TasksComponent(SystemComponent):
     def report_find(self, place: Sequence[float] | None = None) -> None:
         """End the search that this robot works on, or else the oldest. `place` is [x, y], m; None: where it is."""
         execution, context = self._worker.execution, self._context
-        searches = [number for number, entry in self.board.open.items() if entry.task.kind == "search"]
+        searches = [each.number for each in self.board.open.values() if kind_of(each.task).ends_with_find(each.task)]
         if not searches or context is None:
             raise InputError([f"{self._name} knows of no open search, so there is nothing to find"])
         x, y = context.here.numbers[:2] if place is None else place[:2]
@@ -183,7 +186,7 @@ class TasksComponent(SystemComponent):
     def _find(self, find: Find) -> None:
         if not any(isinstance(each, Find) and each.task == find.task for each in self._client.queued):
             self._client.queued.append(find)
-            self._worker.rounds.end()
+            self._worker.absence.end()
 
     @property
     def action(self) -> TaskAction | None:
@@ -197,8 +200,8 @@ class TasksComponent(SystemComponent):
             self._deck.finish(result)
 
     def confirm_picture(self, taken: PictureTaken) -> None:
-        if isinstance(self._worker.execution, SurveyExecution):
-            self._worker.execution.shutter.confirm(taken)
+        if self._worker.execution is not None:
+            self._worker.execution.confirm_picture(taken)
 
     def subscriptions(self) -> Mapping[str, Subscriber]:
         return self._topics.subscriptions()
@@ -223,7 +226,8 @@ class TasksComponent(SystemComponent):
             self._find(Find(self.board.named[reply.task].number, self._name, reply.place))
 
     def begin(self, tick: int) -> None:
-        self._tick, self.triggers = tick, ()
+        self._tick = tick
+        self.triggers = ()
         self._topics.begin(tick)
 
     def act(self, position: Array | None) -> None:
@@ -244,27 +248,24 @@ class TasksComponent(SystemComponent):
         return self._worker.goal
 
     def observe(self, context: TickContext) -> None:
-        worker, self._context = self._worker, context
+        worker = self._worker
+        self._context = context
         self._keep_alives.observe(context)
         worker.observe(context)
         self._hold()
-        if isinstance(worker.execution, SurveyExecution):
-            self.triggers = worker.execution.shutter.triggers
+        if worker.execution is not None:
+            self.triggers = worker.execution.triggers
             self._trigger_count += len(self.triggers)
-            self._pictures += worker.execution.shutter.pictures
+            self._pictures += worker.execution.pictures
             self._unsaid = self.triggers[-1] if self.triggers else self._unsaid
         while self._pictures and abs(self._tick * self._robot.config.period - self._pictures[0].time_s) > PICTURES_S:
             self._pictures.popleft()
 
     def prefer(self, situation: Situation) -> Override | None:
-        execution, self._worker.asked_at = self._worker.steering, situation.tick
-        if execution is not None:
-            return execution.override(situation)
-        return self._worker.parking.override(situation) if self._worker.activity == "idle" else None
+        return self._worker.prefer(situation)
 
     def route(self) -> Array | None:
-        execution = self._worker.steering
-        return None if execution is None else execution.route()
+        return self._worker.route()
 
     def say(self, room: int) -> tuple[Raw, ...]:
         if (trigger := self._unsaid) is not None:
@@ -298,8 +299,12 @@ class TasksComponent(SystemComponent):
             pictures=tuple(self._pictures),
         )
         if execution is not None:
-            report.task, report.number, report.token = execution.task, execution.number, execution.token
-            report.progress, report.end, report.is_loaded = execution.progress, execution.end, execution.is_loaded
+            report.task = execution.task
+            report.number = execution.number
+            report.token = execution.token
+            report.progress = execution.progress
+            report.end = execution.end
+            report.is_loaded = execution.is_loaded
         return {"reports": (report,)}
 
     def _outcomes(self) -> tuple[TaskOutcome, ...]:
@@ -330,11 +335,12 @@ class TasksComponent(SystemComponent):
     @property
     def _is_held_by_links(self) -> bool:
         execution, context = self._worker.steering, self._context
-        if context is None or not isinstance(execution, StopsExecution) or execution.trip.watch.idle <= HELD_S:
+        if context is None or execution is None or execution.trip is None or execution.trip.watch.idle <= HELD_S:
             return False
         return any(limit.kind in ("link", "sight") for limit in context.active)
 
     def leave(self) -> bool:
         """Hand the task back, so that another robot need not wait for the lease to end. A load stays on board."""
-        self._worker.is_leaving, execution = True, self._worker.execution
+        self._worker.is_leaving = True
+        execution = self._worker.execution
         return not self._client.queued and (execution is None or execution.is_loaded)

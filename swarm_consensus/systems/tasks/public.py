@@ -16,6 +16,7 @@ if TYPE_CHECKING:
         event_archive,
         state_of,
     )
+    from swarm_consensus.systems.tasks.board.kinds import kind_of
     from swarm_consensus.systems.tasks.board.listing import (
         TaskRow,
         board_from,

@@ -63,9 +63,12 @@ class TasksSystem(System):
         return [*picture_sheets(metrics), *sheets(metrics)]
 
     def forecasts(self, scenario: Scenario) -> Iterator[str]:
-        from swarm_consensus.systems.tasks.evaluation.forecast import forecasts
+        from swarm_consensus.systems.tasks.board.validation import TaskValidator
+        from swarm_consensus.systems.tasks.surveys.forecast import forecasts
+        from swarm_consensus.systems.tasks.surveys.kind import SURVEYS
 
-        return forecasts(scenario)
+        validator = TaskValidator(scenario)
+        return forecasts(validator.checks_of(SURVEYS), validator.parse)
 
     def files(self, scenario: Scenario, series: Mapping[str, Any]) -> Mapping[str, str]:
         from swarm_consensus.systems.tasks.surveys.geotagging.picture_files import picture_files

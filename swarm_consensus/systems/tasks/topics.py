@@ -62,7 +62,8 @@ class TaskTopics:
     """`rate` is in ticks per second. No message makes a handler raise."""
 
     def __init__(self, tasks: TasksComponent, rate: int) -> None:
-        self._tasks, self._every = tasks, max(round(AGAIN_S * rate), 1)
+        self._tasks = tasks
+        self._every = max(round(AGAIN_S * rate), 1)
         self._replies: list[str] = []  # of this tick
         self._coming: list[str] = []  # for the next
         self._known: dict[tuple[str, str], str] = {}  # replies by request and id; '' while the log has not answered
@@ -80,7 +81,8 @@ class TaskTopics:
             self._reply("picture", "", "", f"the message must be a JSON object with the trigger's number: {error}")
 
     def begin(self, tick: int) -> None:
-        self._replies, self._coming = self._coming, []
+        self._replies = self._coming
+        self._coming = []
         self._published = self._last_seen if tick % self._every else None
 
     def publications(self) -> Mapping[str, Sequence[str]]:

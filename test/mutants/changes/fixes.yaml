@@ -124,7 +124,7 @@ a return times out during a radio outage:
   origin: the survey search, seed 102
 a holder of a territory bids for nothing:
   file: systems/tasks/worker/worker.py
-  old: (is_together or self._alone.is_granted)
+  old: (is_together or self.absence.works_alone)
   new: is_together
   origin: the survey search, seed 57
 the trajectory of PX4 ignores its speed limits:

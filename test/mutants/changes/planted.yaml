@@ -565,9 +565,7 @@ the lease of a task never expires:
   origin: test/support/experiments/task_runs.py
 a former task holder keeps its execution:
   file: systems/tasks/worker/worker.py
-  old: |2-
-                self.execution = None
-                return None
+  old: "            self.state = next_state(self.state, [WorkerEvent.PART_ENDED])\n            self.execution = None\n            return None"
   new: '            return next((part for _, part in self._board.held.values()), None) if self.execution else None'
   origin: test/support/experiments/task_runs.py
   guarantee: actions run once

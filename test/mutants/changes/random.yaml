@@ -256,10 +256,8 @@ random 1.36:
   origin: drawn with seed 1
 random 1.37:
   file: systems/tasks/worker/rounds.py
-  old: |2
-            if not (is_beyond or self._excursion.is_held_back or (is_survey and self._excursion.needs_grounded)):
-  new: |2
-            if (is_beyond or self._excursion.is_held_back or (is_survey and self._excursion.needs_grounded)):
+  old: "        if not (should_leave or self._excursion.is_held_back):\n"
+  new: "        if (should_leave or self._excursion.is_held_back):\n"
   origin: drawn with seed 1
 random 1.38:
   file: systems/tasks/surveys/flight/surveying.py
@@ -297,7 +295,7 @@ random 1.42:
                         pass
   origin: drawn with seed 1
 random 1.43:
-  file: systems/tasks/deliveries/serving.py
+  file: systems/tasks/deliveries/execution.py
   old: within = 100.0 * (
   new: within = 101.0 * (
   origin: drawn with seed 1
@@ -317,21 +315,17 @@ random 1.45:
             return np.asarray(start + (end - start) * min(max(((progress - first) * max(last - first, 1)), 0.0), 1.0))
   origin: drawn with seed 1
 random 1.46:
-  file: systems/tasks/worker/allocation.py
-  old: 'self._avoided.get((entry.number, part.end), 0) > tick:'
-  new: 'self._avoided.get((entry.number, part.end), 0) <= tick:'
+  file: systems/tasks/deliveries/pricing.py
+  old: 'or self._worker.avoids(entry, part, tick):'
+  new: 'or not self._worker.avoids(entry, part, tick):'
   origin: drawn with seed 1
 random 1.47:
   file: systems/tasks/worker/rounds.py
-  old: |2
-                self.waits = not (is_requested and excursion.phase is ExcursionPhase.APART)
-  new: |2
-                self.waits = (is_requested and excursion.phase is ExcursionPhase.APART)
+  old: "        self.waits = not (self._is_requested and self._excursion.phase is ExcursionPhase.APART)\n"
+  new: "        self.waits = (self._is_requested and self._excursion.phase is ExcursionPhase.APART)\n"
   origin: drawn with seed 1
 random 1.48:
-  file: systems/tasks/model/task.py
-  old: |2
-            return "stops" if self.area is None else "search" if self.area.is_search else "survey"
-  new: |2
-            return "stops" if self.area is None else "search" if False else "survey"
+  file: systems/tasks/surveys/kind.py
+  old: return area_in(task).is_search
+  new: return False
   origin: drawn with seed 1

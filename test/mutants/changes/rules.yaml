@@ -260,19 +260,19 @@ elections never time out apart:
   origin: docs/specification/agreement.md
   guarantee: a leader emerges
 a loaded task is given to another robot:
-  file: systems/tasks/board/board.py
-  old: 'if part.is_loaded or (part.due and entry.task.area is None):'
-  new: 'if part.due and entry.task.area is None:'
+  file: systems/tasks/interface/kind.py
+  old: return part.is_loaded or part.due > 0
+  new: return part.due > 0
   origin: docs/specification/tasks.md
   guarantee: no load is taken twice
 a load is taken before the log knows:
-  file: systems/tasks/deliveries/serving.py
+  file: systems/tasks/deliveries/execution.py
   old: return part.is_loaded and (is_known
   new: return (is_known
   origin: docs/specification/tasks.md
   guarantee: no load is taken twice
 a blocked robot gives its load back:
-  file: systems/tasks/worker/worker.py
+  file: systems/tasks/worker/reports.py
   old: return "stranded" if is_loaded else "blocked"
   new: return "blocked"
   origin: docs/specification/tasks.md
@@ -464,8 +464,8 @@ a newcomer gets no advertisement of a lost robot:
   new: ''
   origin: docs/specification/guarantees.md
 a loaded robot bids for another load:
-  file: systems/tasks/worker/allocation.py
-  old: 'if is_loaded and not self._suits_load(task, part.start):'
+  file: systems/tasks/deliveries/pricing.py
+  old: 'if self._worker.deck.state.load and not self._suits_load(task, part.start):'
   new: 'if False:'
   origin: docs/specification/stations.md
   guarantee: loads stay with the robot
@@ -489,13 +489,13 @@ a robot drives off during an action:
   origin: docs/specification/stations.md
   guarantee: actions run at rest
 an action begins on the way:
-  file: systems/tasks/deliveries/serving.py
+  file: systems/tasks/deliveries/execution.py
   old: 'elif trip.outcome is TripOutcome.ARRIVED:'
   new: 'elif True:'
   origin: docs/specification/stations.md
   guarantee: actions run at rest
 a robot delivers a load that was taken off:
-  file: systems/tasks/deliveries/serving.py
+  file: systems/tasks/deliveries/execution.py
   old: 'self.task.carries(self.progress) and not deck.state.load:'
   new: 'False:'
   origin: docs/specification/stations.md

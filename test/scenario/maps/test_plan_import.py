@@ -21,7 +21,7 @@ from swarm_consensus.scenario.maps.worlds import imported, origin_at
 from swarm_consensus.scenario.models import fastest
 from swarm_consensus.scenario.reading.inclusion import with_map
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.systems.tasks.model.camera import spacing
+from swarm_consensus.systems.tasks.surveys.planning.camera import spacing
 from swarm_consensus.utilities.geodesy import GeoPlace, to_degrees
 
 HOME = GeoPlace(52.0, 4.0, 250.0)

@@ -169,11 +169,11 @@ def checked_run(content: dict[str, Any], seed: int = 0, action_s: float = 2.0) -
 
 
 def _unfenced(follow_log: Any) -> Any:
-    def follow(self: TaskWorker, *given: Any) -> Any:
+    def follow(self: TaskWorker, tick: int, here: Any) -> Any:
         entry = self.execution and self._board.open.get(self.execution.number)
         if not (entry and entry.parts[0].robot) or self.execution.is_done:
-            return follow_log(self, *given)
-        self.execution.follow(entry, entry.parts[0])
+            return follow_log(self, tick, here)
+        self.execution.follow(entry, entry.parts[0], tick)
         return entry.parts[0]
 
     return follow

@@ -62,7 +62,8 @@ class Archive:
             self._changed = set()
             self._complete = 0
             self.epoch = epoch
-        self.oldest, self.end = max(first, end - self._kept), end
+        self.oldest = max(first, end - self._kept)
+        self.end = end
 
     def get(self, number: int) -> bytes:
         """Return a record; b'' for a hole."""

@@ -60,7 +60,8 @@ class Backfill:
     def update(self, tick: int, is_led: bool) -> None:
         """`is_led`: the robot knows the log's leader, so it is in contact with the robots that have applied the log."""
         period = self._robot.config.period
-        self._wait, self._rest = self._wait - period, self._rest - period
+        self._wait = self._wait - period
+        self._rest = self._rest - period
         for sender, payload in self._channel.receive():
             message = try_decode(_decoder, payload)
             if isinstance(message, _Question):
@@ -85,7 +86,8 @@ class Backfill:
         self._wait = PAUSE_S if reply.records else self._wait
 
     def _ask(self, tick: int) -> None:
-        config, self._wait = self._robot.config, AGAIN_S
+        config = self._robot.config
+        self._wait = AGAIN_S
         holes = [(index, each) for index, each in enumerate(self._archives) if each.first_hole < each.end]
         if not holes:
             self._question = None
@@ -93,7 +95,8 @@ class Backfill:
         (index, archive), count = holes[0], len(config.roster)
         question = _Question(index, archive.epoch, archive.first_hole)
         if question != self._question:
-            self._question, self._lacking = question, {}
+            self._question = question
+            self._lacking = {}
             self._stalled = self._stalled if archive.get(question.number - 1) == LOST else 0.0
         elif len(self._lacking) >= count - 1 or (self._stalled >= GIVE_UP_S and self._peer == config.index):
             self._give_up(archive, question.number)

@@ -1,7 +1,7 @@
 """The task board: a deterministic state machine of the open tasks, their holders and the latest outcomes.
 
-The work that remains of a task is a list of *parts*, each an interval of its progress. A task with stops has one part.
-A survey is divided when a robot bids for the end of another robot's part. A robot holds at most one part, under a lease
+The work that remains of a task is a list of *parts*, each an interval of its progress. The task's `TaskKind` decides
+whether a bid divides a part, as in a survey, or takes all of it. A robot holds at most one part, under a lease
 (`agreement.lease`) and with a fencing token. Progress counts only with the current token, so a robot that has lost a
 part cannot advance or finish it. A part whose holder may have a load on board is never given to another robot, and
 neither are stops that it may be serving out of radio range.
@@ -16,6 +16,7 @@ from hashlib import blake2b
 import msgspec
 from msgspec.structs import replace
 
+from swarm_consensus.systems.tasks.board.kinds import kind_of
 from swarm_consensus.systems.tasks.model.commands import (
     Bid,
     Cancel,
@@ -29,20 +30,12 @@ from swarm_consensus.systems.tasks.model.commands import (
     read,
 )
 from swarm_consensus.systems.tasks.model.events import KINDS, EventKind, StoredEvent
-from swarm_consensus.systems.tasks.model.parts import ATTEMPTS, PARTS, Ending, OpenTask, Part, TaskOutcome
+from swarm_consensus.systems.tasks.model.parts import ATTEMPTS, Ending, OpenTask, Part, TaskOutcome
 from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop, content_of
-from swarm_consensus.systems.tasks.surveys.planning.retakes import (
-    has_large_gaps,
-    named_gaps,
-    note_loss,
-    note_progress,
-    note_return,
-)
 
 OPEN = 1000  # most open tasks
 KEPT = 100  # outcomes that are retained; older ones remain as counts
 FILED = 4096  # tasks of world files that are remembered, so that a restart does not submit them again
-MARGIN = 2  # tenths of a second by which a bid must beat a robot that is approaching
 STALE = "repeat it: many tasks have ended since its name was checked"
 _OVERTAKEN = 1000  # ticks by which a command may be older than the last; beyond that, a clock was set back
 _RETURNED = {"blocked": "it is blocked", "releasing": "it has other duties", "failed": "its action has failed"}
@@ -79,8 +72,8 @@ class TaskBoard:
     ----------
     open, named
         The open tasks in the order of submission, by number and by name.
-    surveys
-        Those of them that have an area, by number.
+    loss_sensitive
+        Those of them whose results are lost with a drone, by number.
     held
         Each robot's task and part, by its name.
     loads
@@ -110,19 +103,30 @@ class TaskBoard:
         self._take(_BoardState(0, 0, {"done": 0, "failed": 0, "cancelled": 0}, [], [], []))
 
     def _take(self, state: _BoardState) -> None:
-        self.submitted, self._token, self.counts, self.outcomes = (
-            state.submitted,
-            state.token,
-            state.counts,
-            state.outcomes,
-        )
-        self.open = {each.number: each for each in state.open}
-        self.named = {each.task.name: each for each in state.open}
-        self.surveys = {each.number: each for each in state.open if each.task.area is not None}
+        self.submitted = state.submitted
+        self._token = state.token
+        self.counts = state.counts
+        self.outcomes = state.outcomes
+        self.open: dict[int, OpenTask] = {}
+        self.named: dict[str, OpenTask] = {}
+        self.loss_sensitive: dict[int, OpenTask] = {}
+        for entry in state.open:
+            self._list(entry)
         self.held = {part.robot: (each, part) for each in state.open for part in each.parts if part.robot}
-        self._filed, self.tick = dict.fromkeys(state.filed), state.tick
+        self._filed = dict.fromkeys(state.filed)
+        self.tick = state.tick
         self.loads = state.loads
-        self.epoch, self.first_recorded, self.events, self._now = state.history
+        epoch, first_recorded, events, now = state.history
+        self.epoch = epoch
+        self.first_recorded = first_recorded
+        self.events = events
+        self._now = now
+
+    def _list(self, entry: OpenTask) -> None:
+        self.open[entry.number] = entry
+        self.named[entry.task.name] = entry
+        if kind_of(entry.task).is_loss_sensitive:
+            self.loss_sensitive[entry.number] = entry
 
     @property
     def ended(self) -> int:
@@ -133,7 +137,8 @@ class TaskBoard:
         if tick is not None:
             self._now = self._now if 0 < self._now - tick < _OVERTAKEN else tick
             if not self.epoch:
-                self.epoch, self.first_recorded = tick + 1, self.ended
+                self.epoch = tick + 1
+                self.first_recorded = self.ended
 
     def _emit(self, kind: EventKind, entry: OpenTask, robot: str = "", detail: str = "") -> None:
         data = entry.task.data if kind == "submitted" or kind in self.counts else ""
@@ -145,7 +150,9 @@ class TaskBoard:
             self.on_event(event)
 
     def apply(self, index: int, command: bytes) -> bytes:
-        self._index, why, found = index, "", read(command)
+        self._index = index
+        why = ""
+        found = read(command)
         self.set_time(getattr(found, "tick", None))
         match found:
             case Submit():
@@ -163,16 +170,18 @@ class TaskBoard:
                 entry = self.open[found.task]
                 if not found.token or any(part.token == found.token for part in entry.parts):
                     self._abandon(entry, "failed", found.why, found.is_empty)
-            case Find() if found.task in self.open and self.open[found.task].task.kind == "search":
-                self._end(self.open[found.task], "done", found.robot, found.place)
+            case Find() if found.task in self.open:
+                entry = self.open[found.task]
+                if kind_of(entry.task).ends_with_find(entry.task):
+                    self._end(entry, "done", found.robot, found.place)
         return why.encode()
 
     # Submissions. An operator's signed order calls these too.
 
     def objection(self, task: StoredTask, waiting: Sequence[StoredTask] = ()) -> str:
         """Return why the board would refuse a task after the `waiting` ones, or ''."""
-        if bool(task.stops) == (task.area is not None):
-            return f"task {task.name!r} must have either stops or an area"
+        if why := kind_of(task).objection(task):
+            return why
         taken = [each.name for each in self.outcomes] + [each.name for each in waiting]
         if task.name in self.named or task.name in taken:
             return name_is_taken(task.name)
@@ -197,10 +206,9 @@ class TaskBoard:
         if checked is not None and self.ended - checked > KEPT:
             return STALE
         self.submitted += 1
-        entry = OpenTask(self.submitted, task, [Part(0, task.extent)], self.ended, content=content_of(task))
-        self.open[entry.number] = self.named[task.name] = entry
-        if task.area is not None:
-            self.surveys[entry.number] = entry
+        whole = Part(0, kind_of(task).extent(task))
+        entry = OpenTask(self.submitted, task, [whole], self.ended, content=content_of(task))
+        self._list(entry)
         self.on_change(index, task.name, "submitted", None)
         self._emit("submitted", entry)
         return ""
@@ -235,7 +243,7 @@ class TaskBoard:
             self.loads[update.robot] = update.load
         elif update.load is not None:
             self.loads.pop(update.robot, None)
-        self._follow_pictures(update)
+        self._note_losses(update)
         if update.robot in self.held:
             entry, part = self.held[update.robot]
             if update.token == part.token and update.proposed >= part.renewed:  # not one from before a restart
@@ -243,13 +251,9 @@ class TaskBoard:
         if update.robot and update.robot not in self.held:
             any(self._award(bid, update) for bid in update.bids)
 
-    def _follow_pictures(self, update: Update) -> None:
-        """Reopen what a lost drone has photographed, and close it again if that drone is back before another has."""
-        for entry in list(self.surveys.values()):
-            for robot in update.lost:
-                note_loss(entry, robot)
-            if update.robot and update.robot in entry.lost:
-                note_return(entry, update.robot)
+    def _note_losses(self, update: Update) -> None:
+        for entry in list(self.loss_sensitive.values()):
+            kind_of(entry.task).note_losses(entry, update)
             if not entry.parts:
                 self._finish(entry, update.robot)
 
@@ -257,16 +261,18 @@ class TaskBoard:
         for each in update.milestones or ():
             tick = update.proposed - each.age
             self._record(StoredEvent(tick, each.kind, entry.task.name, update.robot, each.stop, each.detail))
+        kind_of(entry.task).note_update(entry, part, update)
         if update.progress > part.start:
-            if entry.task.area is not None:
-                note_progress(entry, part, update)
-            part.start, part.attempts, part.failed_on = update.progress, 0, ()
+            part.start = update.progress
+            part.attempts = 0
+            part.failed_on = ()
         part.retries = update.retries
         part.failed_on += (update.robot,) * (update.phase == "failed")
-        part.renewed, part.place, part.due = update.proposed, update.place, update.due
+        part.renewed = update.proposed
+        part.place = update.place
+        part.due = update.due
         part.stranded = part.stranded if update.phase == "stranded" else ""
         part.cost = min(part.cost, update.cost) if update.phase == "approaching" else 0
-        part.is_loaded = entry.task.area is None and update.phase in ("loaded", "stranded")
         if part.start >= part.end:
             self._remove(entry, part)
         elif update.phase == "stranded":
@@ -284,19 +290,21 @@ class TaskBoard:
         part = next((each for each in parts if each.start <= bid.start < each.end), None)
         if entry is None or part is None or part.due:
             return False
-        start, end = part.start, part.end
-        if entry.task.area is not None and len(entry.parts) + 2 <= PARTS and bid.start < bid.end:
-            start, end = bid.start, min(bid.end, end)
+        won = kind_of(entry.task).won_by(bid, entry, part)
+        if won is None:
+            return False
+        start, end = won
         if start == part.start and part.robot:
-            if entry.task.area is not None or bid.cost + MARGIN >= part.cost:
-                return False
             del self.held[part.robot]
             self._emit("handed_over", entry, part.robot, f"{update.robot} is nearer")
         self._token += 1
         taken = Part(start, end, update.robot, self._token, update.proposed, update.place, bid.cost)
-        taken.attempts, taken.retries, taken.failed_on = part.attempts, part.retries, part.failed_on
+        taken.attempts = part.attempts
+        taken.retries = part.retries
+        taken.failed_on = part.failed_on
         rest = Part(end, part.end, retries=part.retries, taken_by=part.taken_by)
-        at, part.end = entry.parts.index(part), start
+        at = entry.parts.index(part)
+        part.end = start
         entry.parts[at : at + 1] = [each for each in (part, taken, rest) if each.start < each.end]
         self.held[update.robot] = entry, taken
         self._emit("assigned", entry, update.robot)
@@ -307,13 +315,14 @@ class TaskBoard:
             if (part.token, part.renewed) != (expiry.token, expiry.renewed):
                 continue
             part.place = expiry.place or part.place
-            if part.is_loaded or (part.due and entry.task.area is None):
+            if kind_of(entry.task).outlasts_lease(part):
                 self._strand(entry, part, "it is overdue" if part.due else "it does not answer")
             else:
                 self._free(entry, part, False, "it does not answer")
 
     def _strand(self, entry: OpenTask, part: Part, why: str) -> None:
-        is_new, part.stranded = not part.stranded, why
+        is_new = not part.stranded
+        part.stranded = why
         if is_new:
             self.on_change(self._index, entry.task.name, "stranded", None)
             self._emit("stranded", entry, part.robot, why)
@@ -334,9 +343,8 @@ class TaskBoard:
 
     def _finish(self, entry: OpenTask, robot: str) -> None:
         """End a task of which no work is left."""
-        causes = [entry.why or ("nothing was found" if entry.task.kind == "search" else ""), named_gaps(entry.gaps)]
-        has_failed = bool(entry.why) or has_large_gaps(entry)
-        self._end(entry, "failed" if has_failed else "done", robot, None, "; ".join(filter(None, causes)))
+        ending, why = kind_of(entry.task).conclusion(entry)
+        self._end(entry, ending, robot, None, why)
 
     def _abandon(self, entry: OpenTask, ending: Ending, why: str, is_empty: bool = False) -> None:
         """End a task early, and record where its load is."""
@@ -351,7 +359,7 @@ class TaskBoard:
         for part in entry.parts:
             self.held.pop(part.robot, None)
         del self.open[entry.number], self.named[entry.task.name]
-        self.surveys.pop(entry.number, None)
+        self.loss_sensitive.pop(entry.number, None)
         outcome = TaskOutcome(
             entry.number,
             entry.task.name,

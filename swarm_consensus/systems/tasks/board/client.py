@@ -14,6 +14,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.systems.tasks.board.board import OPEN, STALE, TaskBoard
 from swarm_consensus.systems.tasks.board.history import TaskHistory
 from swarm_consensus.systems.tasks.board.keep_alive import KeepAlives
+from swarm_consensus.systems.tasks.board.kinds import kind_of
 from swarm_consensus.systems.tasks.model.commands import (
     TASKS,
     Cancel,
@@ -56,10 +57,15 @@ class TaskClient(LogClient):
         objection: Callable[[OpenTask], str | None],
         keep_alives: KeepAlives,
     ) -> None:
-        self._board, self._lease, self._filed, self._largest, self._objection = board, lease, filed, largest, objection
+        self._board = board
+        self._lease = lease
+        self._filed = filed
+        self._largest = largest
+        self._objection = objection
         self._history = history
         self._keep_alives = keep_alives
-        self._grantor, self._holder = Grantor(lease), Holder(lease)
+        self._grantor = Grantor(lease)
+        self._holder = Holder(lease)
         self._tick = -1
         self.announced = -1  # tick up to which a simulation's operators are due to submit tasks
         self.queued: deque[Command] = deque()  # of this robot's user; the first may be in flight
@@ -68,7 +74,8 @@ class TaskClient(LogClient):
 
     def begin_anew(self) -> None:
         self._in_flight: dict[str, bytes] = {}  # by kind
-        self._next_filed = self._checked = 0  # an index into `filed`, and the number of a task
+        self._next_filed = 0  # an index into `filed`
+        self._checked = 0  # the number of the last task that the leader has checked
         self.is_current = False  # an update has been applied since the start, so the board is not an old one
         self._updated = -1  # tick of the last update
         self._kept_alive = -1  # tick of the last keep-alive
@@ -162,7 +169,7 @@ class TaskClient(LogClient):
         """Strand a delivery whose holder is overdue by a lease. That revokes nothing, so a new leader need not wait."""
         for entry, part in self._board.held.values():
             is_late = part.due > 0 and self._tick >= max(part.due, part.renewed) + self._lease.lease_ticks
-            if is_late and entry.task.area is None and not part.stranded:
+            if is_late and not part.stranded and kind_of(entry.task).outlasts_lease(part):
                 self._send("expiry", Expire(part.token, part.renewed, self._tick))
 
     def _send_queued(self, command: Command) -> None:

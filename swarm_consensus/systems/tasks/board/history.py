@@ -16,6 +16,7 @@ from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.systems.tasks.board.archive import LOST, Archive
 from swarm_consensus.systems.tasks.board.board import KEPT, TaskBoard, name_is_taken
+from swarm_consensus.systems.tasks.board.kinds import share_done
 from swarm_consensus.systems.tasks.model.events import StoredEvent
 from swarm_consensus.systems.tasks.model.parts import Ending, OpenTask, TaskOutcome
 from swarm_consensus.systems.tasks.model.task import CONTENT, content_of
@@ -69,7 +70,7 @@ def state_of(task: OpenTask | TaskOutcome) -> TaskState:
             task.name, task.ending, tuple(filter(None, [task.robot])), float(task.ending == "done"), task.why
         )
     robots = tuple([part.robot for part in task.parts if part.robot][:_OWNERS])
-    share, why = round(task.share_done, 3), task.parts[0].stranded
+    share, why = round(share_done(task), 3), task.parts[0].stranded
     return TaskState(task.task.name, task.state, robots, share, why, read_data(task.task.data))
 
 
@@ -89,7 +90,8 @@ class TaskHistory:
         self.endings = Archive(disk, "endings", NAMES, 512)
         self.events = event_archive(disk)
         self._followed = (0, 0)  # the epoch and the number of events that the archives know of
-        board.on_event, board.on_ending = self._record_event, self._record_ending
+        board.on_event = self._record_event
+        board.on_ending = self._record_ending
 
     def _follow(self) -> None:
         board = self._board

@@ -7,7 +7,6 @@ from pathlib import Path
 from typing import Any, Literal
 
 import msgspec
-import shapely
 from rich.table import Table
 from rich.text import Text
 
@@ -22,6 +21,7 @@ from swarm_consensus.systems.operators.orders import COMMANDS
 from swarm_consensus.systems.operators.roles import DELEGATED, Order, body_of
 from swarm_consensus.systems.shared_log.reading import read_log
 from swarm_consensus.systems.tasks.board.board import TaskBoard
+from swarm_consensus.systems.tasks.board.kinds import kind_of, share_done
 from swarm_consensus.systems.tasks.board.signed import SignedTasks, name_in
 from swarm_consensus.systems.tasks.model.commands import (
     TASKS,
@@ -74,11 +74,9 @@ def row_of(entry: OpenTask) -> TaskRow:
     task, part = entry.task, entry.parts[0]
     owners = tuple([each.robot for each in entry.parts if each.robot])
     stops = list(map(_spec_of, task.stops))
-    outline, *holes = [[]] if task.area is None else [ring.tolist() for ring in task.area.corners]
-    if task.area is not None and task.area.width_cm:
-        largest = max(shapely.get_parts(task.area.shape), key=shapely.area)  # a wide corridor may fall into pieces
-        outline = shapely.get_coordinates(largest.exterior)[:-1].round(2).tolist()
-    row = TaskRow(task.name, entry.state, task.kind, task.priority, owners, entry.share_done, stops, outline, holes)
+    kind = kind_of(task)
+    label, (outline, *holes) = kind.label(task), kind.outline(task)
+    row = TaskRow(task.name, entry.state, label, task.priority, owners, share_done(entry), stops, outline, holes)
     row = msgspec.structs.replace(row, data=read_data(task.data))
     return _explained(row, part.robot, part.place, part.stranded) if part.stranded else row
 

@@ -60,9 +60,12 @@ class SignedTasks:
         history: TaskHistory | None = None,
     ) -> None:
         self._history = history
-        self._commands, self._board, self._objection = commands, board, objection
+        self._commands = commands
+        self._board = board
+        self._objection = objection
         self._is_ordered = False  # an order is being carried out, and its ruling will be journalled
-        commands.delegate, board.on_change = self, self._journal
+        commands.delegate = self
+        board.on_change = self._journal
 
     def objection(self, order: Order) -> str:
         tasks, history = [] if order.action == "cancel" else read_tasks(order.data), self._history
@@ -76,7 +79,8 @@ class SignedTasks:
         return title_of(order)
 
     def carry_out(self, index: int, order: Order, tick: int, checked: int | None) -> str:
-        self._is_ordered, tasks = True, read_tasks(order.data)
+        self._is_ordered = True
+        tasks = read_tasks(order.data)
         self._board.set_time(None if checked is None else tick)
         if order.action == "cancel":
             why = self._board.cancel(index, name_in(order))

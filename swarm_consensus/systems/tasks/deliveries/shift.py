@@ -101,7 +101,8 @@ class ShiftJudge(Judge):
 
     def _end(self, number: int, ending: str) -> None:
         order = self._open.pop(number)
-        order.ended, order.ending = self._ticks, ending
+        order.ended = self._ticks
+        order.ending = ending
         self._ended.add(number)
         self._leads += [self._lead(order)] * (ending == "done")
         self._slowest = heapq.nlargest(SLOWEST, [*self._slowest, order], key=self._lead)

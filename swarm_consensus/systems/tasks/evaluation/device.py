@@ -1,44 +1,29 @@
-"""The simulated executor of actions, and the simulated detector of searches. Requests and replies may be lost."""
+"""The simulated executor of actions, which also carries the detector's reports. Requests and replies may be lost."""
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 from swarm_consensus.network.frame import notes_of
 from swarm_consensus.robot.devices import EXECUTOR
-from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.scenario.identities import verifier_of, voice_of
-from swarm_consensus.scenario.terrain import terrain_of
 from swarm_consensus.simulation.device import Device, Now, Site
 from swarm_consensus.systems.tasks.model.actions import (
     TOPIC,
-    Detection,
+    ActionEffect,
     ExecutorAnswer,
     Reply,
     TaskAction,
     pack_reply,
     read_request,
 )
-from swarm_consensus.systems.tasks.model.camera import height_of, spacing
-from swarm_consensus.systems.tasks.model.schema import SearchSpec, TaskSpec
-from swarm_consensus.systems.tasks.model.task import LOAD, UNLOAD, centimetres, handling_of
+from swarm_consensus.systems.tasks.model.task import LOAD, UNLOAD, handling_of
+from swarm_consensus.systems.tasks.surveys.evaluation.detector import SimulatedDetector
 
 KEYS = 4096  # results that are retained
-_LEVEL = 1.0  # m from the altitude of a search, within which a drone's detector works
-_UNEVEN = 0.1  # the same over terrain, as a share of the height
 _HAS_MOVED: dict[bool | None, str] = {True: LOAD, False: UNLOAD}  # by whether a load is on board
 _WANTED = TOPIC.encode()
-
-
-@dataclass(frozen=True, slots=True)
-class ActionEffect:
-    """A request that the executor has confirmed, for the first time or again."""
-
-    robot: int
-    request: TaskAction
 
 
 def _at_once(request: TaskAction) -> ExecutorAnswer:
@@ -59,25 +44,15 @@ class TaskExecutor(Device):
 
     def __init__(self, site: Site) -> None:
         scenario = site.scenario
-        self._verifier, self._voice = verifier_of(scenario), voice_of(scenario, EXECUTOR)
-        self._rng, self._loss, self._names = (
-            site.rngs["answers"],
-            scenario.radio.loss,
-            [each.name for each in site.robots],
-        )
+        self._verifier = verifier_of(scenario)
+        self._voice = voice_of(scenario, EXECUTOR)
+        self._rng = site.rngs["answers"]
+        self._loss = scenario.radio.loss
+        self.detector = SimulatedDetector(site)
         self.callback: Callable[[TaskAction], ExecutorAnswer | bool | None] = _at_once
         self._results: dict[str, ExecutorAnswer] = {}  # by key
-        self._searches: dict[str, SearchSpec] = {}  # those with a target, by name
-        self._terrain = terrain_of(scenario)
         self._replies: list[tuple[int, Reply]] = []  # for the next tick, each with its robot
         self._effects: list[ActionEffect] = []  # of this tick
-        for spec in scenario.tasks:
-            self.hide(spec)
-
-    def hide(self, spec: TaskSpec) -> None:
-        """Put the target of a search into the world, if the task has one."""
-        if spec.search is not None and spec.search.target_m is not None:
-            self._searches[spec.name] = spec.search
 
     def speak(self, now: Now, heard: list[list[bytes]]) -> None:
         for robot, reply in self._replies:
@@ -85,21 +60,15 @@ class TaskExecutor(Device):
                 heard[robot].append(self._voice(pack_reply(reply)))
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
-        self._replies, self._effects = [], []
+        self._replies = []
+        self._effects = []
         for robot, packet in enumerate(frames):
             frame = self._verifier.frame(packet) if packet and _WANTED in packet else None
             for note in [] if frame is None else notes_of(frame, TOPIC):
                 request = read_request(note.words)
                 if request is not None and self._rng.random() >= self._loss:
                     self._execute(robot, request)
-        for name, search in self._searches.items():
-            x, y = search.target_m or (0.0, 0.0)
-            terrain, wanted = self._terrain if search.above_ground_m else None, height_of(search)
-            within = _LEVEL if terrain is None else max(_LEVEL, _UNEVEN * wanted)
-            for robot, (u, v, z) in enumerate(now.position.tolist()):
-                height = z - ground_at(terrain, u, v)
-                if math.hypot(u - x, v - y) <= spacing(search)[1] / 2 and abs(height - (wanted or height)) <= within:
-                    self._replies.append((robot, Detection(name, self._names[robot], (centimetres(x), centimetres(y)))))
+        self._replies += self.detector.detections(now)
 
     def _execute(self, robot: int, request: TaskAction) -> None:
         answer = self._results[request.key] if request.key in self._results else self.callback(request)

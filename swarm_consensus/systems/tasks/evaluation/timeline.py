@@ -13,6 +13,7 @@ from swarm_consensus.evaluation.judge import Judge
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.tasks.board.kinds import kind_of
 from swarm_consensus.systems.tasks.board.listing import row_of
 from swarm_consensus.systems.tasks.deliveries.shift import use_of
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
@@ -51,7 +52,7 @@ class TimelineJudge(Judge):
 
     def _follow_task(self, robot: int, report: TaskStatus, time: float) -> None:
         task = report.task
-        held = _NO_TASK if task is None else (report.number, report.progress if task.stops else 0, task.stops)
+        held = _NO_TASK if task is None else (report.number, kind_of(task).stage(report.progress), task.stops)
         if held == self._held.get(robot, _NO_TASK):
             return
         self._held[robot], part = held, Part(report.progress, report.end, self._names[robot])

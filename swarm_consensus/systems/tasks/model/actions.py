@@ -6,6 +6,7 @@ that has taken the task over. It then has the same `key`, and a higher `token`.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Annotated, Any, Literal, TypeAlias
 
 import msgspec
@@ -89,6 +90,14 @@ class Exposure(msgspec.Struct, array_like=True, frozen=True, tag=2):
     number: Count
     latitude: Annotated[float, Meta(ge=-90.0, le=90.0)] | None = None
     longitude: Annotated[float, Meta(ge=-180.0, le=180.0)] | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class ActionEffect:
+    """A request that the simulated executor has confirmed, for the first time or again."""
+
+    robot: int
+    request: TaskAction
 
 
 Reply: TypeAlias = ActionResult | Detection | Exposure

@@ -20,6 +20,8 @@ from swarm_consensus.utilities.receipts import Receipt, is_durable
 FILE = "deck"
 VERSION = 2  # of that file; version 1 lacks `is_load_assumed`
 STRIKES = 3  # tasks in a row whose action fails first on one robot, after which it leaves service
+MISSES = 3  # pictures in a row that are not confirmed, after which the camera counts as broken
+NO_PICTURES = f"its camera has missed {MISSES} pictures in a row"  # why such a robot has left service
 _LOADED_AFTER = {LOAD: True, UNLOAD: False}
 ABORT_S = 10.0  # without an answer to an abort, after which an operator may override it
 UNKNOWN = "(unknown)"  # the load of a robot whose file cannot be read
@@ -69,7 +71,8 @@ class Deck:
 
     def begin(self, tick: int, orders: ActiveOrders) -> None:
         """Start a tick, and obey the operators' last `empty` and `reinstate`."""
-        is_first, self._tick = self._tick < 0, tick
+        is_first = self._tick < 0
+        self._tick = tick
         if is_first and self._is_damaged:
             self._change(is_blank=False, load=UNKNOWN, loaded_at=tick)
         if is_first and self.state.action is not None:
@@ -121,7 +124,8 @@ class Deck:
         """Ask the executor to end the running action, if there is one."""
         action = self.state.action
         if action is not None and not action.abort:
-            self.state, self._aborted_at = replace(self.state, action=replace(action, abort=True)), self._tick
+            self.state = replace(self.state, action=replace(action, abort=True))
+            self._aborted_at = self._tick
 
     def finish(self, result: ActionResult) -> None:
         """Take the result of the running action; that of any other is ignored."""
@@ -190,6 +194,7 @@ class Deck:
     def _change(self, **fields: object) -> None:
         self.state = replace(self.state, **fields)
         try:
-            self._receipt, self._is_saved = self._disk.save(FILE, msgspec.msgpack.encode(self.state)), True
+            self._receipt = self._disk.save(FILE, msgspec.msgpack.encode(self.state))
+            self._is_saved = True
         except StorageError:  # no action begins until a later attempt succeeds
             self._is_saved = False

@@ -52,10 +52,6 @@ class OpenTask(msgspec.Struct, array_like=True):
             return "stranded"
         return "active" if any(part.robot for part in self.parts) else "waiting"
 
-    @property
-    def share_done(self) -> float:
-        return 1.0 - sum([part.end - part.start for part in self.parts]) / self.task.extent
-
 
 class TaskOutcome(msgspec.Struct, array_like=True, frozen=True):
     number: int

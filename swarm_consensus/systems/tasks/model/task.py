@@ -14,9 +14,8 @@ from msgspec import Meta
 from msgspec.structs import astuple, replace
 
 from swarm_consensus.errors import try_decode
-from swarm_consensus.systems.tasks.model.camera import footprint, height_of, spacing
-from swarm_consensus.systems.tasks.model.schema import SearchSpec, StopSpec, SurveySpec, TaskSpec
-from swarm_consensus.systems.tasks.model.task_data import pack_data, read_data
+from swarm_consensus.systems.tasks.model.schema import StopSpec
+from swarm_consensus.systems.tasks.model.task_data import read_data
 from swarm_consensus.utilities.arrays import Array
 
 NAME = 64  # most characters of a task's, an action's or a robot's name
@@ -104,16 +103,6 @@ class StoredTask(msgspec.Struct, array_like=True, frozen=True, omit_defaults=Tru
     area: SurveyArea | None = None
     data: Annotated[str, Meta(max_length=DATA)] = ""  # a JSON object
 
-    @property
-    def kind(self) -> str:
-        """``stops``, ``survey`` or ``search``."""
-        return "stops" if self.area is None else "search" if self.area.is_search else "survey"
-
-    @property
-    def extent(self) -> int:
-        """The progress at which the task is done."""
-        return len(self.stops) if self.area is None else EXTENT
-
     def carries(self, served: int) -> bool:
         """Return whether the actions imply a load on board once a robot has served this many stops.
 
@@ -155,14 +144,6 @@ def read_tasks(data: bytes) -> list[StoredTask]:
     return [task] if (task := read_task(data)) is not None else try_decode(_batch_decoder, data) or []
 
 
-def task_of(spec: TaskSpec, angle: float = 0.0) -> StoredTask:
-    """Convert a valid submission. `angle`, rad, is that of the lanes if it has none."""
-    survey = spec.survey or spec.search
-    area = None if survey is None else _area_of(survey, angle)
-    stops = tuple(map(stop_of, spec.stops))
-    return StoredTask(spec.name, stops, spec.priority, tuple(spec.robots), area, pack_data(spec.data))
-
-
 def stop_of(stop: StopSpec) -> TaskStop:
     x, y, *z = map(centimetres, stop.at_m)
     return TaskStop(x, y, stop.action, round(1000.0 * stop.stay_s), z[0] if z else None, stop.place)
@@ -174,23 +155,3 @@ def content_of(task: StoredTask) -> bytes:
     data = msgspec.json.encode(read_data(task.data), order="sorted").decode()
     plain = replace(task, stops=stops, robots=tuple(sorted(task.robots)), data=data)
     return blake2b(msgspec.msgpack.encode(plain), digest_size=CONTENT).digest()
-
-
-def _area_of(survey: SurveySpec, angle: float) -> SurveyArea:
-    outlines = [survey.axis_m] if survey.axis_m else [survey.polygon_m, *survey.holes_m]
-    rings = [np.rint(100.0 * np.array([corner[:2] for corner in ring])).astype(int) for ring in outlines]
-    (trigger, swath), camera = spacing(survey), survey.camera
-    along, across = (0.0, 0.0) if camera is None else footprint(camera, height_of(survey))
-    return SurveyArea(
-        rings=tuple([tuple(np.diff(ring, axis=0, prepend=0).ravel().tolist()) for ring in rings]),
-        swath_cm=centimetres(swath),
-        angle_urad=round(1e6 * ((angle if survey.angle_rad is None else survey.angle_rad) % np.pi)),
-        altitude_cm=centimetres(height_of(survey)),
-        trigger_cm=centimetres(trigger),
-        is_search=isinstance(survey, SearchSpec),
-        follows_terrain=survey.above_ground_m is not None,
-        footprint_cm=(centimetres(along), centimetres(across)),
-        is_confirmed=camera is not None and camera.feedback,
-        speed_cm_s=centimetres(survey.speed_m_s or 0.0),
-        width_cm=centimetres(survey.width_m or 0.0),
-    )

@@ -11,20 +11,13 @@ import shapely
 from swarm_consensus.robot.guidance.ground_avoidance import look_ahead
 from swarm_consensus.safety.terrain import SPARE, GroundRule, Terrain
 from swarm_consensus.scenario import Robot, Scenario
-from swarm_consensus.scenario.checks.terrain import lowest_altitude, rounded_up, too_low
+from swarm_consensus.scenario.checks.terrain import rounded_up
 from swarm_consensus.scenario.models import model_of, pace_of
 from swarm_consensus.scenario.placement import cruise_altitude
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.systems.tasks.model.task import SurveyArea
-from swarm_consensus.utilities.arrays import Array
 
 _SAMPLES = 24  # points along each side of an area's bounding box
-
-
-def stop_objection(scenario: Scenario, terrain: Terrain, place: Array, entries: Sequence[Robot]) -> str:
-    """Return why a stop at a place, (3,) m, is too low for the drones of some entries; '' if it is not."""
-    needed = max([lowest_altitude(scenario, terrain, entry, [place.tolist()]) for entry in entries], default=place[2])
-    return too_low(needed) if place[2] < needed else ""
 
 
 def height_problems(

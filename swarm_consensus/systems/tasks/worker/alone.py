@@ -12,58 +12,64 @@ from dataclasses import replace
 import shapely
 
 from swarm_consensus.motion.excursion import ExcursionPhase, ExcursionPlan
-from swarm_consensus.robot.plugins.robot_context import RobotContext
-from swarm_consensus.systems.tasks.board.board import TaskBoard
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.tasks.interface.context import WorkerContext
 from swarm_consensus.systems.tasks.interface.execution import Execution
+from swarm_consensus.systems.tasks.model.parts import Part
+from swarm_consensus.systems.tasks.worker.absence import Absence
 from swarm_consensus.systems.tasks.worker.allocation import Bidder
+from swarm_consensus.systems.tasks.worker.resting import Resting
 
 
-class WorkAlone:
-    """Call `update` in each tick of a world without ``control.apart_s``; with it, `Rounds` does this."""
+class WorkAlone(Absence):
+    """For a world without ``control.apart_s``; with it, `Rounds` does this."""
 
-    def __init__(self, robot: RobotContext, board: TaskBoard, bidder: Bidder) -> None:
-        self._excursion = robot.planner.excursion
-        self._territories = robot.territories
-        self._board = board
+    def __init__(self, own: WorkerContext, bidder: Bidder, resting: Resting) -> None:
+        super().__init__(own.robot)
+        self._territories = own.robot.territories
         self._bidder = bidder
-        self._margin = robot.config.vehicle.stopping(bidder.speed)  # m around the lanes, for the turns
+        self._resting = resting
+        self._margin = own.robot.config.vehicle.stopping(own.speed)  # m around the work, for the turns
         self._plan: ExcursionPlan | None = None
         self._token = 0  # of the last part that is known to be within the plan
-        self._is_cut_short = False  # another territory has kept some of the lanes out of this one
+        self._is_cut_short = False  # another territory has kept some of the work out of this one
 
     @property
-    def is_claiming(self) -> bool:
-        return self._plan is not None and self._excursion.phase is ExcursionPhase.CLAIMING
-
-    @property
-    def is_granted(self) -> bool:
+    def works_alone(self) -> bool:
         return self._plan is not None and self._excursion.phase is ExcursionPhase.APART
 
-    def update(self, execution: Execution | None, is_idle: bool) -> None:
-        """`execution` is None unless the robot is free to work. An idle drone keeps only its way home."""
+    def holds_robot(self, tick: int) -> bool:
+        return self._plan is not None and self._excursion.phase is ExcursionPhase.CLAIMING
+
+    def update(self, context: TickContext, execution: Execution | None, part: Part | None) -> None:
+        """An idle drone keeps only its way home."""
         excursion = self._excursion
         if excursion.plan is not self._plan:
             self._plan = None
-        if is_idle and self._plan is not None and not self._plan.area.is_empty:
-            self._plan = excursion.plan = replace(self._plan, area=shapely.Polygon())
+        if self._plan is not None and self._resting.is_idle and not self._plan.area.is_empty:
+            self._plan = replace(self._plan, area=shapely.Polygon())
+            excursion.plan = self._plan
         if execution is None:
             return
-        if self._plan is not None and execution.token != self._token:
+        if self._plan is None:
+            if excursion.needs_grounded:
+                self._request(execution)
+        elif execution.token != self._token:
             self._token = execution.token
-            if execution.task.area is None or not self._plan.area.covers(self._lanes(execution)):
+            area = execution.solitary_area()
+            if area is None or not self._plan.area.covers(area):
                 excursion.finish()
-        elif self._plan is not None and execution.task.area is not None and self._territories.is_ready:
-            is_taken = shapely.dwithin(excursion.closed, self._lanes(execution), excursion.clearance)
+        elif self._territories.is_ready and (area := execution.solitary_area()) is not None:
+            is_taken = shapely.dwithin(excursion.closed, area, excursion.clearance)
             if self._is_cut_short and not is_taken:
                 excursion.finish()  # in order to claim anew
             self._is_cut_short = bool(is_taken)
-        elif self._plan is None and execution.task.area is not None and excursion.needs_grounded:
-            area = self._lanes(execution).buffer(self._margin, quad_segs=1)
-            excursion.request(area, partly=True, is_urgent=True, avoided=self._bidder.lanes_of_others())
-            self._plan, self._token = excursion.plan, execution.token
-            self._is_cut_short = False
 
-    def _lanes(self, execution: Execution) -> shapely.Geometry:
-        """Return the convex hull of the robot's lanes, m. It claims no others, since they stay closed if it is lost."""
-        lanes = self._bidder.lanes(self._board.open[execution.number])
-        return lanes.hull(min(execution.progress, execution.end - 1), execution.end)
+    def _request(self, execution: Execution) -> None:
+        if (area := execution.solitary_area()) is None:
+            return
+        area = area.buffer(self._margin, quad_segs=1)
+        self._excursion.request(area, partly=True, is_urgent=True, avoided=self._bidder.work_of_others())
+        self._plan = self._excursion.plan
+        self._token = execution.token
+        self._is_cut_short = False

@@ -53,7 +53,8 @@ class Parking:
         elif trip is not None and trip.is_there:  # a robot that is then switched off and moved has a new home
             self._deck.keep_home(None)
         if not is_idle:
-            self._trip, self._unreached = None, []
+            self._trip = None
+            self._unreached = []
             return
         if trip is None or (self._places and not trip.is_there and context.tick % config.rate == 0):
             trip = self._trip = self._choose(context, trip, self.home, busy)

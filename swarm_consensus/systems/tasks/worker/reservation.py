@@ -6,48 +6,45 @@ it, so it can serve them without a lease. Only the robot itself gives such a tas
 
 from __future__ import annotations
 
+from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.tasks.interface.execution import Execution
 from swarm_consensus.systems.tasks.model.parts import Part
+from swarm_consensus.systems.tasks.worker.absence import Absence
+from swarm_consensus.systems.tasks.worker.resting import follows_tasks
 
 _EXTENDED_S = 10.0  # between two extensions of `due`
 
 
-class Reservation:
-    """Call `update` in each tick. The robot is out of contact for at most `unheard` seconds.
+class Reservation(Absence):
+    """The robot is out of contact for at most `unheard` seconds. It `waits` until the log has the reservation."""
 
-    Attributes
-    ----------
-    due
-        The tick to state in updates; 0 if the robot has no work, or gives it back.
-    waits
-        The log has not confirmed the reservation, so the execution must not begin.
-    """
-
-    obstacle = ""
-
-    def __init__(self, unheard: float, rate: int) -> None:
-        self._ahead = round((unheard + _EXTENDED_S) * rate)  # ticks
-        self._step = round(_EXTENDED_S * rate)
+    def __init__(self, robot: RobotContext, unheard: float) -> None:
+        super().__init__(robot)
+        self._robot = robot
+        self._ahead = round((unheard + _EXTENDED_S) * robot.config.rate)  # ticks
+        self._step = round(_EXTENDED_S * robot.config.rate)
         self._token = 0
         self._first = 0  # `due` at the start of this reservation; that of any earlier one is less
-        self.due = 0
-        self.waits = False
 
-    def update(self, tick: int, execution: Execution | None, part: Part | None) -> None:
-        """`execution` is None unless the robot is free to work."""
+    def update(self, context: TickContext, execution: Execution | None, part: Part | None) -> None:
+        self._reserve(context.tick, execution, part)
+        is_over = execution is None or execution.is_done or execution.has_failed or execution.failure is not None
+        awaits_log = is_over or self.waits or not self.due
+        self._robot.progress.awaits_log = awaits_log and follows_tasks(self._robot)
+
+    def _reserve(self, tick: int, execution: Execution | None, part: Part | None) -> None:
         if execution is None or part is None or (execution.blocked and not execution.is_loaded):
             self.due = 0
             self.waits = False
             return
         if not self.due or execution.token != self._token:
             self._token = execution.token
-            self.due = self._first = tick + self._ahead
+            self.due = tick + self._ahead
+            self._first = self.due
         elif tick + self._ahead >= self.due + self._step:
             self.due = tick + self._ahead
         self.waits = not self.covers(part)
 
     def covers(self, part: Part) -> bool:
         return self._first <= part.due <= self.due and self.due > 0
-
-    def end(self) -> None:
-        """A reservation lasts until the log has heard why the work ends."""

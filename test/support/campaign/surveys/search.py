@@ -27,6 +27,7 @@ from swarm_consensus.systems.tasks.model.parts import OpenTask
 from swarm_consensus.systems.tasks.model.task import EXTENT
 from swarm_consensus.systems.tasks.surveys.evaluation.overlap import OverlapGrid
 from swarm_consensus.systems.tasks.surveys.evaluation.simulated_cameras import TruePicture
+from swarm_consensus.systems.tasks.surveys.kind import SURVEYS
 from swarm_consensus.systems.tasks.surveys.planning.retakes import named_gaps
 from swarm_consensus.utilities.arrays import Array
 
@@ -181,7 +182,7 @@ def _judged(entry: OpenTask, witness: Witness, engine: Engine, crashes: dict[int
     if entry.gaps and not (crashes or is_cut_off):
         return [Finding("needless_gap", named_gaps(entry.gaps))]
     lost = {robot for robot, time in crashes.items() if engine.autopilots[robot].airborne and time < now - _UNNOTICED_S}
-    grid, lanes = OverlapGrid(entry.task.area, scenario), TaskValidator(scenario).lanes(entry.task)
+    grid, lanes = OverlapGrid(entry.task.area, scenario), TaskValidator(scenario).checks_of(SURVEYS).lanes(entry.task)
     grid.replace([(x, y, heading) for robot, x, y, heading in witness.pictures if robot not in lost])
     step = entry.task.area.trigger_cm / 100.0 * EXTENT / lanes.length
     for gap in entry.gaps:  # add the pictures that it stands for

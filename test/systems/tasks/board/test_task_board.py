@@ -5,7 +5,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarm_consensus.systems.tasks.board.board import KEPT, MARGIN, OPEN, TaskBoard
+from swarm_consensus.systems.tasks.board.board import KEPT, OPEN, TaskBoard
+from swarm_consensus.systems.tasks.board.kinds import kind_of
+from swarm_consensus.systems.tasks.interface.kind import MARGIN
 from swarm_consensus.systems.tasks.model.commands import Bid, Cancel, Expire, Fail, Find, Submit, Update, pack
 from swarm_consensus.systems.tasks.model.parts import ATTEMPTS
 from swarm_consensus.systems.tasks.model.task import EXTENT, StoredTask, SurveyArea, TaskStop
@@ -47,12 +49,13 @@ def test_malformed_command_changes_nothing(data):
 @pytest.mark.parametrize(("task", "state"), [(DELIVERY, "stranded"), (SURVEY, "waiting")])
 def test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops(task, state):
     board = board_with(task)
-    token = bid(board, "a", end=task.extent)
+    extent = kind_of(task).extent(task)
+    token = bid(board, "a", end=extent)
     apply(board, Update("a", 2, (0, 0), token, due=900))
-    assert not bid(board, "b", start=task.extent // 2, end=task.extent, cost=1)
+    assert not bid(board, "b", start=extent // 2, end=extent, cost=1)
     apply(board, Expire(token, 2))
     assert board.named[task.name].state == state
-    assert bool(bid(board, "b", end=task.extent)) == (state == "waiting")
+    assert bool(bid(board, "b", end=extent)) == (state == "waiting")
 
 
 def test_update_and_snapshot_without_a_due_tick_are_read():

@@ -71,6 +71,6 @@ def test_task_behind_a_wall_is_for_the_robot_on_that_side():
     content["robots"][2]["position_m"] = [8, 1]
     validator = TaskValidator(parse_values(content))
     task = validator.parse({"name": "east"} | stop(8, 5))
-    assert [validator.can_do(name, task) for name in validator.names] == [False, False, True]
+    assert [validator.checks_for(task).can_do(name, task) for name in validator.site.names] == [False, False, True]
     with pytest.raises(InputError, match=r"stops\[0\].* no path leads"):
         validator.parse(delivery("across", [8, 5], [1, 5]))

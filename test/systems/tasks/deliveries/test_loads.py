@@ -14,7 +14,7 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.systems.tasks.board.client import TaskClient
 from swarm_consensus.systems.tasks.model.deck import Deck
 from swarm_consensus.systems.tasks.model.status import TaskStatus
-from swarm_consensus.systems.tasks.worker.worker import TaskWorker
+from swarm_consensus.systems.tasks.worker.reports import Reporter
 
 SIGNED = {"security": {"seal": "group"}, "operators": [{"name": "ada", "role": "administrator"}]}
 RESTART = {"robot": "bot_0", "crash_s": 20, "restart_s": 21}
@@ -191,7 +191,7 @@ def test_a_delivery_goes_on_from_a_log_without_loads_and_a_disk_without_a_deck()
     task["stops"].insert(1, {"at_m": [2.5, 2], "stay_s": 8})
     fault = {"robot": "bot_0", "crash_s": 18, "restart_s": 20, "new_computer": True}
     with depot([task], executor, 3, faults=[fault]) as sim:
-        with patch.object(TaskWorker, "_possible_load", return_value=None):
+        with patch.object(Reporter, "_possible_load", return_value=None):
             until(sim, lambda: sim.state.time > 19)
         assert executor.asked == [("a", "load")]
         until(sim, lambda: report(sim).load == "a")

@@ -164,7 +164,7 @@ def test_an_order_takes_the_pose_of_a_place():
 def test_a_stored_task_follows_its_place_and_fails_without_it():
     before, after = [resolve(Options(station_world("jackal", 0, at_m=at))) for at in ([0, 0], [2, 0])]
     task = TaskValidator(before).parse(before.tasks[0])
-    assert TaskValidator(after).located(task).stops[0].x == 200
+    assert TaskValidator(after).site.located(task).stops[0].x == 200
     renamed = resolve(Options(station_world("jackal", 0, name="belt") | {"tasks": []}))
     assert "there is no such place" in TaskValidator(renamed).problems(task)[0]
     assert parse(dump(before), "world") == before

@@ -39,7 +39,7 @@ def test_the_lease_of_a_task_ends_by_the_holders_own_clock():
 )
 def test_election_restarts_a_lease_but_not_the_time_for_which_a_delivery_is_overdue(area, due, renewed, counts_from):
     lease, board, proposed, tick = LeaseSettings(), TaskBoard(), [], 104
-    entry = SimpleNamespace(task=SimpleNamespace(area=area))
+    entry = SimpleNamespace(task=SimpleNamespace(area=area, stops=()))
     board.held["bot_1"] = entry, Part(0, 1, "bot_1", token=1, renewed=renewed, due=due)
     client = TaskClient(board, TaskHistory(board, MemoryDisk()), lease, [], 1000, lambda _: "", SILENT)
     client.submit = proposed.append

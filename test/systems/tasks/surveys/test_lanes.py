@@ -8,8 +8,9 @@ import numpy as np
 import pytest
 import shapely
 
-from swarm_consensus.systems.tasks.model.schema import SurveySpec, TaskSpec
-from swarm_consensus.systems.tasks.model.task import EXTENT, SurveyArea, task_of
+from swarm_consensus.systems.tasks.model.schema import SurveySpec
+from swarm_consensus.systems.tasks.model.task import EXTENT, SurveyArea
+from swarm_consensus.systems.tasks.surveys import checks
 from swarm_consensus.systems.tasks.surveys.planning import lanes as module
 from swarm_consensus.systems.tasks.surveys.planning.lanes import MOST_LANES, Lanes, best_angle, lane_count
 
@@ -19,9 +20,7 @@ FIELD = shapely.box(0, 0, 200, 96)
 
 def area_of(shape: shapely.Polygon, swath: float, angle: float = 0.0) -> SurveyArea:
     outline, *holes = (shapely.get_coordinates(ring)[:-1].tolist() for ring in shapely.get_rings(shape))
-    area = task_of(TaskSpec("field", survey=SurveySpec(outline, swath, holes)), angle).area
-    assert area is not None
-    return area
+    return checks.area_of(SurveySpec(outline, swath, holes), angle)
 
 
 def covered(lanes: Lanes, wanted: shapely.Geometry, swath: float) -> float:

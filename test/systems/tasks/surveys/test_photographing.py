@@ -10,7 +10,8 @@ from swarm_consensus import InputError, Simulation
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.systems.tasks.board.validation import TaskValidator
-from swarm_consensus.systems.tasks.evaluation.forecast import forecasts
+from swarm_consensus.systems.tasks.surveys.kind import SURVEYS
+from swarm_consensus.systems.tasks.system import SYSTEM
 
 CAMERA = {"sensor_mm": [13.2, 8.8], "focal_mm": 8.8, "pixels": [5472, 3648]}
 STRIP = {"polygon_m": [[0, 0], [100, 0], [100, 36], [0, 36]], "above_ground_m": 40, "camera": CAMERA, "angle_rad": 0}
@@ -41,7 +42,7 @@ def ended(sim):
 
 def test_check_gives_the_spacing_and_the_ground_sample_distance():
     # From 40 m a picture is 60 by 40 m. 35 % and 25 % of that are 21 and 10 m, and 60 m / 5472 is 1.10 cm.
-    (line,) = forecasts(resolve(Options(world())))
+    (line,) = SYSTEM.forecasts(resolve(Options(world())))
     assert "2 lanes with a swath of 21 m, 22 pictures, one every 10 m, ground sample distance 1.10 cm" in line
     assert "1 battery of 20 min" in line
 
@@ -65,7 +66,7 @@ def test_lanes_of_a_bent_corridor_are_as_long_as_its_axis():
     corridor = {"axis_m": [[0, 0], [80, 0], [140, 60]], "width_m": 30, "swath_m": 16, "altitude_m": 20}
     scenario = resolve(Options(world(corridor)))
     validator = TaskValidator(scenario)
-    lanes = validator.lanes(validator.parse(scenario.tasks[0]))
+    lanes = validator.checks_of(SURVEYS).lanes(validator.parse(scenario.tasks[0]))
     assert lanes.lengths.sum() == pytest.approx(2 * (80 + 60 * 2**0.5), abs=0.1)
     assert lanes.covered_share > 0.99
 

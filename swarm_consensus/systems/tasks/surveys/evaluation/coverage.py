@@ -29,10 +29,13 @@ class SurveyCoverage:
     """
 
     def __init__(self, area: SurveyArea, scenario: Scenario) -> None:
-        self._radius, self._altitude = area.swath_cm / 200.0, area.altitude_cm / 100.0
+        self._radius = area.swath_cm / 200.0
+        self._altitude = area.altitude_cm / 100.0
         self._terrain = terrain_of(scenario) if area.follows_terrain else None
         self._within = max(WITHIN, area.height_tolerance)
-        self._west, self._south, east, north = area.shape.bounds
+        west, south, east, north = area.shape.bounds
+        self._west = west
+        self._south = south
         width, height = east - self._west, north - self._south
         self._cell = max(2.0 * self._radius / _ACROSS, math.sqrt(width * height / CELLS), (width + height) / CELLS)
         self._xs = np.arange(self._west + 0.5 * self._cell, east + 0.5 * self._cell, self._cell)

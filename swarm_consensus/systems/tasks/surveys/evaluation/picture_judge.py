@@ -17,7 +17,7 @@ from swarm_consensus.systems.tasks.model.status import Picture, TaskStatus
 from swarm_consensus.systems.tasks.model.texts import printable
 from swarm_consensus.systems.tasks.surveys.evaluation.overlap import OverlapGrid
 
-SURVEYS = 8  # the latest, whose overlap is shown
+LATEST = 8  # surveys whose overlap is shown
 _IN_THE_AIR = (LifeState.IN_SWARM, LifeState.RETURNING, LifeState.PILOT, LifeState.FAILSAFE)
 
 
@@ -65,7 +65,7 @@ class PictureJudge(Judge):
         if task is not None and task.area is not None and task.area.trigger_cm and task.name not in self._tasks:
             self._tasks[task.name] = len(self._tasks)
             self._surveys[task.name] = _Survey(OverlapGrid(task.area, self._scenario))
-            if len(self._surveys) > SURVEYS:
+            if len(self._surveys) > LATEST:
                 del self._surveys[next(iter(self._surveys))]
 
     def _add(self, robot: int, picture: Picture) -> None:

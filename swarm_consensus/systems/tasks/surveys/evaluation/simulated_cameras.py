@@ -30,7 +30,8 @@ class SimulatedCameras(Device):
     """They stand in for the topics ``task/trigger`` and ``task/picture``, so nothing is lost on the way."""
 
     def __init__(self, site: Site) -> None:
-        self._verifier, self._voice = verifier_of(site.scenario), voice_of(site.scenario, EXECUTOR)
+        self._verifier = verifier_of(site.scenario)
+        self._voice = voice_of(site.scenario, EXECUTOR)
         self._replies: list[tuple[int, Exposure]] = []  # for the next tick, each with its robot
         self._counts: dict[int, int] = {}  # by robot, the pictures of its autopilot so far
         self._taken: list[TruePicture] = []  # in this tick

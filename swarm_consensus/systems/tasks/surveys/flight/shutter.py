@@ -13,7 +13,6 @@ from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.geodesy import GeoPlace, from_origin, to_degrees
 from swarm_consensus.vehicles.pictures import CONFIRM_S, PictureTaken, Trigger
 
-MISSES = 3  # pictures in a row that are not confirmed, after which the camera counts as broken
 _PENDING = 64  # most triggers that await their confirmation; with more, the oldest counts as missed
 
 
@@ -52,8 +51,11 @@ class Shutter:
 
     def begin(self, time: float) -> list[tuple[int, int]]:
         """Begin a tick at a time, s, and return the spans of the pictures that have turned out to be missed."""
-        self._time, self.triggers, missed = time, [], []
-        self.pictures, self._confirmed = self._confirmed, []
+        self._time = time
+        self.triggers = []
+        missed = []
+        self.pictures = self._confirmed
+        self._confirmed = []
         pending = self._pending
         while pending and (abs(time - pending[0].trigger.time_s) > CONFIRM_S or len(pending) > _PENDING):
             missed.append(pending.popleft().span)

@@ -92,17 +92,24 @@ class LaneSteering:
     def begin(self, stretch: LaneStretch) -> None:
         """Go on to the next lane, with a flying start if there is room for it."""
         if self._onward is not None and self._has_left:
-            self._entry, self.is_lined_up = self._onward[1], self._has_joined
+            self._entry = self._onward[1]
+            self.is_lined_up = self._has_joined
         else:
-            self._entry, self.is_lined_up = self._turns.entry(stretch.start, stretch.along, self._radius), False
+            self._entry = self._turns.entry(stretch.start, stretch.along, self._radius)
+            self.is_lined_up = False
         self.is_continued = self._entry is not None and self._entry.lead == math.inf
         self._onward = None
-        self._has_left = self._has_joined = False
+        self._has_left = False
+        self._has_joined = False
 
     def start_from_rest(self) -> None:
         """Give up the flying start, because the body has missed the lane or was pushed off it."""
-        self._entry = self._onward = None
-        self.is_lined_up = self.is_continued = self._has_left = self._has_joined = False
+        self._entry = None
+        self._onward = None
+        self.is_lined_up = False
+        self.is_continued = False
+        self._has_left = False
+        self._has_joined = False
 
     def velocity(self, situation: Situation, yaw: float, stretch: LaneStretch, following: LaneStretch | None) -> Array:
         """Return the preferred velocity, (3,) m/s. `yaw` is the body's heading, rad."""
@@ -112,7 +119,8 @@ class LaneSteering:
             return self._approach(situation, stretch.start if self._entry is None else self._entry.place)
         if following is None:
             self._onward = None
-            self._has_left = self._has_joined = False
+            self._has_left = False
+            self._has_joined = False
             return self._follow(situation, stretch, 0.0)
         run_out, entry = self._onward = self._onward or self._turn(stretch, following)
         self._has_left = self._has_left or (run_out > 0.0 and float((here - stretch.end) @ stretch.along) >= 0.0)

@@ -92,14 +92,19 @@ class LaneFollower:
         self._here = np.zeros(2)  # m, the setpoint
         self._yaw = 0.0  # rad, the body's heading
         self._following: LaneStretch | None = None  # of the next lane, if this robot goes on to it
-        self._is_steering = self._waits = self._is_alone = self._is_met = False
+        self._is_steering = False
+        self._waits = False
+        self._is_alone = False
+        self._is_met = False
         self._enter(lanes.lane_at(part.start))
 
     def _enter(self, lane: int) -> None:
         """Make a lane the current one. Distances along it count from its start, m."""
         self._lane = lane
-        self._has_begun = self.on_lane = False
-        self._done = self._stop = 0.0  # covered; the end of this robot's part
+        self._has_begun = False
+        self.on_lane = False
+        self._done = 0.0  # covered
+        self._stop = 0.0  # the end of this robot's part
         self._watch = ProgressWatch(_STEP)  # of the way to the lane, less what is covered of it
         self._stalled = 0  # ticks without progress since it last met a robot or aimed further
         self._turning = 0  # ticks of turning at the lane
@@ -121,7 +126,8 @@ class LaneFollower:
 
     def update(self, context: TickContext, end: int, may_go_on: bool) -> None:
         """Measure the progress towards `end`. Unless it `may_go_on`, the robot begins no further lane."""
-        was_steering, self._is_steering = self._is_steering, False
+        was_steering = self._is_steering
+        self._is_steering = False
         self._here = context.reference[:2]
         if self._lane >= self._lanes.count or self._pass.first >= end:
             self.progress = max(self.progress, end)
@@ -194,7 +200,8 @@ class LaneFollower:
             self._steering.is_lined_up = True
         if self._skip:
             self._pass.leave_out(self._done, min(along, self._stop))
-        self.on_lane = self._has_begun = True
+        self.on_lane = True
+        self._has_begun = True
         self._skip = 0.0
         self._done = self._stop if along >= self._stop - within else max(self._done, along)
         if along >= self._done - within:  # a flying start begins the lane up to a tick before the body is there
@@ -203,7 +210,8 @@ class LaneFollower:
     def _avoid_obstructions(self, context: TickContext) -> None:
         """Count the ticks in which the robot neither advances on the lane nor approaches it, and pass obstructions."""
         here, patience = context.reference[: self._vehicle.dims], round(PASS_S * self._rate) + self._turn_ticks
-        watch, self.blocked = self._watch, ""
+        watch = self._watch
+        self.blocked = ""
         watch.elapse(1.0 / self._rate)
         self._stalled = -patience if self._is_met and watch.idle < _MET_S else self._stalled + 1
         if self.on_lane or context.tick % self._rate == 0:
@@ -270,14 +278,17 @@ class LaneFollower:
 
     def _aim(self, skip: float, here: Array) -> None:
         """Leave out a stretch of the lane, m. If no picture or no lane is left beyond that, the lane is finished."""
-        self._skip, self._stalled, self.on_lane = skip, 0, False
+        self._skip = skip
+        self._stalled = 0
+        self.on_lane = False
         if self._steering is not None:
             self._steering.start_from_rest()
         lane = self._pass
         has_pictures = not lane.interval or lane.picture_at(self._done + skip) < lane.picture_at(self._stop)
         if self._done + skip > self._stop + self._tolerance or not has_pictures:
             self._pass.leave_out(self._done, self._stop)
-            self._done, self._has_begun = self._stop, True
+            self._done = self._stop
+            self._has_begun = True
         else:
             self._watch.retarget(self._way(here) - self._done)
 
@@ -289,7 +300,8 @@ class LaneFollower:
 
     def override(self, situation: Situation) -> Override:
         """Return the velocity along the lane or towards it."""
-        self._is_steering, here = True, situation.position
+        self._is_steering = True
+        here = situation.position
         is_far = situation.distance > situation.separation + _MEETING_S * self._speed
         self._is_alone = int(is_far.sum()) == situation.count - 1
         self._is_met = bool((situation.distance < 2.0 * situation.separation).any())

@@ -93,6 +93,11 @@ class _Candidate:
     def clock(self) -> Clock:
         return self.stretch.clocks[0] if self.fit is None else self.fit.clock
 
+    @property
+    def is_proven(self) -> bool:
+        """A few images can fit a short flight by chance, so its offset must be near one that is proven."""
+        return self.stated is not None or (self.fit is not None and len(self.fit.images) >= _FEW)
+
 
 @dataclass(frozen=True, slots=True)
 class _Possible:
@@ -245,16 +250,12 @@ def _decided(
 ) -> Matching:
     """Return the pairs on which all candidates agree that cannot be ruled out."""
     deficits, absent = _deficits(candidates, [times[each] for each in flights], card)
-    possible: list[list[_Possible]] = [[] for _ in flights]
-    for index in deficits.argsort(kind="stable"):
-        if deficits[index] < _DECISIVE and (fit := (each := candidates[index]).fit):
-            possible[each.flight].append(_Possible(fit, _DECISIVE - deficits[index], each.is_trusted))
+    possible = _possible_fits(candidates, deficits, len(flights))
     claims = Counter(image for own in possible for image in {k for each in own for k in each.fit.images.tolist()})
-    paired = [image for own in possible if own and own[0].is_trusted for image in own[0].fit.images.tolist()]
-    is_flawless = len(set(paired)) == len(times) == len(card.times) and card.is_ordered.all()
-    # A few images can fit a short flight by chance, so its offset must be near one that is stated or has more pairs.
-    likely = [each for each, deficit in zip(candidates, deficits, strict=True) if deficit < _DECISIVE]
-    proven = [each for each in likely if each.stated or (each.fit and len(each.fit.images) >= _FEW)]
+    is_flawless = _is_flawless(possible, len(times), card)
+    proven = [
+        each for each, deficit in zip(candidates, deficits, strict=True) if deficit < _DECISIVE and each.is_proven
+    ]
     offsets, starts = np.array([each.clock.offset for each in proven]), times[[flights[e.flight][0] for e in proven]]
     files = card.files.tolist()
     left_out = dict.fromkeys(range(count), LeftOut.NO_TIME) | dict.fromkeys(files, LeftOut.NO_PICTURE)
@@ -276,6 +277,21 @@ def _decided(
         residuals = fit.residuals[np.isin(fit.images, [image for _, image in pairs])]
         results.append(MatchedFlight(pictures, fit.clock, residuals, rivals))
     return Matching(matched, {image: why for image, why in left_out.items() if image not in matched}, results)
+
+
+def _possible_fits(candidates: list[_Candidate], deficits: Array, flights: int) -> list[list[_Possible]]:
+    """Return the fits of each flight that cannot be ruled out, the best first."""
+    possible: list[list[_Possible]] = [[] for _ in range(flights)]
+    for index in deficits.argsort(kind="stable"):
+        if deficits[index] < _DECISIVE and (fit := (each := candidates[index]).fit):
+            possible[each.flight].append(_Possible(fit, _DECISIVE - deficits[index], each.is_trusted))
+    return possible
+
+
+def _is_flawless(possible: list[list[_Possible]], pictures: int, card: ImageTimes) -> bool:
+    """Return whether the best fits pair every picture with an image of its own, and leave no image over."""
+    paired = [image for own in possible if own and own[0].is_trusted for image in own[0].fit.images.tolist()]
+    return len(set(paired)) == pictures == len(card.times) and bool(card.is_ordered.all())
 
 
 def _agreed(possible: list[_Possible], triggers: Array, card: ImageTimes) -> set[tuple[int, int]]:

@@ -87,8 +87,10 @@ class Lanes:
 
     def _build(self, area: SurveyArea, free: shapely.Geometry, error: float) -> Work[None]:
         angle, swath, shape = 1e-6 * area.angle_urad, area.swath_cm / 100.0, area.shape
-        self.swath, self._corner = swath, np.array(shape.bounds[:2])
-        strip, self._free = max(swath - error, 0.75 * swath), _turned(free.buffer(-_INSET), -angle)
+        self.swath = swath
+        self._corner = np.array(shape.bounds[:2])
+        strip = max(swath - error, 0.75 * swath)
+        self._free = _turned(free.buffer(-_INSET), -angle)
         self._unturned = _rotation(-angle)
         shapely.prepare(self._free)
         yield 500 + 3 * int(shapely.get_num_coordinates(free))
@@ -102,7 +104,8 @@ class Lanes:
             tour = yield from self._sweep(rows, area.first_end)
         steps = np.zeros((len(tour), 2))
         steps[1:, 0], steps[:, 1] = self._ways(tour[:-1, 1], tour[1:, 0]), _norm(tour[:, 1] - tour[:, 0])
-        self.count, self.length = len(tour), float(steps.sum())
+        self.count = len(tour)
+        self.length = float(steps.sum())
         self.marks = np.rint(steps.cumsum().reshape(-1, 2) * EXTENT / (self.length or 1.0)).astype(int)
         self.ends: Array = tour @ _rotation(angle)
         self.lengths: Array = steps[:, 1]
@@ -258,7 +261,8 @@ class _LaneRows:
         west, south, _, north = (0.0,) * 4 if shape.is_empty else shape.bounds
         self._south = float(south)
         self.count = max(1, math.ceil((north - self._south) / ((1.0 - OVERLAP) * swath) - 1e-3))
-        self._west, self._half = west - 10.0 * swath, 0.5 * max(north - self._south, _MM) / self.count
+        self._west = west - 10.0 * swath
+        self._half = 0.5 * max(north - self._south, _MM) / self.count
 
     @property
     def spacing(self) -> float:

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 import shapely
 
 from swarm_consensus.scenario.checks.fields import angle_problems, point_problems
-from swarm_consensus.systems.tasks.model.camera import height_of, spacing
 from swarm_consensus.systems.tasks.model.schema import SurveySpec
 from swarm_consensus.systems.tasks.model.task import SurveyArea
+from swarm_consensus.systems.tasks.surveys.planning.camera import height_of, spacing
 
 CORNERS = 200  # most corners of a survey, with its holes
 _SPACINGS = (0.05, 1000.0)  # m, as in the schema

@@ -8,16 +8,14 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.trip import THERE, Trip, TripOutcome
 from swarm_consensus.robot.plugins.component import Override
-from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.scenario.places import SLACK
-from swarm_consensus.systems.tasks.board.board import TaskBoard
-from swarm_consensus.systems.tasks.board.keep_alive import newer_place
-from swarm_consensus.systems.tasks.board.validation import TaskValidator
-from swarm_consensus.systems.tasks.interface.execution import Execution
+from swarm_consensus.systems.tasks.deliveries.checks import DeliveryChecks
+from swarm_consensus.systems.tasks.deliveries.pricing import is_shut_out
+from swarm_consensus.systems.tasks.interface.context import WorkerContext, newer_place
+from swarm_consensus.systems.tasks.interface.execution import NEAR_S, Execution
 from swarm_consensus.systems.tasks.model.actions import ActionResult, TaskAction
 from swarm_consensus.systems.tasks.model.commands import Fail, shortened
-from swarm_consensus.systems.tasks.model.deck import Deck
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.model.task import LOAD, handling_of
 from swarm_consensus.utilities.arrays import Array, Vector
@@ -28,35 +26,37 @@ _HELD_UP_S = 1.0  # without progress, after which a robot looks whether it is qu
 TRIES = 3  # robots that try an action, and attempts of an empty robot at a faulty station
 
 
-class StopsExecution(Execution):
-    """Call `follow` in each tick, whether or not the robot is free to work, and then `update` if it is."""
-
-    def __init__(
-        self, entry: OpenTask, part: Part, robot: RobotContext, board: TaskBoard, deck: Deck, validator: TaskValidator
-    ) -> None:
+class DeliveryExecution(Execution):
+    def __init__(self, entry: OpenTask, part: Part, worker: WorkerContext, checks: DeliveryChecks) -> None:
         super().__init__(entry, part)
-        self._robot = robot
-        self._board = board
-        self._deck = deck
-        self._validator = validator
+        self._robot = worker.robot
+        self._board = worker.board
+        self._deck = worker.deck
+        self._near = NEAR_S * worker.speed  # m
+        self._checks = checks
         self._first = part.start
-        self._logged, self.task = entry.task, validator.located(entry.task)
+        self._logged = entry.task
+        self.task = checks.site.located(entry.task)
         self._begin_leg()
 
     def _begin_leg(self) -> None:
         stop = self._stop = self.task.stops[self.progress]
         config = self._robot.config
         unnamed = Destination(stop.place(config.task.altitude), slack=SLACK + 0.05)
-        self.trip = Trip(self._robot, config.places.get(stop.name, unnamed), 0.0)
-        self.trip.must_stand = bool(stop.action)
-        self._stayed = self._acted = self._pause = 0  # ticks
+        self._trip = Trip(self._robot, config.places.get(stop.name, unnamed), 0.0)
+        self._trip.must_stand = bool(stop.action)
+        self._stayed = 0  # ticks
+        self._acted = 0  # ticks
+        self._pause = 0  # ticks
         self._station_error = ""
 
-    def follow(self, entry: OpenTask, part: Part) -> None:
+    def follow(self, entry: OpenTask, part: Part, tick: int) -> None:
         """Take over a redirection, the result of an action, and an operator's word that the deck is empty."""
+        super().follow(entry, part, tick)
         deck = self._deck
         if entry.task is not self._logged:
-            self._logged, self.task = entry.task, self._validator.located(entry.task)
+            self._logged = entry.task
+            self.task = self._checks.site.located(entry.task)
             if not self.is_done and self.task.stops[self.progress] != self._stop:
                 deck.abort()
                 self._begin_leg()
@@ -65,7 +65,8 @@ class StopsExecution(Execution):
             self.milestones.note("action_ended", self.progress, self._stop.action)
             self._advance()
         if deck.failure is not None:
-            (action, result), deck.failure = deck.failure, None
+            (action, result) = deck.failure
+            deck.failure = None
             if (action.number, action.token, action.stop) == (self.number, self.token, self.progress):
                 self._take_error(part, action, result)
         if not self.is_done and self.task.carries(self.progress) and not deck.state.load:
@@ -81,7 +82,8 @@ class StopsExecution(Execution):
         """Try again, leave the task to another robot, or fail it."""
         deck, why = self._deck, f"{action.action!r} has failed on {action.robot}: {result.error}"
         self.milestones.note("action_ended", self.progress, f"{action.action}: {result.error}")
-        self.retries, self._acted = action.attempt + 1, 0
+        self.retries = action.attempt + 1
+        self._acted = 0
         self.is_loaded = self.task.carries(self.progress)
         is_unchanged = self.is_loaded == self._has_load
         if result.fault == "robot":
@@ -91,13 +93,14 @@ class StopsExecution(Execution):
         if is_unchanged and action.abort and not result.fault:
             return
         if is_unchanged and result.fault == "station" and (self.is_loaded or self.retries < TRIES):
-            self._pause, self._station_error = round(RETRY_S * self._robot.config.rate), why
+            self._pause = round(RETRY_S * self._robot.config.rate)
+            self._station_error = why
             return
         # Nothing is known of other actions, so only the executor can tell that another robot may repeat one.
         may_repeat = result.fault == "robot" or (not result.fault and handling_of(action.action) == LOAD)
         tried = {*part.failed_on, part.robot}
         may_pass = may_repeat and is_unchanged and not self.is_loaded and len(tried) < TRIES
-        self.has_failed = may_pass and self._validator.has_other_worker(self.task, tried)
+        self.has_failed = may_pass and self._checks.has_other_worker(self.task, tried)
         if not self.has_failed:
             self._fail(why)
 
@@ -115,22 +118,25 @@ class StopsExecution(Execution):
         if self._deck.state.action is not None:
             self._await_result(part, has_lease)
             return
-        trip, stop, rivals = self.trip, self._stop, self._rivals(part)
+        trip, stop, rivals = self._trip, self._stop, self._rivals(part)
         trip.update(context, is_trying and not (trip.watch.idle > _HELD_UP_S and self._queues(part, context)), rivals)
         self.milestones.watch(trip, self.progress)
         self.remaining = trip.remaining if self.progress == self._first and not (trip.is_there or self._stayed) else 0.0
-        self.activity, self.blocked = "travelling", trip.obstacle or self._station_error * self.is_loaded
+        self.activity = "travelling"
+        self.blocked = trip.obstacle or self._station_error * self.is_loaded
         if not (trip.outcome is TripOutcome.ARRIVED if trip.destination.has_pose else trip.is_there):
             return
         if not self._stayed:
             self.milestones.note("arrived", self.progress, stop.name)
-        self._stayed, self._pause = self._stayed + 1, max(self._pause - 1, 0)
+        self._stayed = self._stayed + 1
+        self._pause = max(self._pause - 1, 0)
         if self._pause or self._stayed * 1000 <= stop.stay_ms * self._robot.config.rate:
             self.activity = "staying"
             return
         # The log must know of a load before it is taken, or a failure just after that would send another robot for it.
         self.is_loaded = self.is_loaded or handling_of(stop.action) == LOAD
-        self.activity, self._station_error = "waiting", ""
+        self.activity = "waiting"
+        self._station_error = ""
         if not self._may_serve(part, has_lease):
             return
         if not stop.action:
@@ -143,11 +149,13 @@ class StopsExecution(Execution):
     def _start_action(self, part: Part) -> None:
         stop, load = self._stop, self._deck.state.load
         if handling_of(stop.action) == LOAD and load and not self.task.carries(self.progress):
-            self.is_loaded, self.blocked = False, f"it still has the load of {load}"
+            self.is_loaded = False
+            self.blocked = f"it still has the load of {load}"
             return
         self._deck.start(self._action(part))
         self.milestones.note("action_begun", self.progress, stop.action)
-        self.activity, self.wants_action = "acting", True
+        self.activity = "acting"
+        self.wants_action = True
 
     def _action(self, part: Part) -> TaskAction:
         stop = self._stop
@@ -171,12 +179,23 @@ class StopsExecution(Execution):
             return part.is_loaded and (is_known or self.is_reserved)
         return has_lease and not part.cost
 
+    def is_shut_out(self, here: Array) -> bool:
+        return is_shut_out(self._robot, self.task.stops[self.progress :], here)
+
+    def needs_lease_soon(self, part: Part) -> bool:
+        is_far = not self._trip.is_there and self._trip.remaining > self._near
+        return not (part.is_loaded or is_far)
+
+    @property
+    def trip(self) -> Trip:
+        return self._trip
+
     def ahead(self) -> list[tuple[Array, float]]:
         return [(stop.place(), stop.stay_ms / 1000.0) for stop in self.task.stops[self.progress :]]
 
     def _rivals(self, own: Part) -> list[int]:
         """Return the other robots whose next stop is the same station."""
-        if self.trip.destination.corridor is None:
+        if self._trip.destination.corridor is None:
             return []
         names, held = self._robot.config.names, self._board.held.values()
         others = [(entry.task.stops, part) for entry, part in held if part is not own and not part.stranded]
@@ -185,7 +204,7 @@ class StopsExecution(Execution):
 
     def _queues(self, own: Part, context: TickContext) -> bool:
         """Return whether another robot is working at the stop."""
-        place, corridor = (self._stop.x, self._stop.y), self.trip.destination.corridor
+        place, corridor = (self._stop.x, self._stop.y), self._trip.destination.corridor
         within = 100.0 * (THERE + SLACK + (0.0 if corridor is None else corridor.length))
         others = [part for _, part in self._board.held.values() if math.dist(part.place, place) < within]
         return any(
@@ -210,4 +229,4 @@ class StopsExecution(Execution):
 
     def override(self, situation: Situation) -> Override | None:
         """At a stop the robot yields to nobody, not even to its own trip to a dock."""
-        return None if self.is_done else self.trip.override(situation)
+        return None if self.is_done else self._trip.override(situation)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import numpy as np
 import shapely
@@ -11,11 +11,11 @@ import shapely
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario, Sortie
 from swarm_consensus.scenario.checks.paths import start_of
-from swarm_consensus.systems.tasks.board.validation import TaskValidator
-from swarm_consensus.systems.tasks.model.camera import height_of, sample_distance, spacing
-from swarm_consensus.systems.tasks.model.schema import SurveySpec
+from swarm_consensus.systems.tasks.model.schema import SurveySpec, TaskSpec
 from swarm_consensus.systems.tasks.model.task import EXTENT, StoredTask
+from swarm_consensus.systems.tasks.surveys.checks import SurveyChecks, area_in, key_of
 from swarm_consensus.systems.tasks.surveys.flight.shutter import picture_counts
+from swarm_consensus.systems.tasks.surveys.planning.camera import height_of, sample_distance, spacing
 from swarm_consensus.systems.tasks.surveys.planning.lanes import Lanes
 from swarm_consensus.systems.tasks.surveys.planning.turns import Turns
 
@@ -23,14 +23,14 @@ _GROUND_S = 35.0  # for a take-off and a landing
 _VERTICAL = 0.25  # share of its speed limit at which a drone changes its height, over the climb and the descent
 
 
-def forecasts(scenario: Scenario) -> Iterator[str]:
-    """Yield one line for each survey and search of a valid world file."""
-    validator = TaskValidator(scenario)
+def forecasts(checks: SurveyChecks, parse: Callable[[TaskSpec], StoredTask]) -> Iterator[str]:
+    """Yield one line for each survey and search of a valid world file. `parse` is that of its validator."""
+    scenario = checks.site.scenario
     for spec in scenario.tasks:
         if (survey := spec.survey or spec.search) is not None:
-            task = validator.parse(spec)
-            lanes = validator.lanes(task)
-            yield f"{task.kind} {task.name}: {_pictures(survey, lanes)}; {_effort(scenario, validator, task, lanes)}"
+            task = parse(spec)
+            lanes, title = checks.lanes(task), f"{key_of(area_in(task))} {task.name}"
+            yield f"{title}: {_pictures(survey, lanes)}; {_effort(scenario, checks, task, lanes)}"
 
 
 def _pictures(survey: SurveySpec, lanes: Lanes) -> str:
@@ -44,11 +44,11 @@ def _pictures(survey: SurveySpec, lanes: Lanes) -> str:
     return ", ".join(found)
 
 
-def _effort(scenario: Scenario, validator: TaskValidator, task: StoredTask, lanes: Lanes) -> str:
+def _effort(scenario: Scenario, checks: SurveyChecks, task: StoredTask, lanes: Lanes) -> str:
     """Estimate the time for robots that share the lanes equally, and change batteries in no time."""
     assert task.area is not None
-    models = [each.model for name, each in validator.workers.items() if validator.may_do(name, task)]
-    model, limit = models[0], validator.fastest(task)
+    models = [each.model for name, each in checks.site.workers.items() if checks.may_do(name, task)]
+    model, limit = models[0], checks.fastest(task)
     speed = min(task.area.speed_cm_s / 100.0 or limit, limit)
     work = (lanes.length / speed + lanes.count * _turn_s(model, scenario, lanes.swath, speed)) / len(models)
     starts = shapely.get_coordinates(shapely.union_all(list(map(start_of, scenario.robots))).centroid)

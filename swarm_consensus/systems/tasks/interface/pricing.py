@@ -1,0 +1,27 @@
+"""One robot's bids for one kind of task."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+
+import shapely
+
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.tasks.model.commands import Bid
+from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
+
+
+class Pricing(ABC):
+    """The bidder ranks all open tasks by `distance`, and asks for a `bid` only for the best few."""
+
+    def distance(self, entry: OpenTask, context: TickContext, spare: float) -> float | None:
+        """Estimate the way to a task quickly, m; None if it is not worth a bid. The robot may use `spare` energy, J."""
+        return 0.0
+
+    @abstractmethod
+    def bid(self, entry: OpenTask, context: TickContext) -> Bid | None:
+        """Return the bid for a task that the robot can do, if it makes one. This may search for a path."""
+
+    def work_area(self, entry: OpenTask, part: Part) -> shapely.Geometry | None:
+        """Return the ground that the holder of a part needs, m, and that territories therefore avoid; None if none."""
+        return None
