@@ -85,11 +85,13 @@ class Arbiter:
                 continue
             if trip is None and intent.goal is not None:
                 trip = source, intent
-            override = None if intent.steer is None else self._steered(source, intent.steer, situation)
+            if intent.steer is None:
+                continue
+            row = source.source
+            driver, winner = trip if trip is not None and row in SERVE_TRIPS else (source, intent)
+            self._intents.driver = driver.source
+            override = self._steered(source, intent.steer, situation)
             if override is not None:
-                row = source.source
-                driver, winner = trip if trip is not None and row in SERVE_TRIPS else (source, intent)
-                self._intents.driver = driver.source
                 self._intents.winner = winner
                 return row, override
         raise AssertionError("the mission always steers")

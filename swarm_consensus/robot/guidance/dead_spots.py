@@ -64,7 +64,7 @@ class DeadSpotPilot:
         self._rule.is_manual = any(each.is_manual for each in intents)
         if contact.is_in_contact and self._home is None:
             self._home = context.reference
-        if contact.is_in_contact or not (contact.must_return or self._progress.awaits_log):
+        if contact.is_in_contact or not (contact.must_return or any(each.awaits_log for each in intents)):
             self._sought = None
         elif self._sought is None:
             self._sought = self._place_of_contact(context.reference)

@@ -50,7 +50,8 @@ class Docking:
 
     def step(self, pose: VehiclePose, setpoint: Array, is_inside: bool) -> Override:
         """Advance by one tick, and return how to move. `is_inside`: the shield has admitted it to the corridor."""
-        corridor, stopping, self.awaits_controller = self._corridor, self._stopping, False
+        corridor, stopping = self._corridor, self._stopping
+        self.awaits_controller = False
         ahead, left = corridor.coordinates(pose.position[0], pose.position[1])
         self.remaining = math.hypot(ahead, left)
         if not is_inside:
@@ -91,7 +92,8 @@ class Docking:
         """Stand. The user's commands take precedence, so the controller is silent whenever this runs."""
         if ahead > -min(HALF_WIDTH + self._config.vehicle.localisation[0], 0.5 * self._corridor.length):
             self._stopping = Positioning(self._config, math.inf, None, math.inf, is_close=True)
-        self.awaits_controller, name = self._stopping is None, self._destination.name
+        self.awaits_controller = self._stopping is None
+        name = self._destination.name
         cause = Hold(Reason.NO_INPUT, f"waiting for the docking controller at {name}", name)
         return replace(commanded(STOP, pose.heading), cause=cause if self.awaits_controller else None)
 

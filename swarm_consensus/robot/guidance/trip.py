@@ -25,6 +25,7 @@ from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.docking import Docking
 from swarm_consensus.robot.guidance.positioning import Positioning
 from swarm_consensus.robot.guidance.station_queue import StationQueue
+from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.planning.progress_monitor import blocker
 from swarm_consensus.robot.plugins.component import Override
@@ -51,10 +52,12 @@ class TripOutcome(Enum):
 
 
 class Trip:
-    """Call `update` in each tick, and then `override` or `steer` if the robot is free to move.
+    """Call `update` in each tick, and state `intent`.
 
     Parameters
     ----------
+    source
+        The source of motion to which the trip belongs.
     stay
         For how long the robot keeps its right of way at the destination, s. None: it is no waypoint or stop.
     patience
@@ -73,9 +76,15 @@ class Trip:
     """
 
     def __init__(
-        self, robot: RobotContext, destination: Destination, stay: float | None = None, patience: float | None = None
+        self,
+        robot: RobotContext,
+        source: Source,
+        destination: Destination,
+        stay: float | None = None,
+        patience: float | None = None,
     ) -> None:
         self._robot = robot
+        self._source = source
         self._patience = patience or BLOCKED_S
         self.destination = destination
         position, corridor = destination.position, destination.corridor
@@ -97,13 +106,23 @@ class Trip:
         self._passed = 0.0  # s for which the setpoint has been there
         self._positioning: Positioning | Docking | None = None
         self._context: TickContext | None = None
-        self._steered = -1  # tick of the last override
 
     @property
     def goal(self) -> TripGoal:
         """Where the robot heads for now."""
         queue = self._queue
         return self._goal if queue is None or queue.place is None or self.is_there else TripGoal(queue.place, 0.0)
+
+    def intent(self, takes_pose: bool = True) -> Intent:
+        """Let the mission's behaviour drive there. A trip that `takes_pose` then brings the robot to rest itself."""
+        queue, positioning = self._queue, self._positioning
+        awaits_controller = isinstance(positioning, Docking) and positioning.awaits_controller
+        return Intent(
+            goal=self.goal,
+            steer=self.override if takes_pose and self.is_there else None,
+            queues_behind=None if queue is None or self.is_there else queue.awaited,
+            awaits_controller=self.destination if awaits_controller else None,
+        )
 
     @property
     def obstacle(self) -> str:
@@ -132,7 +151,6 @@ class Trip:
         self._context = context
         if self._queue is not None and not self.is_there:
             self._queue.update(context, rivals)
-            self._robot.progress.queues_behind = self._queue.awaited
             is_trying = is_trying and not self._queue.is_behind_others
         if math.isinf(self.remaining):
             self._robot.planner.pay_for_goal()
@@ -156,10 +174,8 @@ class Trip:
         if self._context is None or self._context.tick < context.tick - self._robot.config.rate:
             return True
         turns = context.odometry is not None and abs(context.odometry.angular_velocity[2]) > _TURNING
-        stirs = (
-            self.must_stand and self.outcome is TripOutcome.ARRIVED
-        )  # under a stop, it tracks its setpoint with noise
-        return self._steered < self._context.tick and (stirs or turns or any(context.moves))
+        stirs = self.must_stand and self.outcome is TripOutcome.ARRIVED  # a stop lets it track its setpoint, with noise
+        return self._robot.intents.driver is not self._source and (stirs or turns or any(context.moves))
 
     def _plan(self, context: TickContext) -> None:
         robot, target = self._robot, self._goal.position.copy()
@@ -227,12 +243,8 @@ class Trip:
         elif positioning is None:
             positioning = Positioning(config, destination.within, destination.heading, destination.within_angle)
         self._positioning = positioning
-        self._steered = context.tick
         if isinstance(positioning, Docking):
-            override = positioning.step(pose, situation.position, context.corridor is not None)
-            if positioning.awaits_controller:
-                self._robot.progress.handover = destination.name, context.tick
-            return override
+            return positioning.step(pose, situation.position, context.corridor is not None)
         target = situation.position.copy()
         target[: self._dims] = self.target[: self._dims]
         return positioning.step(pose, situation.position, target)

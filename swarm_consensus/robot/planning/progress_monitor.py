@@ -35,17 +35,13 @@ class ProgressMonitor:
         self._arrived = False
         self._unreachable = ""
         self._waits_for: int | None = None
-        self.queues_behind: int | None = None  # a robot that is ahead of it at a station; set it in each tick
-        self._awaited: int | None = None  # that robot, once this one stands in the queue
-        self.awaits_log = False  # its work cannot go on without the log
-        self.handover = "", -1  # the place and tick at which the robot last waited for the user's docking controller
+        self._awaited: int | None = None  # the robot behind which this one stands in a queue
 
     def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...], winner: Intent) -> None:
         """Update with this tick's preferred velocity, setpoint, active constraints and winning intent."""
         self._arrived = bool(preferred.arrived) if winner.has_arrived is None else winner.has_arrived
         self._waits_for = preferred.waits_for
-        self._awaited = self.queues_behind if self._arrived else None
-        self.queues_behind = None
+        self._awaited = winner.queues_behind if self._arrived else None
         self._unreachable = preferred.unreachable
         u, v, w = spatial(preferred.velocity)
         if self._arrived or (self._waits_for is None and norm(u, v, w) < self._idle):

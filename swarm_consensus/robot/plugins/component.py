@@ -17,7 +17,6 @@ from msgspec import Raw
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import PacketHandler
-from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
@@ -78,10 +77,6 @@ class SystemComponent:
 
     def act(self, position: Array | None) -> None:
         """Update, whether or not the robot is localised. `position` is the setpoint, (3,) m, or None."""
-
-    def trip_goal(self) -> TripGoal | None:
-        """Return the goal of a trip that the mission's behaviour drives, or None. Shipped systems only."""
-        return None
 
     def observe(self, context: TickContext) -> None:
         """Update with the state of the neighbours. Called only once the robot has passed its start check."""

@@ -50,10 +50,7 @@ class SystemSource:
 def _source_of(part: Any) -> MotionSource | None:
     if hasattr(part, "intent"):
         return cast(MotionSource, part)
-    if not (overrides(part, "prefer") or overrides(part, "goal")):
-        return None
-    is_worker = type(part).__name__ == "TasksComponent"  # the last shipped system with the released hooks
-    return ReleasedHooks(part, Source.TASK if is_worker else getattr(part, "source", Source.USER_SYSTEM))
+    return ReleasedHooks(part) if overrides(part, "prefer") or overrides(part, "goal") else None
 
 
 class Components:

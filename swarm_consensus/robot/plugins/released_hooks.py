@@ -13,9 +13,10 @@ def overrides(component: SystemComponent, hook: str) -> bool:
 class ReleasedHooks:
     """Such a component states nothing in advance: its `prefer` returns None in the ticks in which it does not drive."""
 
-    def __init__(self, component: SystemComponent, source: Source) -> None:
-        self.source = source
-        self.component = component
+    source = Source.USER_SYSTEM
+
+    def __init__(self, component: SystemComponent) -> None:
+        self._component = component
 
     def intent(self) -> Intent:
-        return Intent(goal=self.component.trip_goal(), agreed_goal=self.component.goal(), steer=self.component.prefer)
+        return Intent(agreed_goal=self._component.goal(), steer=self._component.prefer)

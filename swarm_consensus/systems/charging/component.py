@@ -8,6 +8,7 @@ from typing import Any
 
 import numpy as np
 from msgspec import Raw
+from msgspec.structs import replace
 
 from swarm_consensus.agreement.machines import PERMITS
 from swarm_consensus.agreement.semaphore import Semaphores
@@ -33,11 +34,7 @@ from swarm_consensus.utilities.arrays import Array
 
 
 class ChargingComponent(SystemComponent):
-    """The docks arbitrate on their own; see `with_log` for leases from the replicated log.
-
-    Another system may set `is_idle`. The robot then charges early on a slot that no other robot needs, and gives that
-    visit up as soon as `is_idle` is cleared.
-    """
+    """The docks arbitrate on their own; see `with_log` for leases from the replicated log."""
 
     priority = Priority.ALWAYS
     source = Source.CHARGING
@@ -48,7 +45,6 @@ class ChargingComponent(SystemComponent):
         self._devices = Devices(config.trust)
         self.claims = None if settings is None else DockClaims(config.index, settings, self._devices)
         self.errand = ChargingTask()
-        self.is_idle = False
         self._trip: Trip | None = None  # to a dock at a named place, while the robot may enter it
         self._tick = 0
         self._place: Array = np.zeros(2)  # m, where the robot is
@@ -82,21 +78,6 @@ class ChargingComponent(SystemComponent):
         check_stored(semaphores)
         return client
 
-    @property
-    def spare(self) -> float:
-        """The energy above the reserve at which the robot must go to a dock, J; infinite while it is unknown."""
-        return self.charging.spare
-
-    @property
-    def must_charge(self) -> bool:
-        """Whether the robot is on a required visit to a dock: from reaching its reserve until it has left the dock."""
-        return self.charging.must_charge
-
-    @property
-    def is_docking(self) -> bool:
-        """Whether the robot approaches, waits for, uses or leaves a dock."""
-        return bool(self.errand.what)
-
     def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         claims, rate = self.claims, self._robot.config.rate
         return {} if claims is None else {DOCK: lambda packet: claims.take_answer(packet, self._tick // rate)}
@@ -117,7 +98,7 @@ class ChargingComponent(SystemComponent):
             self._fence = fence
             self.charging.keep_to(fence)
         self._place = context.reference[:2]
-        self.charging.is_idle = self.is_idle
+        self.charging.is_idle = self._robot.energy.is_idle
         self.charging.occupancy.territories = self._robot.territories.table.entries
         self._excursion.update(context)
         self.errand = self.charging.tick(context.tick, context.reference, charge, context.neighbours, context.view)
@@ -133,7 +114,7 @@ class ChargingComponent(SystemComponent):
             self._trip = None
             return
         if self._trip is None or self._trip.destination is not destination:
-            self._trip = Trip(self._robot, destination)
+            self._trip = Trip(self._robot, self.source, destination)
         self._trip.update(context)
         if self._trip.outcome is not TripOutcome.ARRIVED:
             what = f"driving to {self.charging.docks[permit[0]].name}"
@@ -144,7 +125,10 @@ class ChargingComponent(SystemComponent):
         return None if self.charging.knows else "waiting for the battery state"
 
     def intent(self) -> Intent | None:
-        return Intent(steer=self._steer, path=self._path, is_dock_visit=True) if self.errand.what else None
+        if not self.errand.what:
+            return None
+        trip = Intent() if self._trip is None else self._trip.intent()
+        return replace(trip, goal=None, steer=self._steer, path=self._path, is_dock_visit=True)
 
     def _steer(self, situation: Situation) -> Override:
         """Approach, wait for or leave a dock. A docked robot neither sends nor follows yield requests."""

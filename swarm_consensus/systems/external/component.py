@@ -12,6 +12,7 @@ from typing import Any
 
 import msgspec
 import numpy as np
+from msgspec.structs import replace
 
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import saturate
@@ -181,7 +182,7 @@ class ExternalControl(SystemComponent):
             if context.tick - self._commanded >= settings.timeout + settings.release:
                 return None
         elif self._trip is not None:
-            return Intent(steer=self._travel, path=self._end_of_trip)
+            return replace(self._trip.intent(), goal=None, steer=self._travel, path=self._end_of_trip)
         has_other_work = has_mission or robot.intents.of(Source.CHARGING) is not None
         is_released = has_other_work and context.tick - self._used >= settings.release
         return None if is_released else Intent(steer=self._stand)
@@ -236,13 +237,13 @@ class ExternalControl(SystemComponent):
 
     def publications(self) -> Mapping[str, Sequence[str]]:
         """Ask the user's docking controller to drive, about twice a second while the robot waits for that."""
-        config, (name, tick) = self._robot.config, self._robot.progress.handover
         if not self._has_controller:
             return {}
-        if self._context is None or self._context.tick != tick or tick % max(config.rate // 2, 1):
+        intents, context = self._robot.intents, self._context
+        place = None if intents.driver is None else intents.winner.awaits_controller
+        if place is None or context is None or context.tick % max(self._robot.config.rate // 2, 1):
             return {DOCKING: ()}
-        place = config.places[name]
-        request = {"place": name, "at_m": place.position[:2].tolist(), "heading_rad": place.heading}
+        request = {"place": place.name, "at_m": place.position[:2].tolist(), "heading_rad": place.heading}
         return {DOCKING: (msgspec.json.encode(request).decode(),)}
 
     def status(self) -> Mapping[str, Any]:

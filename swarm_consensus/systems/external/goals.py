@@ -12,6 +12,7 @@ import shapely
 from swarm_consensus.motion.planning.passage import passage_width
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.trip import Trip
+from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.messages import Goal
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.utilities.arrays import Array
@@ -67,4 +68,4 @@ def _place(goal: Goal, position: Array, robot: RobotContext) -> Array:
 
 def trip_to(goal: Goal, position: Array, robot: RobotContext, patience: float) -> Trip:
     """Return the trip from `position`, (3,) m, to an accepted goal. `patience` is in s."""
-    return Trip(robot, Destination(_place(goal, position, robot), goal.heading), patience=patience)
+    return Trip(robot, Source.EXTERNAL, Destination(_place(goal, position, robot), goal.heading), patience=patience)

@@ -94,7 +94,7 @@ class OrderedGoal:
             z = given[0] if given and (altitude is None or altitude[0] < goal.index) else z
             self._points.append(np.array([x, y, z]))
         if orders.task.behaviour not in ON_ROUTE:  # a formation or a flock goes to the end, and tells when it is there
-            self._trip = Trip(self._robot, Destination(self._points[-1]))
+            self._trip = Trip(self._robot, Source.ORDER, Destination(self._points[-1]))
             self._points = []
             return
         if len(self._points) > 1:
@@ -116,7 +116,7 @@ class OrderedGoal:
         point, places = self._points[0], self._robot.config.places.values() if len(self._points) == 1 else ()
         named = next((each for each in places if math.dist(each.position[:2], point[:2]) < _SAME), None)
         destination = Destination(point) if named is None else dataclasses.replace(named, position=point)
-        self._trip = Trip(self._robot, destination)
+        self._trip = Trip(self._robot, Source.ORDER, destination)
         self._settled = False
         self._ahead = set()
         self._has_arrived = False
@@ -127,7 +127,7 @@ class OrderedGoal:
         if trip is None:
             return None
         takes_pose = trip.destination.has_pose and not self._is_docking
-        return Intent(goal=trip.goal, steer=trip.override if takes_pose else None, has_arrived=self._has_arrived)
+        return msgspec.structs.replace(trip.intent(takes_pose), has_arrived=self._has_arrived)
 
     @property
     def _is_docking(self) -> bool:

@@ -52,7 +52,7 @@ class RouteComponent(SystemComponent):
 
     def _next_trip(self) -> Trip:
         stay = self._route.stay * self._robot.config.period
-        return Trip(self._robot, Destination(self._route.places[self._next]), stay)
+        return Trip(self._robot, self.source, Destination(self._route.places[self._next]), stay)
 
     @property
     def _is_in_force(self) -> bool:
@@ -61,7 +61,7 @@ class RouteComponent(SystemComponent):
         return orders.keeps_mission and not orders.has_goal
 
     def intent(self) -> Intent | None:
-        return Intent(goal=self._trip.goal) if self._is_in_force else None
+        return self._trip.intent(takes_pose=False) if self._is_in_force else None
 
     def observe(self, context: TickContext) -> None:
         """Advance to the next waypoint after the wait, or if the robot is blocked."""

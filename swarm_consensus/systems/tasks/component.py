@@ -13,18 +13,17 @@ from msgspec import Raw
 
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.errors import InputError
-from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.kinds import TASK, PacketHandler
-from swarm_consensus.robot.active_orders import Confirmation, TripGoal
+from swarm_consensus.robot.active_orders import Confirmation
 from swarm_consensus.robot.devices import EXECUTOR
 from swarm_consensus.robot.failures import described
-from swarm_consensus.robot.plugins.component import Override, Subscriber, SystemComponent
+from swarm_consensus.robot.intents import Intent, Source
+from swarm_consensus.robot.plugins.component import Subscriber, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.scenario import LARGEST, Scenario
-from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.tasks.board.backfill import Backfill
@@ -84,6 +83,8 @@ class TasksConfig:
 class TasksComponent(SystemComponent):
     """The public methods may be called between two ticks. Those that can refuse raise `InputError`."""
 
+    source = Source.TASK
+
     def __init__(self, settings: TasksConfig, robot: RobotContext) -> None:
         log, config = robot.components.find(LogComponent), robot.config
         assert log is not None
@@ -122,7 +123,6 @@ class TasksComponent(SystemComponent):
             SignedTasks(operators.desk.machine, self.board, self._objection, history)
 
     def complete(self) -> None:
-        self._worker.charging = self._robot.components.find(ChargingComponent)
         self.validator.site.workers  # noqa: B018 - a tick has no time to compute the free space
 
     def _objection(self, task: StoredTask) -> str:
@@ -244,8 +244,8 @@ class TasksComponent(SystemComponent):
             hold = Hold(Reason.ACTING, f"{what} {action.action!r} of {action.task}")
         self._robot.active_orders.acting = hold
 
-    def trip_goal(self) -> TripGoal | None:
-        return self._worker.goal
+    def intent(self) -> Intent | None:
+        return self._worker.intent()
 
     def observe(self, context: TickContext) -> None:
         worker = self._worker
@@ -260,12 +260,6 @@ class TasksComponent(SystemComponent):
             self._unsaid = self.triggers[-1] if self.triggers else self._unsaid
         while self._pictures and abs(self._tick * self._robot.config.period - self._pictures[0].time_s) > PICTURES_S:
             self._pictures.popleft()
-
-    def prefer(self, situation: Situation) -> Override | None:
-        return self._worker.prefer(situation)
-
-    def route(self) -> Array | None:
-        return self._worker.route()
 
     def say(self, room: int) -> tuple[Raw, ...]:
         if (trigger := self._unsaid) is not None:

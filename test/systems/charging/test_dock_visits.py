@@ -51,6 +51,7 @@ class Yard:
         self.sim, self._limit = sc.Simulation(world | LEASES[leases], physics="kinematic"), limit
         self.batteries = self.sim._engine.batteries
         self.parts = [agent.part(ChargingComponent) for agent in self.sim._loop.agents]
+        self.energy = [part._robot.energy for part in self.parts]
         self.errands: list[list[str]] = [[] for _ in names]
         self._dead = [DOCKS[name] for name in dead.split()]
 
@@ -90,7 +91,7 @@ def test_slow_charge_on_a_coarse_gauge_is_no_stall(step: float, power: float) ->
 def test_robot_leaves_a_charger_that_stops_early_and_does_not_return() -> None:
     limit = 0.7  # below the charge from which an idle robot normally charges early
     yard = Yard("claims", [0.1], limit=limit)
-    yard.parts[0].is_idle = True
+    yard.energy[0].is_idle = True
     assert yard.until(yard.does(0, "leaves near"), 45)
     assert yard.charge(0) == pytest.approx(limit, abs=0.01)
     assert yard.until(yard.does(0, ""), 10)
@@ -109,7 +110,7 @@ def test_robot_goes_from_a_dock_without_power_to_another(leases: str) -> None:
 def test_robot_waits_beside_the_only_dock_while_that_has_no_power_and_tries_again() -> None:
     yard = Yard("claims", [0.1], dead="near")
     assert yard.until(yard.does(0, "waiting for near: no power at near"), 30)
-    assert not yard.until(lambda: not yard.parts[0].must_charge or "driving" in yard.errands[0][-1], 20)
+    assert not yard.until(lambda: not yard.energy[0].must_charge or "driving" in yard.errands[0][-1], 20)
     yard._dead.clear()
     assert yard.until(lambda: yard.charge(0) > 0.3, 30)
 
@@ -118,13 +119,13 @@ def test_robot_waits_beside_the_only_dock_while_that_has_no_power_and_tries_agai
 def test_idle_robot_charges_early_until_it_has_work() -> None:
     yard = Yard("claims", [0.5, 0.9])
     part = yard.parts[0]
-    assert part.spare == math.inf
+    assert yard.energy[0].spare == math.inf
     assert not yard.until(lambda: part.errand.what, 3)
-    assert 0.0 < part.spare < 0.5 * CAPACITY
-    part.is_idle = yard.parts[1].is_idle = True
+    assert 0.0 < yard.energy[0].spare < 0.5 * CAPACITY
+    yard.energy[0].is_idle = yard.energy[1].is_idle = True
     assert yard.until(lambda: yard.charge(0) > 0.55, 20)
-    assert not part.must_charge
-    part.is_idle = False
+    assert not yard.energy[0].must_charge
+    yard.energy[0].is_idle = False
     assert yard.until(yard.does(0, "leaves near"), 0.1)
     assert yard.until(yard.does(0, ""), 10)
     assert yard.errands[1] == [""]
@@ -134,13 +135,13 @@ def test_idle_robot_charges_early_until_it_has_work() -> None:
 @pytest.mark.parametrize("leases", ["claims", "permits"])
 def test_early_visit_yields_to_a_robot_that_must_charge_but_not_to_an_idle_one(leases: str) -> None:
     yard = Yard(leases, [0.3, 0.3, 1.0], limit=0.5)
-    yard.parts[0].is_idle = yard.parts[1].is_idle = True
+    yard.energy[0].is_idle = yard.energy[1].is_idle = True
     assert yard.until(lambda: max(yard.charge(0), yard.charge(1)) > 0.4, 30)
     first = int(yard.charge(1) > yard.charge(0))
     assert yard.parts[1 - first].errand.what == ""
     yard.batteries.energy[2] = 0.1 * CAPACITY
     assert yard.until(yard.does(first, "leaves near"), 4)
-    assert yard.parts[2].must_charge
+    assert yard.energy[2].must_charge
     assert yard.until(yard.does(2, "charging at near"), 20)
     assert "charging at near" not in yard.errands[1 - first]
 
@@ -149,7 +150,7 @@ def test_early_visit_yields_to_a_robot_that_must_charge_but_not_to_an_idle_one(l
 def test_robot_that_waits_behind_a_required_visit_takes_the_dock_of_an_early_one() -> None:
     yard = Yard("permits", [0.1, 0.4, 1.0], docks=2)
     assert yard.until(yard.does(0, "driving to near"), 10)
-    yard.parts[1].is_idle = True
+    yard.energy[1].is_idle = True
     assert yard.until(yard.does(1, "driving to far"), 5)
     yard.batteries.energy[2] = 0.1 * CAPACITY
     assert yard.until(yard.does(2, "driving to far"), 8)

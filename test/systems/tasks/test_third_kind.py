@@ -11,6 +11,7 @@ from experiments.task_runs import delivery, unrecorded, world
 from swarm_consensus import InputError
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.trip import Trip
+from swarm_consensus.robot.intents import Source
 from swarm_consensus.systems.tasks.board.kinds import KINDS_OF_TASK
 from swarm_consensus.systems.tasks.interface.checks import TaskChecks
 from swarm_consensus.systems.tasks.interface.execution import Execution
@@ -53,7 +54,7 @@ class GuardExecution(Execution):
 
     def __init__(self, entry, part, robot):
         super().__init__(entry, part)
-        self._trip = Trip(robot, Destination(np.array([*post_of(entry.task), 0.0])))
+        self._trip = Trip(robot, Source.TASK, Destination(np.array([*post_of(entry.task), 0.0])))
         self._left = round(self.seconds * robot.config.rate)  # ticks
 
     @property

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import math
 
-from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.trip import THERE, Trip, TripOutcome
-from swarm_consensus.robot.plugins.component import Override
+from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.scenario.places import SLACK
 from swarm_consensus.systems.tasks.deliveries.checks import DeliveryChecks
@@ -43,7 +42,7 @@ class DeliveryExecution(Execution):
         stop = self._stop = self.task.stops[self.progress]
         config = self._robot.config
         unnamed = Destination(stop.place(config.task.altitude), slack=SLACK + 0.05)
-        self._trip = Trip(self._robot, config.places.get(stop.name, unnamed), 0.0)
+        self._trip = Trip(self._robot, Source.TASK, config.places.get(stop.name, unnamed), 0.0)
         self._trip.must_stand = bool(stop.action)
         self._stayed = 0  # ticks
         self._acted = 0  # ticks
@@ -227,6 +226,6 @@ class DeliveryExecution(Execution):
         if any(stop.action for stop in self.task.stops):
             self._deck.acquit()
 
-    def override(self, situation: Situation) -> Override | None:
+    def intent(self) -> Intent:
         """At a stop the robot yields to nobody, not even to its own trip to a dock."""
-        return None if self.is_done else self._trip.override(situation)
+        return self._trip.intent(takes_pose=not self.is_done)

@@ -8,9 +8,8 @@ from collections.abc import Sequence
 
 import shapely
 
-from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.guidance.trip import Trip
-from swarm_consensus.robot.plugins.component import Override
+from swarm_consensus.robot.intents import Intent
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.tasks.interface.milestones import Milestones
 from swarm_consensus.systems.tasks.model.commands import Fail, SurveyGap
@@ -95,16 +94,12 @@ class Execution(ABC):
 
     @property
     def trip(self) -> Trip | None:
-        """The trip to the next place of work; None if `override` alone moves the robot."""
+        """The trip to the next place of work; None if its `intent` steers the robot all the way."""
         return None
 
-    def override(self, situation: Situation) -> Override | None:
-        """Return how to move; None if the behaviour does that."""
-        return None
-
-    def route(self) -> Array | None:
-        """Return the target of that override, for right of way."""
-        return None
+    def intent(self) -> Intent:
+        """Return how the work wants to move the robot."""
+        return Intent() if self.trip is None else self.trip.intent()
 
     # Work beyond the radio range
 

@@ -7,8 +7,7 @@ from collections.abc import Sequence
 import numpy as np
 import shapely
 
-from swarm_consensus.motion.behaviour import Situation
-from swarm_consensus.robot.plugins.component import Override
+from swarm_consensus.robot.intents import Intent
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
 from swarm_consensus.systems.tasks.interface.execution import Execution
@@ -64,11 +63,8 @@ class SurveyExecution(Execution):
         self.blocked = follower.blocked if has_lease and is_trying else ""
         self.activity = "surveying" if follower.on_lane else "travelling" if has_lease else "waiting"
 
-    def override(self, situation: Situation) -> Override | None:
-        return self._follower.override(situation)
-
-    def route(self) -> Array | None:
-        return self._follower.route()
+    def intent(self) -> Intent:
+        return Intent(steer=self._follower.steer, path=self._follower.path)
 
     def ahead(self) -> list[tuple[Array, float]]:
         first, *others = self._lanes.between(min(self._follower.progress, self.end - 1), self.end)[:STOPS]

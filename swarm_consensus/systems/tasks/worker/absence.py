@@ -20,6 +20,8 @@ class Absence(ABC):
         The tick up to which the log must keep the part for this robot; 0 if it asks for none.
     waits
         The execution must not move the robot yet.
+    awaits_log
+        The robot should be in radio contact, because its work cannot go on without the log.
     obstacle
         Why the next work cannot be done apart; '' if that is not known.
     """
@@ -28,6 +30,7 @@ class Absence(ABC):
         self._excursion = robot.planner.excursion
         self.due = 0
         self.waits = False
+        self.awaits_log = False
         self.obstacle = ""
 
     @abstractmethod

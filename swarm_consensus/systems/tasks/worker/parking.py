@@ -5,13 +5,12 @@ from __future__ import annotations
 from collections.abc import Container
 
 import numpy as np
+from msgspec.structs import replace
 
-from swarm_consensus.motion.behaviour import Situation
-from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.station_queue import ROOM, is_in_corridor, waiting_place
 from swarm_consensus.robot.guidance.trip import Trip
-from swarm_consensus.robot.plugins.component import Override
+from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.tasks.model.deck import Deck
@@ -31,13 +30,13 @@ class Parking:
         self._trip: Trip | None = None
         self.home: Array | None = None
 
-    @property
-    def goal(self) -> TripGoal | None:
-        return None if self._trip is None or self._trip.obstacle else self._trip.goal
-
-    def override(self, situation: Situation) -> Override | None:
+    def intent(self, takes_pose: bool) -> Intent:
+        """A robot that is blocked on its way stays where it is."""
         trip = self._trip
-        return trip.override(situation) if trip is not None and trip.destination.has_pose else None
+        if trip is None:
+            return Intent()
+        intent = trip.intent(takes_pose and trip.destination.has_pose)
+        return replace(intent, goal=None) if trip.obstacle else intent
 
     def update(self, context: TickContext, is_idle: bool, is_trying: bool, busy: Container[str]) -> None:
         """`busy` are the robots that hold a task. The robot `is_trying` unless something else steers or stops it."""
@@ -68,7 +67,7 @@ class Parking:
         place = self._match(context, present, busy)
         if trip is not None and (place is present or (place is None and not trip.destination.name)):
             return trip
-        return Trip(self._robot, place or Destination(self._off_stations(context, home)))
+        return Trip(self._robot, Source.TASK, place or Destination(self._off_stations(context, home)))
 
     def _off_stations(self, context: TickContext, home: Array) -> Array:
         """Return a point beside the queue instead of a home, (3,) m, that is in the way into a station."""

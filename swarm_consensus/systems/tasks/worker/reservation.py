@@ -11,7 +11,6 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.tasks.interface.execution import Execution
 from swarm_consensus.systems.tasks.model.parts import Part
 from swarm_consensus.systems.tasks.worker.absence import Absence
-from swarm_consensus.systems.tasks.worker.resting import follows_tasks
 
 _EXTENDED_S = 10.0  # between two extensions of `due`
 
@@ -21,7 +20,6 @@ class Reservation(Absence):
 
     def __init__(self, robot: RobotContext, unheard: float) -> None:
         super().__init__(robot)
-        self._robot = robot
         self._ahead = round((unheard + _EXTENDED_S) * robot.config.rate)  # ticks
         self._step = round(_EXTENDED_S * robot.config.rate)
         self._token = 0
@@ -30,8 +28,7 @@ class Reservation(Absence):
     def update(self, context: TickContext, execution: Execution | None, part: Part | None) -> None:
         self._reserve(context.tick, execution, part)
         is_over = execution is None or execution.is_done or execution.has_failed or execution.failure is not None
-        awaits_log = is_over or self.waits or not self.due
-        self._robot.progress.awaits_log = awaits_log and follows_tasks(self._robot)
+        self.awaits_log = is_over or self.waits or not self.due
 
     def _reserve(self, tick: int, execution: Execution | None, part: Part | None) -> None:
         if execution is None or part is None or (execution.blocked and not execution.is_loaded):

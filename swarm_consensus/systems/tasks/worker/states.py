@@ -27,7 +27,7 @@ class WorkerEvent(Enum):
     AWARDED = "The log has given it a part."
     PART_ENDED = "The log has no part for it: the work is done, cancelled, given back or taken over."
     # What else claims the robot, in the order of precedence
-    PAUSE = "It cannot follow its mission, or has not been allowed to steer for a while."
+    PAUSE = "It cannot follow its mission, or a stop or a higher source has overruled it for a while."
     LOW_BATTERY = "It must charge, and no action of its task is running."
     CANNOT_SERVE = "It is out of service or shut out from its work, and has neither a load nor a running action."
     GIVEN_BACK = "Its last report has given the part back."

@@ -5,14 +5,13 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from swarm_consensus.motion.behaviour import Situation
+from msgspec.structs import replace
+
 from swarm_consensus.motion.excursion import ExcursionPhase
-from swarm_consensus.robot.active_orders import TripGoal
+from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.messages import Descent
-from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.systems.charging.component import ChargingComponent
 from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.board.client import TaskClient
 from swarm_consensus.systems.tasks.board.kinds import kind_of
@@ -30,7 +29,7 @@ from swarm_consensus.systems.tasks.worker.reservation import Reservation
 from swarm_consensus.systems.tasks.worker.resting import Resting, follows_tasks
 from swarm_consensus.systems.tasks.worker.rounds import Rounds
 from swarm_consensus.systems.tasks.worker.states import AT_WORK, WorkerEvent, WorkerState, next_state
-from swarm_consensus.utilities.arrays import Array, Vector
+from swarm_consensus.utilities.arrays import Vector
 
 PAUSED_AFTER_S = 10.0  # for which a robot may be stopped, or driven by a user's program, before it gives its task back
 TOPPED_UP = 0.6  # state of charge up to which a robot that has gone to a dock stays there
@@ -64,12 +63,11 @@ class TaskWorker:
         self._resting = Resting(self._own, client, self.bidder, validator.site)
         self.absence = self._absence_of_world()
         self._reporter = Reporter(self._own, board, client, self.bidder, self.absence, self._spare_energy)
-        self.charging: ChargingComponent | None = None
         self.state = WorkerState.IDLE
         self.execution: Execution | None = None
         self.activity: Activity = "idle"
         self.is_leaving = False
-        self._asked_at = -math.inf  # last tick in which the robot was free to follow its mission
+        self._free_at = -math.inf  # last tick in which nothing overruled its work
 
     def _absence_of_world(self) -> Absence:
         config = self._robot.config
@@ -82,18 +80,17 @@ class TaskWorker:
     def observe(self, context: TickContext) -> None:
         part = self._follow_log(context.tick, context.here.numbers)
         is_together = self._robot.planner.excursion.phase is ExcursionPhase.TOGETHER
-        unasked = self._ticks_unasked(context.tick)
-        self.state = next_state(self.state, self._claims(context, unasked))
+        overruled = self._ticks_overruled(context.tick)
+        self.state = next_state(self.state, self._claims(context, overruled))
         execution = self.execution if self.state in AT_WORK else None
         self.absence.update(context, execution, part)
         if execution is not None and part is not None:
-            self.state = next_state(self.state, [self._work(context, execution, part, unasked <= 1)])
+            self.state = next_state(self.state, [self._work(context, execution, part, overruled <= 1)])
         self._abort_unwanted_action()
         self.activity = self._activity()
         self._report(context, part, is_together)
         self._resting.update(context, self.execution is not None, self.activity == "idle")
-        if self.charging is not None:
-            self.charging.is_idle = self._resting.is_idle
+        self._robot.energy.is_idle = self._resting.is_idle
 
     # The first step: what the log says
 
@@ -136,14 +133,14 @@ class TaskWorker:
 
     # The second step: what else claims the robot
 
-    def _claims(self, context: TickContext, unasked: float) -> Iterator[WorkerEvent]:
-        """Yield those that hold, in the order of precedence. The mission has not steered for `unasked` ticks."""
+    def _claims(self, context: TickContext, overruled: float) -> Iterator[WorkerEvent]:
+        """Yield those that hold, in the order of precedence. The work has been `overruled` for so many ticks."""
         orders, execution = self._robot.active_orders, self.execution
         may_move = follows_tasks(self._robot) and orders.cruises and orders.stop is None
-        if not may_move or self.is_leaving or unasked > PAUSED_AFTER_S * self._rate:
+        if not may_move or self.is_leaving or overruled > PAUSED_AFTER_S * self._rate:
             yield WorkerEvent.PAUSE
         is_acting = execution is not None and self._deck.state.action is not None
-        if self.charging is not None and self.charging.must_charge and not is_acting:
+        if self._robot.energy.must_charge and not is_acting:
             yield WorkerEvent.LOW_BATTERY
         is_committed = is_acting or (execution is not None and execution.is_loaded)
         if not is_committed and (self.out_of_service or self._is_shut_out(context)):
@@ -152,13 +149,15 @@ class TaskWorker:
             yield WorkerEvent.GIVEN_BACK
         yield WorkerEvent.FREE
 
-    def _ticks_unasked(self, tick: int) -> float:
-        """Return the ticks since the worker was last asked to steer, or since its own work last held the robot."""
+    def _ticks_overruled(self, tick: int) -> float:
+        """Return the ticks since the work was last free to move the robot, or held it by itself."""
         trip = None if self.execution is None else self.execution.trip
         is_handed_over = trip is not None and trip.is_handed_over
         if self._deck.state.action is not None or is_handed_over or self.absence.holds_robot(tick):
-            self._asked_at = tick
-        return tick - self._asked_at
+            self._free_at = tick
+        elif not self._robot.intents.is_overruled(Source.TASK):
+            self._free_at = tick - 1
+        return tick - self._free_at
 
     def _is_shut_out(self, context: TickContext) -> bool:
         """The answer needs a path search, so the robot asks once per second."""
@@ -216,11 +215,11 @@ class TaskWorker:
         charge = 1.0 if context.charge is None else context.charge
         if self._is_docking and charge < TOPPED_UP:
             return None
-        return math.inf if self.charging is None or charge >= FULL else self.charging.spare
+        return math.inf if charge >= FULL else self._robot.energy.spare
 
     @property
     def _is_docking(self) -> bool:
-        return self.charging is not None and self.charging.is_docking
+        return self._robot.intents.of(Source.CHARGING) is not None
 
     @property
     def _running(self) -> Execution | None:
@@ -234,24 +233,15 @@ class TaskWorker:
         """The running execution, unless the robot has to leave a dock first."""
         return None if self._is_docking and self.state is not WorkerState.AT_STOP else self._running
 
-    @property
-    def goal(self) -> TripGoal | None:
-        """The next place of work, or the place where the robot parks."""
+    def intent(self) -> Intent | None:
+        """Return that of the execution, or else the way to where the robot parks."""
         if not follows_tasks(self._robot):
             return None
         execution = self._running
-        if execution is not None and execution.trip is not None:
-            return execution.trip.goal
-        return self._resting.parking.goal
-
-    def prefer(self, situation: Situation) -> Override | None:
-        """Return how to move; None if the behaviour drives to `goal`. The robot asks only if it follows its mission."""
-        self._asked_at = situation.tick
-        if (execution := self.steering) is not None:
-            return execution.override(situation)
-        return self._resting.parking.override(situation) if self.activity == "idle" else None
-
-    def route(self) -> Array | None:
-        """Return the target of that motion, for right of way."""
-        execution = self.steering
-        return None if execution is None else execution.route()
+        if execution is None:
+            intent = self._resting.parking.intent(takes_pose=self.activity == "idle")
+        elif execution is self.steering:
+            intent = execution.intent()
+        else:
+            intent = Intent(goal=execution.intent().goal)
+        return replace(intent, awaits_log=True) if self.absence.awaits_log else intent

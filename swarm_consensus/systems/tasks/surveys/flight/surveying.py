@@ -18,6 +18,7 @@ from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction, saturate
 from swarm_consensus.robot.guidance.trip import BLOCKED_S
+from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.planning.progress_monitor import blocker
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -92,7 +93,6 @@ class LaneFollower:
         self._here = np.zeros(2)  # m, the setpoint
         self._yaw = 0.0  # rad, the body's heading
         self._following: LaneStretch | None = None  # of the next lane, if this robot goes on to it
-        self._is_steering = False
         self._waits = False
         self._is_alone = False
         self._is_met = False
@@ -126,15 +126,13 @@ class LaneFollower:
 
     def update(self, context: TickContext, end: int, may_go_on: bool) -> None:
         """Measure the progress towards `end`. Unless it `may_go_on`, the robot begins no further lane."""
-        was_steering = self._is_steering
-        self._is_steering = False
         self._here = context.reference[:2]
         if self._lane >= self._lanes.count or self._pass.first >= end:
             self.progress = max(self.progress, end)
         self._waits = self.progress >= end or not (may_go_on or self._has_begun)
         if not self._waits:
             self._stop = self._pass.distance_at(end)
-        if self._waits or not was_steering or context.odometry is None:
+        if self._waits or self._robot.intents.driver is not Source.TASK or context.odometry is None:
             self._leave_lane()
             return
         tolerance = self._at_wall if any(limit.kind in _WALLS for limit in context.active) else self._tolerance
@@ -298,9 +296,8 @@ class LaneFollower:
         way = self._robot.planner.guidance.distance(here, goal)
         return (way if way < math.inf else math.dist(here[:2], goal[:2])) + float(np.abs(here - goal)[2:].sum())
 
-    def override(self, situation: Situation) -> Override:
+    def steer(self, situation: Situation) -> Override:
         """Return the velocity along the lane or towards it."""
-        self._is_steering = True
         here = situation.position
         is_far = situation.distance > situation.separation + _MEETING_S * self._speed
         self._is_alone = int(is_far.sum()) == situation.count - 1
@@ -327,8 +324,8 @@ class LaneFollower:
         preferred = PreferredVelocity(velocity, arrived=False, pushing=True, left=left)
         return Override(preferred, 1 + round(10.0 * left), heading=(self._edge or self._pass).heading)
 
-    def route(self) -> Array | None:
-        """Return the rest of the lane, or only the robot's target, as `SystemComponent.route`."""
+    def path(self) -> Array | None:
+        """Return the rest of the lane, or only the robot's target, as `Intent.path`."""
         if self._waits:
             return None
         here, end = self._here, self._place(self._stop)[:2]
