@@ -13,7 +13,7 @@ import numpy as np
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.robot.messages import Descent, Motors
 from swarm_consensus.safety.reasons import Hold
-from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.arrays import Array, Vector
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,7 +29,7 @@ class Area:
 class TripGoal:
     """The goal that a trip gives the mission's behaviour, as in `Task`."""
 
-    position: Array  # (3,) m
+    position: Vector  # m
     stay: float | None  # s
 
 
@@ -54,14 +54,45 @@ class ServiceOrders:
         self.emptied = Confirmation()  # the last `empty`
 
 
+class CurrentTask:
+    """The task and the geofence in force. Orders replace the mission's task, and trips give it their goals."""
+
+    def __init__(self, mission: Task) -> None:
+        self._mission = mission
+        self.task = mission
+        self.area: Area | None = None  # None: no geofence was ordered
+        self.is_mission = True  # no order has replaced the mission's behaviour or goal
+        self._trip_goal: TripGoal | None = None  # that `task` has
+        self._has_changed = False
+
+    def change(self, task: Task, area: Area | None) -> None:
+        self.task = task
+        self.area = area
+        self.is_mission = task.behaviour == self._mission.behaviour and _is_same(task.goal, self._mission.goal)
+        self._trip_goal = None
+        self._has_changed = True
+
+    def follow_trip(self, goal: TripGoal | None) -> None:
+        """Make the goal of a trip that of the task, for as long as the trip lasts."""
+        if goal == self._trip_goal:
+            return
+        position, stay = (None, None) if goal is None else (np.array(goal.position), goal.stay)
+        self.task = replace(self.task, goal=position, stay=stay)
+        self._trip_goal = goal
+        self._has_changed = True
+
+    def take_change(self) -> bool:
+        """Return whether the task or the geofence has changed since the last call."""
+        has_changed = self._has_changed
+        self._has_changed = False
+        return has_changed
+
+
 class ActiveOrders:
     """The orders in force; `task` is the initial one."""
 
     def __init__(self, task: Task) -> None:
-        self._mission = task
-        self.task = task
-        self.keeps_mission = True  # the last `change` has left the mission's behaviour and goal as they were
-        self.area: Area | None = None  # None: no geofence was ordered
+        self.current = CurrentTask(task)
         self.halted: Hold | None = None  # by an operator
         self.halt_yields = False  # a `disarm` is newer than that halt, and takes precedence
         self.uncertain = False  # the robot does not know the orders: it has restarted, or its log has stopped
@@ -85,30 +116,18 @@ class ActiveOrders:
         self.motors: Motors = "disarmed"
         self.stop: Hold | None = None  # the halt, landing or disarming in force, whoever ordered it
         self.landed_at = -1  # tick of the last landing, which ends the orders to move that were given before it
-        self._trip_goal: TripGoal | None = None  # of the last tick
-        self.is_new = False  # the robot has yet to take the last `change`
+
+    @property
+    def task(self) -> Task:
+        return self.current.task
+
+    @property
+    def area(self) -> Area | None:
+        """The ordered geofence, if there is one."""
+        return self.current.area
 
     def change(self, task: Task, area: Area | None) -> None:
-        mission = self._mission
-        self.keeps_mission = task.behaviour == mission.behaviour and _is_same(task.goal, mission.goal)
-        self.task = task
-        self.area = area
-        self.is_new = True
-
-    def follow_trip(self, goal: TripGoal | None) -> None:
-        """Make the goal of a trip that of the task, for as long as the trip lasts."""
-        before, self._trip_goal = self._trip_goal, goal
-        if goal is not None and self.task.goal is not goal.position:
-            self.task = replace(self.task, goal=goal.position, stay=goal.stay)
-            self.is_new = True
-        elif goal is None and before is not None and self.task.goal is before.position:
-            self.task = replace(self.task, goal=None, stay=None)
-            self.is_new = True
-
-    def take_change(self) -> bool:
-        """Return whether the task or the geofence changed since the last call."""
-        is_new, self.is_new = self.is_new, False
-        return is_new
+        self.current.change(task, area)
 
 
 def _is_same(one: Array | None, other: Array | None) -> bool:

@@ -152,3 +152,8 @@ class Intents:
     def path(self) -> Array | None:
         """Return the rest of the winner's path, (k, 2) m, or only its end; None if it does not know where it leads."""
         return None if self.winner.path is None else self.winner.path()
+
+    def dock_target(self) -> Array | None:
+        """Return the end of that path, (2,) m, if the winner is a visit to a dock; else None."""
+        path = self.path() if self.winner.is_dock_visit else None
+        return None if path is None else path[-1]

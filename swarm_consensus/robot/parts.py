@@ -56,7 +56,7 @@ class Parts:
         self.tracking = VehicleTracking(config, self.shield)
         self.sortie = SortieControl(config, self.shield, orders, geofence, planner, disk, systems.errors)
         self.excursions = ExcursionControl(
-            config, territories, self.neighbours, planner, self.sortie, orders, systems, self.admission
+            config, territories, self.neighbours, planner, self.sortie, orders, systems, self.admission, intents
         )
         guidance = self.guidance = MotionGuidance(
             config,

@@ -21,6 +21,7 @@ from swarm_consensus.robot.admission.interface import Admission
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.territory_shapes import TerritoryShapes
 from swarm_consensus.robot.guidance.voters import Voters
+from swarm_consensus.robot.intents import Intents
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.plugins.components import Components
@@ -58,6 +59,7 @@ class ExcursionControl:
         orders: ActiveOrders,
         systems: Components,
         admission: Admission,
+        intents: Intents,
     ) -> None:
         self._config = config
         self._excursion = planner.excursion
@@ -69,9 +71,9 @@ class ExcursionControl:
         self._orders = orders
         self._systems = systems
         self._admission = admission
+        self._intents = intents
         self._rate = config.rate
         self._speed = config.roster[config.index].speed
-        self._lands: bool = config.roster[config.index].lands
         self.hold: Hold | None = None
         self.goal: Array | None = None
         self._automatic: ExcursionPlan | None = None  # the last plan that nobody has requested
@@ -87,7 +89,7 @@ class ExcursionControl:
 
     def observe(self, now: TickContext) -> None:
         excursion, territories = self._excursion, self._territories
-        if self._lands and now.tick % max(self._rate // 2, 1) == 0:
+        if now.tick % max(self._rate // 2, 1) == 0 and self._config.roster[self._config.index].lands:
             self._count_voters(now)
         if not (
             territories.is_used or excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery
@@ -171,15 +173,15 @@ class ExcursionControl:
 
     def _stay_together(self, now: TickContext) -> None:
         excursion, home, task = self._excursion, self._sortie.homeward, self._orders.task
-        aim = self._systems.aim()
-        goal = task.goal if aim is None else aim
+        dock = self._intents.dock_target()
+        goal = task.goal if dock is None else dock
         self._watch_links(now, home or (None if goal is None else (float(goal[0]), float(goal[1]))))
         if now.tick < self._retry or not self._territories.is_ready or self._sortie.hold() is not None:
             return
         if home is not None:
             excursion.plan = None
         if excursion.plan is None:
-            excursion.plan = self._automatic = self._own_plan(now, home, task.goal if aim is None else None)
+            excursion.plan = self._automatic = self._own_plan(now, home, task.goal if dock is None else None)
         if excursion.plan is None or (self._planner.is_changing and not excursion.plan.is_urgent):
             return
         if self._claim(now, excursion.plan):

@@ -120,8 +120,8 @@ class MotionGuidance:
     def follow_orders(self, fleet: Ledger) -> None:
         """Switch to a new task, trip, geofence or fleet."""
         self.deadlock.follow(self._config, fleet)
-        self._orders.follow_trip(self.arbiter.trip_goal())
-        if self._orders.take_change():
+        self._orders.current.follow_trip(self.arbiter.trip_goal())
+        if self._orders.current.take_change():
             self._geofence.order(self._orders.area)
             self.mission.reconfigure()
 

@@ -32,6 +32,7 @@ from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.utilities.arrays import spatial
 
 THERE: Final = 0.3  # m, within which a destination is reached
 BLOCKED_S: Final = 30.0  # without progress, after which a trip is blocked
@@ -90,7 +91,7 @@ class Trip:
         position, corridor = destination.position, destination.corridor
         if corridor is not None:
             position = np.array((*corridor.point(-corridor.length), position[2]))
-        self._goal = TripGoal(position, None if stay is None else stay + _SETTLES_S)  # the body lags
+        self._goal = TripGoal(spatial(position), None if stay is None else stay + _SETTLES_S)  # the body lags
         self._queue = (
             None if corridor is None else StationQueue(corridor, robot.config.period, robot.planner.lasting_guidance)
         )
@@ -111,7 +112,9 @@ class Trip:
     def goal(self) -> TripGoal:
         """Where the robot heads for now."""
         queue = self._queue
-        return self._goal if queue is None or queue.place is None or self.is_there else TripGoal(queue.place, 0.0)
+        return (
+            self._goal if queue is None or queue.place is None or self.is_there else TripGoal(spatial(queue.place), 0.0)
+        )
 
     def intent(self, takes_pose: bool = True) -> Intent:
         """Let the mission's behaviour drive there. A trip that `takes_pose` then brings the robot to rest itself."""
@@ -178,7 +181,7 @@ class Trip:
         return self._robot.intents.driver is not self._source and (stirs or turns or any(context.moves))
 
     def _plan(self, context: TickContext) -> None:
-        robot, target = self._robot, self._goal.position.copy()
+        robot, target = self._robot, np.array(self._goal.position)
         self._is_closed = bool(robot.planner.closed_at(float(target[0]), float(target[1])))
         if robot.active_orders.has_goal and robot.config.vehicle.dims == 3:
             target[2] = robot.planner.above_walls(target, robot.geofence.level)
@@ -255,5 +258,5 @@ class Trip:
             return replace(override, preferred=replace(override.preferred, arrived=False))
         way = replace(whole(situation), waypoint=self._robot.planner.ahead, beside=straight)
         goal = self.goal
-        target = self.target if goal is self._goal else goal.position
+        target = self.target if goal is self._goal else np.array(goal.position)
         return Override(replace(go_to(way, target[: len(situation.position)]), arrived=False))

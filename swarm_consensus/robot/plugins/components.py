@@ -167,17 +167,6 @@ class Components:
         self.errors.stop(error)
         return PluginError(self.errors.text)
 
-    def aim(self) -> Array | None:
-        return _first([*self._paths(True), *[part.aim() for part in self._all]])
-
-    def route(self) -> Array | None:
-        return _first([*self._paths(False), *[part.route() for part in self._all]])
-
-    def _paths(self, to_dock: bool) -> list[Array | None]:
-        """Return what the systems that state an intent would answer to `aim` or `route`."""
-        paths = [each.path() for each in self.intents() if each.path is not None and each.is_dock_visit == to_dock]
-        return [path[0] if to_dock else path for path in paths if path is not None]
-
     def closed(self) -> list[Closed]:
         return [disc for part in self._all for disc in part.closed()]
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import SystemComponent
+from swarm_consensus.utilities.arrays import Array
 
 
 def overrides(component: SystemComponent, hook: str) -> bool:
@@ -17,6 +18,14 @@ class ReleasedHooks:
 
     def __init__(self, component: SystemComponent) -> None:
         self._component = component
+        self._has_aim = overrides(component, "aim")  # which has always ranked like a dock in traffic
 
     def intent(self) -> Intent:
-        return Intent(agreed_goal=self._component.goal(), steer=self._component.prefer)
+        component = self._component
+        return Intent(
+            agreed_goal=component.goal(), steer=component.prefer, path=self._path, is_dock_visit=self._has_aim
+        )
+
+    def _path(self) -> Array | None:
+        route, aim = self._component.route(), self._component.aim()
+        return aim[None] if route is None and aim is not None else route

@@ -209,11 +209,11 @@ class ExternalControl(SystemComponent):
 
     def _travel(self, situation: Situation) -> Override:
         """Advance the trip to the goal, whose patience therefore runs only while it drives."""
-        trip, progress = self._trip, self.progress
+        trip = self._trip
         assert trip is not None
-        assert progress is not None
+        assert self.progress is not None
         trip.update(context_of(situation))
-        progress.remaining = trip.remaining
+        self.progress.remaining = trip.remaining
         if trip.outcome is TripOutcome.UNDER_WAY:
             return trip.steer(situation)
         self._arrived = trip.outcome is TripOutcome.ARRIVED

@@ -184,7 +184,7 @@ class RightOfWay(SystemComponent):
         """Choose the course until the next decision, and return the plan to announce, if any."""
         self._follow_map()
         diversion = self._targets.diversion(context.reference[2])
-        path = self._winning_path() if diversion is None else None
+        path = self._robot.intents.path() if diversion is None else None
         had_plan = self._has_plan
         self._has_plan = path is not None and len(path) > 1
         has_yielded = self._robot.intents.yielded_at >= self._decided
@@ -193,10 +193,6 @@ class RightOfWay(SystemComponent):
         if path is not None and self._has_plan:
             return (yield from self._follow_plan(context, path, self._preferred))
         return (yield from self._head_for_target(context, diversion, path, self._preferred))
-
-    def _winning_path(self) -> Array | None:
-        route, aim = self._robot.components.route(), self._robot.components.aim()
-        return aim[None] if route is None and aim is not None else route
 
     def _follow_map(self) -> None:
         """Switch to the path planner's present map. The roadmap is kept if only the task has changed."""

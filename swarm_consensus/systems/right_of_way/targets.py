@@ -63,7 +63,7 @@ class TargetFinder:
         if path is None:
             goal = self._own_goal(situation, preferred, plans)
             return None if goal is None else TrafficTarget(goal, TargetKind.GOAL, stay)
-        if self._robot.components.route() is not None:
+        if not self._robot.intents.winner.is_dock_visit:
             return TrafficTarget(path[0], TargetKind.STEERED, stay)
         waits = math.dist(path[0], situation.position[:2]) == 0.0
         return None if waits else TrafficTarget(path[0], TargetKind.DOCK, stay)

@@ -58,7 +58,7 @@ class RouteComponent(SystemComponent):
     def _is_in_force(self) -> bool:
         """Whether no order has replaced the mission's goal or behaviour. Withdrawing one restores the mission."""
         orders = self._robot.active_orders
-        return orders.keeps_mission and not orders.has_goal
+        return orders.current.is_mission and not orders.has_goal
 
     def intent(self) -> Intent | None:
         return self._trip.intent(takes_pose=False) if self._is_in_force else None

@@ -155,7 +155,7 @@ class ZonesComponent(SystemComponent):
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Head for the place to wait at, or stand in front of a door."""
-        self._route = self._route_of(situation, preferred)
+        self._route = self._route_ahead(situation, preferred)
         here, place = situation.position, self._traffic.diversion
         if self._approach.awaited is None and self._door_ahead() is not None:
             velocity = np.zeros(len(here))
@@ -166,14 +166,13 @@ class ZonesComponent(SystemComponent):
             return preferred
         return replace(preferred, velocity=velocity, arrived=False, pushing=False, left=None)
 
-    def _route_of(self, situation: Situation, preferred: PreferredVelocity) -> Array | None:
-        components, planner = self._robot.components, self._robot.planner
-        if (route := components.route()) is not None:
-            return route[:, :2]
-        for goal in (components.aim(), situation.goal):
-            if goal is not None:
-                return goal[None, :2]
-        target = behaviour_target(planner, situation, preferred, cosine=0.0)
+    def _route_ahead(self, situation: Situation, preferred: PreferredVelocity) -> Array | None:
+        """Return the path of the winning intent, (k, 2) m, or else the target of the behaviour; None if it has none."""
+        if (path := self._robot.intents.path()) is not None:
+            return path[:, :2]
+        target = situation.goal
+        if target is None:
+            target = behaviour_target(self._robot.planner, situation, preferred, cosine=0.0)
         return None if target is None else target[None, :2]
 
     def constraints(self) -> Sequence[VelocityConstraint]:
