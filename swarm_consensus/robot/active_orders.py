@@ -72,17 +72,17 @@ class CurrentTask:
         self._trip_goal = None
         self._has_changed = True
 
-    def follow_trip(self, goal: TripGoal | None) -> None:
-        """Make the goal of a trip that of the task, for as long as the trip lasts."""
+    def follow_trip(self, goal: TripGoal | None) -> bool:
+        """Give the task the goal of a trip, for as long as the trip lasts. Return whether that has changed it."""
         if goal == self._trip_goal:
-            return
+            return False
         position, stay = (None, None) if goal is None else (np.array(goal.position), goal.stay)
         self.task = replace(self.task, goal=position, stay=stay)
         self._trip_goal = goal
-        self._has_changed = True
+        return True
 
     def take_change(self) -> bool:
-        """Return whether the task or the geofence has changed since the last call."""
+        """Return whether `change` was called since the last call."""
         has_changed = self._has_changed
         self._has_changed = False
         return has_changed

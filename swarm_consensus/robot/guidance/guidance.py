@@ -120,9 +120,10 @@ class MotionGuidance:
     def follow_orders(self, fleet: Ledger) -> None:
         """Switch to a new task, trip, geofence or fleet."""
         self.deadlock.follow(self._config, fleet)
-        self._orders.current.follow_trip(self.arbiter.trip_goal())
-        if self._orders.current.take_change():
-            self._geofence.order(self._orders.area)
+        current = self._orders.current
+        has_new_goal = current.follow_trip(self.arbiter.trip_goal())
+        if current.take_change() or has_new_goal:
+            self._geofence.order(current.area)
             self.mission.reconfigure()
 
     def observe(self, now: TickContext, started: bool) -> None:
@@ -131,6 +132,8 @@ class MotionGuidance:
         if started:
             self._planner.update(now)
             self._systems.observe(now)
+            if self._orders.current.follow_trip(self.arbiter.trip_goal()):  # a trip has ended or begun
+                self.mission.reconfigure()
             if self._dead_spots is not None:
                 self._dead_spots.observe(now, self._systems.intents())
 
