@@ -116,6 +116,7 @@ nav:
       - specification/index.md
       - specification/guarantees.md
       - specification/design.md
+      - specification/order-to-wheels.md
       - specification/laws.md
       - specification/vehicles.md
       - specification/calibration.md

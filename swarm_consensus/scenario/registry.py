@@ -6,7 +6,7 @@ from importlib import import_module
 from swarm_consensus.robot.plugins.system import System
 
 GROUP = "swarm_consensus.systems"  # the package of shipped systems, and the entry-point group of users' systems
-# By folder. Components of later systems may depend on earlier ones.
+# By folder. Components of later systems may depend on earlier ones. `robot.intents` says which of them drives.
 SHIPPED = {
     "shared_log": "agreement expect.one_log expect.minority_commits expect.commits_at_least expect.jobs_within_s "
     "expect.job_effects expect.resumes_within_s",
@@ -16,11 +16,11 @@ SHIPPED = {
     "expect.fenced_within_s expect.disarmed_within_s",
     "decisions": "decisions expect.decided_alike expect.met_within_m",
     "files": "bundle expect.active_by_s",
-    "external": "mission.behaviour=external external",  # before charging: an input takes precedence over docking
-    "tasks": "tasks mission.behaviour=tasks expect.tasks_done expect.makespan_s expect.covered_share",  # likewise
+    "external": "mission.behaviour=external external",
+    "tasks": "tasks mission.behaviour=tasks expect.tasks_done expect.makespan_s expect.covered_share",
     "charging": "docks claims battery mission.points_m expect.run_dry expect.over_places expect.stale_charges "
     "expect.permit_back_s expect.claim_back_s expect.tours_done expect.patrol_within_s",
-    "relays": "mission.relays mission.base",  # after charging: a relay leaves its post for a dock
+    "relays": "mission.relays mission.base",
     "estimates": "quantities lies mission.agreed_goal expect.agreed_within expect.apart_by expect.mean_within "
     "expect.honest_range",
     "choices": "choices mission.agreed_speed mission.agreed_goal expect.chosen_within expect.chosen_after_s "

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from enum import Enum
+from pathlib import Path
 
 import numpy as np
 import pytest
@@ -156,3 +158,8 @@ def test_the_released_hooks_become_an_intent(orders, at):
     assert flight.fly() == NORTH
     assert flight.intents.driver is Source.USER_SYSTEM
     assert flight.intents.dock_target().tolist() == [0.0, 3.0]
+
+
+def test_the_specification_has_the_same_table():
+    page = (Path(__file__).parents[2] / "docs/specification/order-to-wheels.md").read_text(encoding="utf-8")
+    assert re.findall(r"(?m)^\| `([A-Z_]+)` \|", page) == [source.name for source in intents.TABLE]

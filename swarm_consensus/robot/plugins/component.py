@@ -94,7 +94,7 @@ class SystemComponent:
         return preferred
 
     def aim(self) -> Array | None:
-        """Return the target of that override, (2,) m, or None."""
+        """Return the target of that override, (2,) m, or None. In traffic, the trip ranks like one to a dock."""
         return None
 
     def route(self) -> Array | None:
