@@ -33,9 +33,13 @@ class Budget:
         """Whether a search for the robot's own path may go on. The rest is for right of way, which comes later."""
         return 5 * self.spent < 3 * self.limit
 
+    @property
+    def is_spent(self) -> bool:
+        return self.spent >= self.limit
+
     def charge(self, units: int) -> None:
         """Pay for the next step, or raise `BudgetSpent`."""
-        if self.spent >= self.limit:
+        if self.is_spent:
             raise BudgetSpent
         self.spent += units
 

@@ -8,7 +8,6 @@ from typing import Final
 import numpy as np
 
 from swarm_consensus.motion.mapping.tiles import Points
-from swarm_consensus.motion.planning.budget import BudgetSpent
 from swarm_consensus.motion.planning.lattice import NOTHING, Lattice, distances
 from swarm_consensus.motion.planning.lattice_search import STEP, LatticeSearch
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
@@ -37,9 +36,11 @@ class Detour:
     ) -> None:
         self._zones = zones
         self._lattice = lattice
-        self.start, self.goal = start, goal
+        self.start = start
+        self.goal = goal
         self.is_own = is_own  # it starts at this robot
-        self.asked = self.reviewed = -math.inf  # s
+        self.asked = -math.inf  # s
+        self.reviewed = -math.inf  # s
         self.path: Points = NOTHING.points
         self.rest: Points = NOTHING.points  # the corners of the shortest path after it, without the goal
         self.failed = False
@@ -48,48 +49,64 @@ class Detour:
         # s. What is seen during a trip is not doubted while there is a path, or two closed doors would take turns.
         self.since = lattice.site.now
         self._search: LatticeSearch | None = None
-        self._began, self._due, self._version = 0.0, -math.inf, -1  # s, s, and the lattice's at the last search
+        self._began = 0.0  # s, when the last search began
+        self._due = -math.inf  # s, from when it may be repeated
+        self._version = -1  # of the lattice at the last search
         self._target = complex(math.inf)  # of the last search
 
     def review(self, onward: Points | None) -> None:
         """Begin a search if one is needed. `onward` is the shortest path beyond the obstacles; None without any.
 
-        After `BudgetSpent`, the review has to be repeated.
+        `reviewed` advances unless the search cannot begin within this tick's budget.
         """
-        lattice, now = self._lattice, self._lattice.site.now
         if onward is None:
-            self.path, self._nodes, self._search, self.failed = NOTHING.points, [], None, False
+            self.path = NOTHING.points
+            self._nodes = []
+            self._search = None
+            self.failed = False
             self._target = complex(math.inf)
+        elif self._search is None and self._needs_search(onward) and not self._begin_search(onward):
             return
-        if self._search is not None:
-            return
-        target = complex(onward[0])
-        is_due = now >= self._due and (self.failed or lattice.version != self._version)
-        has_moved = abs(target - self._target) > (_STRAYED if len(onward) == 1 else 10.0 * _STRAYED)
-        if is_due or has_moved or self._is_spoilt():
-            if self.failed:
-                self.since = now
-            starts, ends = lattice.attach(self.start), lattice.attach(target)
-            costs = dict(zip(starts, (2.0 * np.abs(lattice.positions(starts) - self.start)).tolist(), strict=True))
-            end = ends[int(np.abs(lattice.positions(ends) - target).argmin())] if ends else 0
-            self._search = LatticeSearch(
-                lattice.weights, lattice.weight, costs if ends else {}, end, set(self._nodes), self.since, self._zones
-            )
-            self._began, self._version, self._target, self.rest = now, lattice.version, target, onward[:-1]
+        self.reviewed = self._lattice.site.now
+
+    def _needs_search(self, onward: Points) -> bool:
+        lattice = self._lattice
+        is_due = lattice.site.now >= self._due and (self.failed or lattice.version != self._version)
+        has_moved = abs(complex(onward[0]) - self._target) > (_STRAYED if len(onward) == 1 else 10.0 * _STRAYED)
+        return is_due or has_moved or self._is_spoilt()
+
+    def _begin_search(self, onward: Points) -> bool:
+        """Return False if the budget is spent before both ends are attached to the lattice."""
+        lattice, now, target = self._lattice, self._lattice.site.now, complex(onward[0])
+        if self.failed:
+            self.since = now
+        starts = lattice.attach(self.start)
+        if starts is None or (ends := lattice.attach(target)) is None:
+            return False
+        costs = dict(zip(starts, (2.0 * np.abs(np.array([*starts.values()]) - self.start)).tolist(), strict=True))
+        end = list(ends)[int(np.abs(np.array([*ends.values()]) - target).argmin())] if ends else 0
+        self._search = LatticeSearch(
+            lattice.weights, lattice.weight, costs if ends else {}, end, set(self._nodes), self.since, self._zones
+        )
+        self._began = now
+        self._version = lattice.version
+        self._target = target
+        self.rest = onward[:-1]
+        return True
 
     def work(self) -> None:
         """Continue the search within the budget."""
         search, lattice = self._search, self._lattice
         if search is None:
             return
-        try:
-            search.run(lattice.budget)
-            if search.path is None:
-                return
-            self.path = lattice.positions(search.path)
-        except BudgetSpent:
+        search.run(lattice.budget)
+        if search.path is None or (path := lattice.positions(search.path)) is None:
             return
-        now, self._search, self._nodes, self.failed = lattice.site.now, None, search.path, not search.path
+        self.path = path
+        now = lattice.site.now
+        self._search = None
+        self._nodes = search.path
+        self.failed = not search.path
         self._due = now + max(_AGAIN, 2.0 * (now - self._began))
         self._room = self._clearances()
         self.move(self.start)
@@ -98,7 +115,9 @@ class Detour:
         """Move the start, and drop the nodes behind it."""
         self.start = start
         if len(self.path) and (passed := int(np.abs(self.path[:_WATCHED] - start).argmin())):
-            self.path, self._nodes, self._room = self.path[passed:], self._nodes[passed:], self._room[passed:]
+            self.path = self.path[passed:]
+            self._nodes = self._nodes[passed:]
+            self._room = self._room[passed:]
 
     def ahead(self) -> complex | None:
         """Return the point to steer for; None at the end of the path.

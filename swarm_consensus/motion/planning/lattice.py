@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Sequence
+from itertools import product
 from typing import Final
 
 import numpy as np
@@ -35,7 +36,8 @@ _NUMBERS: Final = (ROW * np.arange(_NODES)[:, None] + np.arange(_NODES)).ravel()
 class Lattice:
     """The lattice among the obstacles of `site` and the walls of `static`. Node (i, j) has the number i * ROW + j.
 
-    Computing a tile is charged to `budget`, so `weight`, `positions` and `attach` can raise `BudgetSpent`.
+    Computing a tile is charged to `budget`. `weight`, `positions` and `attach` return None if they need a tile and the
+    budget is spent; they get further in the next tick.
 
     Attributes
     ----------
@@ -46,7 +48,9 @@ class Lattice:
     """
 
     def __init__(self, site: SiteMap, static: StaticLayer, budget: Budget) -> None:
-        self.site, self._static, self.budget = site, static, budget
+        self.site = site
+        self._static = static
+        self.budget = budget
         self.reach = site.clearance + COST_MARGIN  # m
         self.weights: dict[int, float] = {}
         self.version = 0
@@ -82,43 +86,67 @@ class Lattice:
         x, y = places.real, places.imag
         return self.obstacles(complex(x.min(), y.min()), complex(x.max(), y.max()), self.reach).points
 
-    def positions(self, nodes: Sequence[int]) -> Points:
+    def positions(self, nodes: Sequence[int]) -> Points | None:
         found = []
         for node in nodes:
             i, j = _indices(node)
             key = (i // _NODES, j // _NODES)
-            found.append((self._tiles.get(key) or self._build(key))[1][i % _NODES, j % _NODES])
+            if not self._provide(key):
+                return None
+            found.append(self._tiles[key][1][i % _NODES, j % _NODES])
         return np.array(found)
 
-    def weight(self, node: int) -> float:
+    def weight(self, node: int) -> float | None:
         """Return the weight of a node, and compute its tile if necessary."""
         if node not in self.weights:
             i, j = _indices(node)
-            self._build((i // _NODES, j // _NODES))
-        return self.weights[node]
+            self._provide((i // _NODES, j // _NODES))
+        return self.weights.get(node)
 
-    def attach(self, place: complex) -> list[int]:
-        """Return the open nodes that are one free move from a place; or else the nearest open one; or none."""
-        centre = math.floor(place.real / STEP) * ROW + math.floor(place.imag / STEP)
+    def attach(self, place: complex) -> dict[int, complex] | None:
+        """Return the open nodes that are one free move from a place; or else the nearest open one; or none.
+
+        The result gives each node's position.
+        """
         for rings in (1, math.ceil(2.0 * self.reach / STEP)):
-            span = range(-rings, rings + 1)
-            nodes = [node for i in span for j in span if self.weight(node := centre + i * ROW + j) > 0.0]
+            nodes = self._open_nodes(place, rings)
+            if nodes is None or (ends := self.positions(nodes)) is None:
+                return None
             if nodes:
-                ends, points = self.positions(nodes), self.near(np.array([place]))
+                points = self.near(np.array([place]))
                 least = np.abs(points - place).min(initial=self.site.clearance) - 0.005
                 free = distances(np.array([place]), ends, points).min(axis=1, initial=math.inf) >= least
                 if rings == 1 and free.any():
-                    return [nodes[k] for k in np.flatnonzero(free).tolist()]
+                    return {nodes[k]: ends[k] for k in np.flatnonzero(free).tolist()}
                 if rings > 1:
-                    return [nodes[int((np.abs(ends - place) + STEP * 2.0 * ~free).argmin())]]
-        return []
+                    nearest = int((np.abs(ends - place) + STEP * 2.0 * ~free).argmin())
+                    return {nodes[nearest]: ends[nearest]}
+        return {}
+
+    def _open_nodes(self, place: complex, rings: int) -> list[int] | None:
+        """Return the open nodes up to `rings` steps from a place along each axis."""
+        centre, found = math.floor(place.real / STEP) * ROW + math.floor(place.imag / STEP), []
+        for i, j in product(range(-rings, rings + 1), repeat=2):
+            node = centre + i * ROW + j
+            weight = self.weight(node)
+            if weight is None:
+                return None
+            if weight > 0.0:
+                found.append(node)
+        return found
+
+    def _provide(self, key: Key) -> bool:
+        """Compute a missing tile unless the budget is spent, and return whether the tile is there."""
+        if key not in self._tiles and not self.budget.is_spent:
+            self._build(key)
+        return key in self._tiles
 
     def _drop(self, key: Key) -> None:
         for node in self._tiles.pop(key, ((),))[0]:
             del self.weights[node]
 
-    def _build(self, key: Key) -> tuple[list[int], Points]:
-        self.budget.charge(TILE_COST)
+    def _build(self, key: Key) -> None:
+        self.budget.spent += TILE_COST
         if len(self._tiles) >= _CACHED:
             self._drop(next(iter(self._tiles)))
         corner = SIDE * complex(*key)
@@ -130,8 +158,7 @@ class Lattice:
             shift, weights = self._weigh(points[order] - corner, trusted[order])
         nodes = (_NUMBERS + _NODES * (key[0] * ROW + key[1])).tolist()
         self.weights.update(zip(nodes, weights.ravel().tolist(), strict=True))
-        tile = self._tiles[key] = nodes, corner + shift + (_OFFSETS[:, None] + 1j * _OFFSETS)
-        return tile
+        self._tiles[key] = nodes, corner + shift + (_OFFSETS[:, None] + 1j * _OFFSETS)
 
     def _weigh(self, points: Points, trusted: Array) -> tuple[Points, Array]:
         """Return the shifts and weights of a tile's nodes. `points` are relative to its corner, most trusted first."""

@@ -28,7 +28,7 @@ class LatticeSearch:
     Parameters
     ----------
     weights, weigh
-        `Lattice.weights`, and the function that fills in a missing one.
+        `Lattice.weights`, and `Lattice.weight`, which fills in a missing one.
     previous
         The nodes of the path that the robot follows.
     since
@@ -40,7 +40,7 @@ class LatticeSearch:
     def __init__(
         self,
         weights: dict[int, float],
-        weigh: Callable[[int], float],
+        weigh: Callable[[int], float | None],
         starts: dict[int, float],
         goal: int,
         previous: set[int],
@@ -48,7 +48,11 @@ class LatticeSearch:
         zones: ZoneTraffic | None = None,
     ) -> None:
         self._zones = zones
-        self._weights, self._weigh, self._goal, self._previous, self._since = weights, weigh, goal, previous, since
+        self._weights = weights
+        self._weigh = weigh
+        self._goal = goal
+        self._previous = previous
+        self._since = since
         self._costs = dict(starts)
         self._before: dict[int, int] = {}
         self._closed: set[int] = set()
@@ -57,7 +61,7 @@ class LatticeSearch:
         self.path: list[int] | None = None  # the result, once there is one; empty if there is no path
 
     def run(self, budget: Budget) -> None:
-        """Continue until there is a result, or the share of the budget is spent. `weigh` may raise `BudgetSpent`."""
+        """Continue until there is a result, or the share of the budget is spent."""
         while budget.has_share and self.path is None:
             if self._current is None and (not self._open or len(self._closed) >= _MOST):
                 self.path = []
@@ -70,11 +74,13 @@ class LatticeSearch:
                 self.path = path[::-1]
             elif node not in self._closed:
                 self._current = node
-                self._expand(node)
+                if not self._expand(node):
+                    return
                 self._current = None
                 budget.spent += _EXPANDING if self._zones is None else 3 * _EXPANDING
 
-    def _expand(self, node: int) -> None:
+    def _expand(self, node: int) -> bool:
+        """Return False if a neighbour's weight has to wait for the next tick. The call must then be repeated."""
         weights, costs, closed = self._weights, self._costs, self._closed
         cost, toll = costs[node], _TOLL if weights.get(node, 1.0) > 0.0 else 0.0
         east = (node - self._goal + ROW // 2) // ROW
@@ -85,7 +91,10 @@ class LatticeSearch:
                 continue
             weight = weights.get(other, 0.0)
             if weight == 0.0:
-                weight = self._weigh(other)
+                computed = self._weigh(other)
+                if computed is None:
+                    return False
+                weight = computed
             if weight > 0.0:
                 through = cost + length * weight * (_KEPT if other in self._previous else 1.0)
             elif -weight < self._since:
@@ -101,6 +110,7 @@ class LatticeSearch:
                 left = x + _DIAGONAL * y if x > y else y + _DIAGONAL * x
                 heappush(self._open, (through + _GREED * STEP * left, other))
         closed.add(node)
+        return True
 
 
 def _centre(node: int) -> tuple[float, float]:

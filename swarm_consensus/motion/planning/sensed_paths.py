@@ -8,7 +8,6 @@ the shortest path: the safety filter stops it in front of the obstacle, where it
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
 from typing import Any, Final
 
 import numpy as np
@@ -17,7 +16,7 @@ import shapely
 from swarm_consensus.motion.mapping.site_map import DOUBT, Obstacles, SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, SIDE, Key, Points
-from swarm_consensus.motion.planning.budget import Budget, BudgetSpent
+from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.detour import Detour
 from swarm_consensus.motion.planning.lattice import NOTHING, Lattice, distances
 from swarm_consensus.motion.planning.path_planner import GRAZE, ShortestPaths
@@ -39,7 +38,9 @@ class SensedPaths:
     """Has the methods of `ShortestPaths`. `known` and `static` describe the same walls. Searches spend `budget`."""
 
     def __init__(self, site: SiteMap, static: StaticLayer, known: ShortestPaths, budget: Budget) -> None:
-        self.known, self._site, self._lattice = known, site, Lattice(site, static, budget)
+        self.known = known
+        self._site = site
+        self._lattice = Lattice(site, static, budget)
         self.clearance = site.clearance  # m
         self._detours: list[Detour] = []  # least recently used first
         self._here = 0j  # m
@@ -75,7 +76,8 @@ class SensedPaths:
 
         `is_held` says that scans constrain the robot and no other robot does. `dead` are lost robots as walls.
         """
-        now, self._here = self._site.now, here
+        now = self._site.now
+        self._here = here
         self._lattice.invalidate(changed)
         if changed and self._keys != list(self._site.obstacles):
             self._keys = list(self._site.obstacles)
@@ -92,7 +94,10 @@ class SensedPaths:
 
     def _note_stuck(self, is_held: bool) -> bool:
         """Close the way ahead of a robot that cannot follow its detour, and return whether `_stuck` has changed."""
-        now, here, aim, self._aim = self._site.now, self._here, self._aim, None
+        now = self._site.now
+        here = self._here
+        aim = self._aim
+        self._aim = None
         self._watch.elapse(now - self._watched)
         self._watched = now
         if not is_held or aim is None or aim == here:
@@ -200,12 +205,11 @@ class SensedPaths:
             self._lattice, start, end, abs(start - self._here) < _OWN, self.known.zones
         )
         self._detours = [*[other for other in self._detours if other is not detour][1 - _DETOURS :], detour]
-        detour.goal, detour.asked = end, now
+        detour.goal = end
+        detour.asked = now
         detour.move(start)
         if now - detour.reviewed > _REVIEW:
-            with suppress(BudgetSpent):
-                detour.review(self._onward(position, goal))
-                detour.reviewed = now
+            detour.review(self._onward(position, goal))
             detour.work()
         return detour
 
