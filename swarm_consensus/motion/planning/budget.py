@@ -1,24 +1,18 @@
 """The limit on the work that one robot's path searches do in a tick.
 
 Work is counted, never timed, so runs and replays are identical on every machine. A unit takes about 1 us of compiled
-code at 2 GHz. A search calls `Budget.charge` before each step. If that raises `BudgetSpent`, the search keeps its
-state, and the same call continues it in the next tick. A result that the robots of a process share is charged to each
-of them, as if it had been alone.
+code at 2 GHz. A long computation is `Work`, which yields the cost of each step; a short query within a step adds its
+own cost to `Budget.spent`. A result that the robots of a process share is charged to each, as if it had been alone.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Final, TypeVar
 
 from swarm_consensus.utilities.work import Work
 
 PER_TICK: Final = 5000  # units, for all searches together
 _Result = TypeVar("_Result")
-
-
-class BudgetSpent(Exception):  # noqa: N818 - not an error
-    """The search has to wait for the next tick."""
 
 
 class Budget:
@@ -37,11 +31,27 @@ class Budget:
     def is_spent(self) -> bool:
         return self.spent >= self.limit
 
-    def charge(self, units: int) -> None:
-        """Pay for the next step, or raise `BudgetSpent`."""
-        if self.is_spent:
-            raise BudgetSpent
-        self.spent += units
+    def pay(self, work: Work[None]) -> None:
+        """Do all steps in this tick, whatever they cost."""
+        for cost in work:
+            self.spent += cost
+
+    def waiting(self) -> Work[None]:
+        """Pause until a tick has budget left."""
+        while self.is_spent:
+            yield 0
+
+    def paced(self, work: Work[_Result]) -> Work[_Result]:
+        """Do and pay for the steps of some work, and yield only when the budget is spent: once per tick."""
+        while True:
+            if self.is_spent:
+                yield from self.waiting()
+            try:
+                cost = next(work)
+            except StopIteration as ended:
+                result: _Result = ended.value
+                return result
+            self.spent += cost
 
 
 def resume(work: Work[None], budget: Budget) -> bool:
@@ -51,13 +61,3 @@ def resume(work: Work[None], budget: Budget) -> bool:
         if not budget.has_share:
             return False
     return True
-
-
-def finish(search: Callable[[], _Result]) -> Work[_Result]:
-    """Call `search` until it returns, and pause whenever the budget is spent. The search has paid for its own steps."""
-    while True:
-        try:
-            return search()
-        except BudgetSpent:
-            pass
-        yield 0

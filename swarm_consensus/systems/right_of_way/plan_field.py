@@ -57,6 +57,9 @@ class PlanField(DistanceField):
     def may_skip(self, x: float, y: float) -> bool:
         return (x, y) not in self._fixed
 
+    def has_reached(self, vertex: Vertex) -> bool:
+        return True
+
     def distance(self, vertex: Vertex) -> float:
         place = self._beside[vertex]
         return SPACING * (len(self._chain) - 1 - place) + _OFF_PLAN * vertex.distance(self._chain[place])

@@ -13,12 +13,11 @@ robots", 2015, and the inheritance K. Okumura et al., "Priority inheritance with
 from __future__ import annotations
 
 import math
-from functools import partial
 from typing import Any, Final
 
 import numpy as np
 
-from swarm_consensus.motion.planning.budget import Budget, finish
+from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, MotionPlan
@@ -166,7 +165,7 @@ class PrioritisedPlanner:
             trip.leave(now)
             reserved = self._reserve(direct[0], trip.rank, others, trip.target)
 
-        found = yield from finish(lambda: self._kept(reserved, speed, stays))
+        found = self._kept(reserved, speed, stays)
         if found is None:
             found = yield from self._search(reserved, direct, speed, stays)
         if found is not None and self._may_bargain(now):
@@ -261,22 +260,29 @@ class PrioritisedPlanner:
             self._found = None
             self._mapped = (now, sensed.version)
 
-    def _field_along(self, direct: Trajectory) -> DistanceField:
+    def _field_along(self, direct: Trajectory) -> Work[DistanceField]:
         """Return the distances to the end of the direct trajectory."""
         if self._plan_field is not None:
             return self._plan_field
         field, (_, x, y), (_, u, v) = self._field, direct[0], direct[-1]
         avoided = None if self.known.zones is None else self.known.zones.avoided
         if field is None or field.avoided != avoided or math.hypot(field.goal.x - u, field.goal.y - v) > 0.05:
+            yield from self._building(u, v)
             field = self._field = DistanceField(self._roadmap, self._roadmap.attach(u, v), Vertex(x, y))
         return field
+
+    def _building(self, x: float, y: float) -> Work[None]:
+        """Build the roadmap around a position at which a search starts or ends."""
+        if not self.known.is_built(x, y):
+            yield from self.known.budget.paced(self.known.building(x, y))
 
     def _fastest(
         self, field: DistanceField, reserved: Reservations, speed: float, stays: bool, bound: float
     ) -> Work[Found | None]:
         """Return the result of `Search.fastest`."""
-        search = yield from finish(lambda: Search(self._roadmap, field, reserved, speed))
-        return (yield from finish(lambda: search.fastest(stays, bound)))
+        yield from self._building(reserved.x, reserved.y)
+        search = Search(self._roadmap, field, reserved, speed)
+        return (yield from self.known.budget.paced(search.fastest(stays, bound)))
 
     def _reserve(
         self, start: tuple[float, float, float], rank: int, others: list[Other], shared: tuple[float, float] | None
@@ -316,7 +322,8 @@ class PrioritisedPlanner:
 
     def _search(self, reserved: Reservations, direct: Trajectory, speed: float, stays: bool) -> Work[Found | None]:
         """Search for a trajectory to the end of the direct one."""
-        field, alone = (yield from finish(lambda: self._field_along(direct))), direct[-1][0] - reserved.now
+        field = yield from self._field_along(direct)
+        alone = direct[-1][0] - reserved.now
         was_elastic = self._elastic
         self._planned = reserved.now
         self._elastic = False
@@ -355,7 +362,7 @@ class PrioritisedPlanner:
         reserved = self._reserve(direct[0], trip.rank, others, shared)
         blockers = {reserved.first_conflict(delayed(direct, now, 0.2 * k * lost), stays, MARGIN) for k in range(5)}
         ranks = [other.plan.rank for other in others if other.plan is not None and other.robot in blockers]
-        field = yield from finish(lambda: self._field_along(direct))
+        field = yield from self._field_along(direct)
         # The plan of an escaping robot does not show whom it makes way for, so the cost of delaying it is unknown.
         escapes = [
             other.plan.rank
@@ -392,8 +399,8 @@ class PrioritisedPlanner:
             reserved = self._reserve((now, other.x, other.y), plan.rank, rest, None)
             reserved.add_trajectory(self._index, trajectory, stays, radius)
             end, x, y = plan.trajectory[-1]
-            goal = yield from finish(partial(self._roadmap.attach, x, y))
-            field = DistanceField(self._roadmap, goal, Vertex(other.x, other.y))
+            yield from self._building(x, y)
+            field = DistanceField(self._roadmap, self._roadmap.attach(x, y), Vertex(other.x, other.y))
             found = yield from self._fastest(field, reserved, speed, plan.stays, end - now + saved)
             if found is None or not found.complete:
                 return False
@@ -428,14 +435,17 @@ class PrioritisedPlanner:
             bodies.add_disc(other.robot, other.x, other.y, other.apart + _BESIDE, toll)
             if plan is not None and other.robot in escape.paths:
                 paths.add_path(other.robot, escape.paths[other.robot], True, radius)
-                yield from finish(lambda: self.known.budget.charge(self._goal_cost))
+                yield from self.known.budget.waiting()
+                self.known.budget.spent += self._goal_cost
                 wanted = self.direct(now, other.x, other.y, plan.target, speed)
                 paths.add_path(other.robot, _first(wanted, HORIZON, speed), True, radius)
                 if math.dist(plan.target, trip.target) > radius and not is_trapped:
                     ends.append(Disc(other.robot, plan.target[0], plan.target[1], other.apart, math.inf))
-        field = yield from finish(lambda: self._field_along(direct))
-        search = yield from finish(lambda: Search(self._roadmap, field, bodies, speed))
-        course = yield from finish(lambda: search.refuge(paths, ends) if now < escape.until else None)
+        field = yield from self._field_along(direct)
+        if now >= escape.until:
+            return False
+        yield from self._building(x, y)
+        course = yield from self.known.budget.paced(Search(self._roadmap, field, bodies, speed).refuge(paths, ends))
         if course is None or _is_at(direct[0], course[-1][1:], 0.1):
             return False
         overruled = self._reserve(direct[0], escape.rank, others, None)

@@ -23,6 +23,7 @@ from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.edge_grid import EdgeGrid
 from swarm_consensus.motion.planning.path_planner import MAPS, ShortestPaths
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
+from swarm_consensus.utilities.work import Work
 
 TILE: Final = 12  # cells along the side of a tile
 _RIM: Final = 4  # cells around a tile that its edges can cross
@@ -44,7 +45,9 @@ class Vertex:
     """A position in the free space, m. `part` is its share of a cell; None for a position off the lattice."""
 
     def __init__(self, x: float, y: float, part: object = None) -> None:
-        self.x, self.y, self.part = x, y, part
+        self.x = x
+        self.y = y
+        self.part = part
         self.neighbours: list[Vertex] | None = None  # found on first use
 
     def distance(self, other: Vertex) -> float:
@@ -69,7 +72,8 @@ class RoadmapTiles:
     """The tiles of the free space `free`, with cells of side `cell`, m."""
 
     def __init__(self, free: shapely.Geometry, cell: float) -> None:
-        self.free, self.cell = free, cell
+        self.free = free
+        self.cell = cell
         self._tiles: dict[int, RoadmapTile] = {}
         self._rings: shapely.STRtree | None = None
         if shapely.get_num_coordinates(free) >= _CLIPPED:
@@ -145,11 +149,17 @@ def tiles_of(paths: ShortestPaths, cell: float) -> RoadmapTiles:
 
 
 class Roadmap:
-    """One robot's graph on `tiles`. Every query can raise `BudgetSpent`, and makes progress when it is repeated."""
+    """One robot's graph on `tiles`.
+
+    A query completes the tiles that it needs at once, which can take several ticks' budget. A search therefore runs
+    `building` before it asks about a new place.
+    """
 
     def __init__(self, tiles: RoadmapTiles, budget: Budget, zones: ZoneTraffic | None = None) -> None:
         self.zones = zones
-        self.tiles, self.budget, self.cell = tiles, budget, tiles.cell
+        self.tiles = tiles
+        self.budget = budget
+        self.cell = tiles.cell
         self.longest = math.hypot(3.0, 2.0) * tiles.cell  # m, of any edge
         self._complete: dict[int, RoadmapTile] = {}  # the tiles that this robot has paid for
         self._paid: dict[int, int] = {}  # by tile: the number of steps
@@ -163,7 +173,8 @@ class Roadmap:
         west, south, east, north = [self.index(side) for side in self.tiles.free.bounds]
         if (east - west) * (north - south) > PREBUILT * TILE * TILE:
             return
-        budget, self.budget = self.budget, Budget()
+        budget = self.budget
+        self.budget = Budget()
         for column in range(west - 1, east + 2):
             for row in range(south - 1, north + 2):
                 for vertex in self.vertices(column, row):
@@ -172,7 +183,8 @@ class Roadmap:
         for column in range((west - 3) // TILE, (east + 3) // TILE + 1):
             for row in range((south - 3) // TILE, (north + 3) // TILE + 1):
                 self.tile(TILE * column, TILE * row)
-        self.budget, self._is_prebuilt = budget, True
+        self.budget = budget
+        self._is_prebuilt = True
 
     def neighbours(self, vertex: Vertex) -> list[Vertex]:
         """Return the vertices that are joined to a vertex."""
@@ -180,7 +192,7 @@ class Roadmap:
             column, row = self.index(vertex.x), self.index(vertex.y)
             for i, j in _CORNERS:  # the same tiles whether or not another robot has found the edges
                 self.tile(column + i, row + j)
-            self.budget.charge(_LINKING)
+            self.budget.spent += _LINKING
             if vertex.neighbours is None:
                 self._link(vertex)
             self._linked.add(vertex)
@@ -244,21 +256,39 @@ class Roadmap:
 
     def tile(self, column: int, row: int) -> RoadmapTile:
         """Return the complete tile of a cell."""
-        key = tile_key(column, row)
-        tile = self._complete.get(key)
-        if tile is not None:
-            return tile
-        tile = self.tiles.tile(column, row)
-        while True:
-            self.budget.charge(0)
+        tile = self._complete.get(tile_key(column, row))
+        if tile is None:
+            self.budget.pay(self._completing(column, row))
+            tile = self.tiles.tile(column, row)
+        return tile
+
+    def is_built(self, x: float, y: float, edges: int = 2) -> bool:
+        """Return whether `building` has nothing to do."""
+        if self._is_prebuilt:
+            return True
+        column, row = self.index(x), self.index(y)
+        for i, j in _CORNERS:  # noqa: SIM110 - a generator is slower in compiled code
+            if tile_key(column + edges * i, row + edges * j) not in self._complete:
+                return False
+        return True
+
+    def building(self, x: float, y: float, edges: int = 2) -> Work[None]:
+        """Complete the tiles within some `edges` of a position. A search for a trajectory looks two edges ahead."""
+        for i, j in _CORNERS:
+            yield from self._completing(self.index(x) + edges * i, self.index(y) + edges * j)
+
+    def _completing(self, column: int, row: int) -> Work[None]:
+        """Pay for the remaining steps of a cell's tile, and do those that no other robot has done."""
+        key, tile = tile_key(column, row), self.tiles.tile(column, row)
+        while key not in self._complete:
             paid = self._paid.get(key, 0)
             if paid == len(tile.costs):
                 tile.costs.append(next(tile.steps, 0))
-            if not tile.costs[paid]:
+            if tile.costs[paid]:
+                self._paid[key] = paid + 1
+                yield tile.costs[paid]
+            else:
                 self._complete[key] = tile
-                return tile
-            self.budget.spent += tile.costs[paid]
-            self._paid[key] = paid + 1
 
 
 class DistanceField:
@@ -271,7 +301,8 @@ class DistanceField:
     """
 
     def __init__(self, roadmap: Roadmap, goal: Vertex, towards: Vertex) -> None:
-        self._roadmap, self._towards = roadmap, towards
+        self._roadmap = roadmap
+        self._towards = towards
         self.goal = goal
         self.avoided = None if roadmap.zones is None else roadmap.zones.avoided  # the zones for which it holds
         self._known: dict[Vertex, float] = {self.goal: 0.0}
@@ -297,17 +328,27 @@ class DistanceField:
         """Return whether a shortcut may replace a waypoint."""
         return True
 
-    def distance(self, vertex: Vertex) -> float:
-        """Return the length of the shortest path from a lattice vertex to the goal; infinite if there is none."""
-        found = self._closed.get(vertex)
-        while found is None and self._open and len(self._closed) < _MOST:
+    def has_reached(self, vertex: Vertex) -> bool:
+        """Return whether the distance of a vertex is known, or the search has ended without finding it."""
+        return vertex in self._closed or not self._open or len(self._closed) >= _MOST
+
+    def reaching(self, vertex: Vertex) -> Work[None]:
+        """Resume the search until it `has_reached` a vertex. The work may be abandoned after any step."""
+        while not self.has_reached(vertex):
             nearest = self._open[0][2]
             if nearest in self._closed:
                 heappop(self._open)
+            elif not self._roadmap.is_built(nearest.x, nearest.y, 1):
+                yield from self._roadmap.building(nearest.x, nearest.y, 1)
             else:
                 self._expand(nearest)
-                found = self._closed.get(vertex)
-        return math.inf if found is None else found
+                yield _SETTLING
+
+    def distance(self, vertex: Vertex) -> float:
+        """Return the length of the shortest path from a lattice vertex to the goal; infinite if there is none."""
+        if not self.has_reached(vertex):
+            self._roadmap.budget.pay(self.reaching(vertex))
+        return self._closed.get(vertex, math.inf)
 
     def following(self, vertex: Vertex) -> Vertex | None:
         """Return the next vertex on that path; None at the goal, or if there is no path."""
@@ -316,7 +357,6 @@ class DistanceField:
 
     def _expand(self, vertex: Vertex) -> None:
         others = self._roadmap.neighbours(vertex)
-        self._roadmap.budget.charge(_SETTLING)
         heappop(self._open)
         length = self._closed[vertex] = self._known[vertex]
         for other in others:

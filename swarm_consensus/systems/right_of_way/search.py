@@ -15,6 +15,7 @@ import numpy as np
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, hastened
+from swarm_consensus.utilities.work import Work
 
 EXPANSIONS: Final = 4000  # per search
 _EXPANDING: Final = 8  # units of the budget per expansion, without the reservations
@@ -30,9 +31,12 @@ class _State:
     """A vertex during one of its safe intervals, with the cheapest known way to get there."""
 
     def __init__(self, vertex: Vertex, begin: float, end: float) -> None:
-        self.vertex, self.begin, self.end = vertex, begin, end
+        self.vertex = vertex
+        self.begin = begin
+        self.end = end
         self.cost = math.inf  # s: the time since the start, plus tolls
-        self.arrival = self.departure = begin  # s; the departure is from the parent
+        self.arrival = begin  # s
+        self.departure = begin  # s, from the parent
         self.parent: _State | None = None
         self.closed = False
 
@@ -50,7 +54,9 @@ class Found:
     """The result of a search. Without `complete`, the trajectory ends at a safe place as near the goal as possible."""
 
     def __init__(self, trajectory: Trajectory, cost: float, complete: bool, exhaustive: bool = True) -> None:
-        self.trajectory, self.cost, self.complete = trajectory, cost, complete
+        self.trajectory = trajectory
+        self.cost = cost
+        self.complete = complete
         self.exhaustive = exhaustive  # False: the search was cut short, so a better result may exist
 
     @property
@@ -63,55 +69,76 @@ class Found:
 class Search:
     """One search for a robot that moves at `speed`, m/s, from where and when `reserved` says.
 
-    After `BudgetSpent`, the same call of `fastest` or `refuge` continues it.
+    Run either `fastest` or `refuge`, once.
     """
 
     def __init__(self, roadmap: Roadmap, field: DistanceField, reserved: Reservations, speed: float) -> None:
-        self._roadmap, self._field, self._reserved, self._speed = roadmap, field, reserved, speed
+        self._roadmap = roadmap
+        self._field = field
+        self._reserved = reserved
+        self._speed = speed
         self._states: dict[Vertex, list[_State]] = {}
         self._open: list[tuple[float, int, _State]] = []
         self._pushed = 0
         self._start = field.origin(reserved.x, reserved.y)
-        self._current: _State | None = None  # the state that is being expanded
         self._expanded = 0
         self._best: _State | None = None  # the best place short of the goal
         self._bound = math.inf  # s, its cost
 
-    def fastest(self, stays: bool, bound: float = math.inf) -> Found | None:
+    def fastest(self, stays: bool, bound: float = math.inf) -> Work[Found | None]:
         """Return the cheapest trajectory to the goal; None if the robot has nowhere to go within the cost `bound`, s.
 
         If it `stays`, the goal must remain free for good. A goal that cannot be reached is approached.
         """
-        reserved, goal = self._reserved, self._field.goal
+        roadmap, field, reserved, goal = self._roadmap, self._field, self._reserved, self._field.goal
         taken = stays and reserved.is_taken(goal.x, goal.y)
         taken = taken or any(disc.toll == math.inf for disc in reserved.discs_near(goal.x, goal.y, 0.0))
         safe = reserved.safe_intervals(reserved.x, reserved.y, 0.0)
         self._begin(safe[0][1] if safe and safe[0][0] <= reserved.now else reserved.now)
-        self._bound = min(self._bound, bound)
+        self._bound = bound
         while self._expanded < EXPANSIONS and (state := self._next()) is not None:
             vertex = state.vertex
             if vertex is goal and (state.end == math.inf or not stays):
                 return Found(self._smoothed(state.trajectory(), stays), state.cost, True)
             if state.end == math.inf:
+                if vertex is self._start:
+                    yield from self._measuring(vertex)
                 cost = state.cost + _SHORT * self._left(vertex) / self._speed + (0.0 if taken else _PATIENCE)
                 if cost < self._bound:
-                    self._best, self._bound = state, cost
-            self._expand(state, _GREED)
+                    self._best = state
+                    self._bound = cost
+            if not roadmap.is_built(vertex.x, vertex.y):
+                yield from roadmap.building(vertex.x, vertex.y)
+            for there in self._expand(state):
+                if not field.has_reached(there.vertex):
+                    yield from field.reaching(there.vertex)
+                self._push(there, _GREED * field.distance(there.vertex) / self._speed)
+            yield _EXPANDING
         if self._best is None:
             return None
         return Found(self._smoothed(self._best.trajectory(), True), self._bound, False, self._expanded < EXPANSIONS)
 
-    def refuge(self, paths: Reservations, ends: list[Disc]) -> Trajectory | None:
+    def refuge(self, paths: Reservations, ends: list[Disc]) -> Work[Trajectory | None]:
         """Return the cheapest trajectory to a place off all `paths` from which the goal is not behind one of `ends`."""
         self._begin(math.inf)
         while self._expanded < EXPANSIONS and (state := self._next()) is not None:
             vertex = state.vertex
-            if paths.occupant(vertex.x, vertex.y, paths.now, math.inf, 0.0) == NOBODY and not self._is_behind(
-                vertex, ends
-            ):
-                return state.trajectory()
-            self._expand(state, 0.0)
+            if paths.occupant(vertex.x, vertex.y, paths.now, math.inf, 0.0) == NOBODY:
+                if ends:
+                    yield from self._measuring(vertex)
+                if not self._is_behind(vertex, ends):
+                    return state.trajectory()
+            if not self._roadmap.is_built(vertex.x, vertex.y):
+                yield from self._roadmap.building(vertex.x, vertex.y)
+            for there in self._expand(state):
+                self._push(there, 0.0)
+            yield _EXPANDING
         return None
+
+    def _measuring(self, vertex: Vertex) -> Work[None]:
+        """Extend the distance field as far as `_first_step` and `_left` need it for a vertex."""
+        for each in self._field.successors(vertex) if vertex is self._start else [vertex]:
+            yield from self._field.reaching(each)
 
     def _smoothed(self, trajectory: Trajectory, stays: bool) -> Trajectory:
         """Cut the corners that only the lattice causes, and arrive earlier if that is free of conflicts."""
@@ -167,19 +194,24 @@ class Search:
         return math.inf if step is None else vertex.distance(step) + self._field.distance(step)
 
     def _begin(self, until: float) -> None:
-        if not self._pushed:
-            state = _State(self._start, self._reserved.now, until)
-            state.cost, self._pushed = 0.0, 1
-            self._open.append((0.0, 0, state))
+        state = _State(self._start, self._reserved.now, until)
+        state.cost = 0.0
+        self._push(state, 0.0)
+
+    def _push(self, state: _State, left: float) -> None:
+        """Queue a state, from which the goal is an estimated `left` seconds away."""
+        self._pushed += 1
+        heappush(self._open, (state.cost + left, self._pushed, state))
 
     def _next(self) -> _State | None:
-        while self._current is None and self._open:
+        while self._open:
             estimate, _, state = heappop(self._open)
             if estimate >= self._bound:
                 break
             if not state.closed:
-                state.closed, self._current = True, state
-        return self._current
+                state.closed = True
+                return state
+        return None
 
     def _states_of(self, vertex: Vertex) -> list[_State]:
         found = self._states.get(vertex)
@@ -189,9 +221,10 @@ class Search:
             found = self._states[vertex] = [_State(vertex, begin, end) for begin, end in safe]
         return found
 
-    def _expand(self, state: _State, greed: float) -> None:
+    def _expand(self, state: _State) -> list[_State]:
+        """Try all edges from a state, and return the states to which it is the cheapest way so far."""
         vertex, field, zones = state.vertex, self._field, self._roadmap.zones
-        self._roadmap.budget.charge(_EXPANDING)
+        improved: list[_State] = []
         discs = self._reserved.discs_near(vertex.x, vertex.y, self._roadmap.longest)
         for other in field.successors(vertex):
             length = vertex.distance(other)
@@ -203,10 +236,11 @@ class Search:
                 if disc.meets(vertex.x, vertex.y, other.x, other.y):
                     toll += disc.toll * (length + 1e-3)
             if toll < math.inf:
-                self._move(state, other, length / self._speed, toll, greed)
-        self._current, self._expanded = None, self._expanded + 1
+                self._move(state, other, length / self._speed, toll, improved)
+        self._expanded += 1
+        return improved
 
-    def _move(self, state: _State, vertex: Vertex, duration: float, toll: float, greed: float) -> None:
+    def _move(self, state: _State, vertex: Vertex, duration: float, toll: float, improved: list[_State]) -> None:
         """Try one edge. Both of its ends must be free when the robot is half way, so nobody can come towards it."""
         for there in self._states_of(vertex):
             departure = max(state.arrival, there.begin - 0.5 * duration)
@@ -215,7 +249,8 @@ class Search:
             arrival = departure + duration
             cost = state.cost + arrival - state.arrival + toll
             if arrival <= there.end and cost < there.cost - 1e-9 and not there.closed:
-                left = greed * self._field.distance(vertex) / self._speed if greed else 0.0
-                there.cost, there.arrival, there.departure, there.parent = cost, arrival, departure, state
-                self._pushed += 1
-                heappush(self._open, (cost + left, self._pushed, there))
+                there.cost = cost
+                there.arrival = arrival
+                there.departure = departure
+                there.parent = state
+                improved.append(there)

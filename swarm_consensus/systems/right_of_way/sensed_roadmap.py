@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 from swarm_consensus.motion.planning.edge_grid import EdgeGrid
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc
 from swarm_consensus.systems.right_of_way.roadmap import GRAZE, SPAN, TILE, Roadmap, RoadmapTile, Vertex, tile_key
+from swarm_consensus.utilities.work import Work
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.planning.sensed_paths import SensedPaths
@@ -26,7 +27,8 @@ class SensedRoadmap(Roadmap):
 
     def __init__(self, known: Roadmap, sensed: SensedPaths) -> None:
         super().__init__(known.tiles, known.budget, known.zones)
-        self._known, self._sensed = known, sensed
+        self._known = known
+        self._sensed = sensed
         self._radius: float = sensed.clearance - _SCATTER - GRAZE  # m, that an edge keeps from a point
         self._by_tile: dict[int, list[Disc]] = {}
         self._by_cell: dict[int, list[Disc]] = {}
@@ -34,6 +36,12 @@ class SensedRoadmap(Roadmap):
 
     def tile(self, column: int, row: int) -> RoadmapTile:
         return self._known.tile(column, row)
+
+    def is_built(self, x: float, y: float, edges: int = 2) -> bool:
+        return self._known.is_built(x, y, edges)
+
+    def building(self, x: float, y: float, edges: int = 2) -> Work[None]:
+        return self._known.building(x, y, edges)
 
     def is_free(self, x: float, y: float) -> bool:
         return super().is_free(x, y) and _is_clear(self._discs(self.index(x), self.index(y)), x, y, 0.0)
@@ -85,7 +93,7 @@ class SensedRoadmap(Roadmap):
         if found is None:
             cell, discs = self.cell, self._by_tile.get(tile_key(column, row))
             if discs is None:
-                self.budget.charge(100)
+                self.budget.spent += 100
                 west, south, side = cell * (column - column % TILE), cell * (row - row % TILE), cell * TILE
                 points: list[complex] = self._sensed.near(west, south, west + side, south + side).tolist()
                 discs = [Disc(NOBODY, point.real, point.imag, self._radius, 0.0) for point in points]

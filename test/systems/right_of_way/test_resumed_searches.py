@@ -9,11 +9,12 @@ import pytest
 import shapely
 
 from swarm_consensus import Simulation
-from swarm_consensus.motion.planning.budget import PER_TICK, Budget, BudgetSpent
+from swarm_consensus.motion.planning.budget import PER_TICK, Budget
 from swarm_consensus.systems.right_of_way.reservations import Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, RoadmapTiles, Vertex
 from swarm_consensus.systems.right_of_way.search import Search
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, timed
+from swarm_consensus.utilities.work import Work
 
 CELL, SPEED = 0.435, 0.6  # m, m/s: those of a rover
 FREE = shapely.box(-6.0, -0.15, 6.0, 0.15) | shapely.box(-3.1, 0.0, -2.9, 1.5)  # a lane with a bay
@@ -23,17 +24,20 @@ STEP = 1100  # units of the most expensive step: 1,000 for classifying a tile's 
 
 def _search(roadmap: Roadmap) -> tuple[Trajectory, list[int]]:
     """Return the trajectory past the oncoming robot, and the units spent in each tick."""
-    reserved, budget, search, spent = Reservations(0.0, -1.0, 0.0), roadmap.budget, None, []
+    reserved, budget = Reservations(0.0, -1.0, 0.0), roadmap.budget
     reserved.add_trajectory(0, ONCOMING, True, 0.87)
-    while True:
+    found, spent = [], []
+
+    def searching() -> Work[None]:
+        yield from roadmap.building(5.0, 0.0)
+        yield from roadmap.building(-1.0, 0.0)
+        field = DistanceField(roadmap, roadmap.attach(5.0, 0.0), Vertex(-1.0, 0.0))
+        found.append((yield from Search(roadmap, field, reserved, SPEED).fastest(True)))
+
+    for _ in budget.paced(searching()):
+        spent.append(budget.spent)
         budget.spent = 0
-        try:
-            if search is None:
-                field = DistanceField(roadmap, roadmap.attach(5.0, 0.0), Vertex(-1.0, 0.0))
-                search = Search(roadmap, field, reserved, SPEED)
-            return search.fastest(True).trajectory, [*spent, budget.spent]
-        except BudgetSpent:
-            spent.append(budget.spent)
+    return found[0].trajectory, [*spent, budget.spent]
 
 
 @pytest.mark.parametrize("limit", [20, 300, PER_TICK])

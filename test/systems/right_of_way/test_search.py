@@ -16,6 +16,7 @@ from swarm_consensus.systems.right_of_way.reservations import NOBODY, Reservatio
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, RoadmapTiles, Vertex
 from swarm_consensus.systems.right_of_way.search import Found, Search
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at, resumed, simplified, timed
+from swarm_consensus.utilities.work import at_once
 
 APART, RESERVED, SPEED = 0.72, 0.87, 0.6  # m, m, m/s: those of a rover
 LANE = shapely.box(-6.0, -0.15, 6.0, 0.15)
@@ -31,7 +32,8 @@ def _search(roadmap: Roadmap, start: tuple, goal: tuple, others: list[Trajectory
     reserved = Reservations(0.0, *start)
     for robot, trajectory in enumerate(others):
         reserved.add_trajectory(robot, trajectory, stays, RESERVED)
-    return Search(roadmap, DistanceField(roadmap, roadmap.attach(*goal), Vertex(*start)), reserved, SPEED).fastest(True)
+    field = DistanceField(roadmap, roadmap.attach(*goal), Vertex(*start))
+    return at_once(Search(roadmap, field, reserved, SPEED).fastest(True))
 
 
 def _nearest(one: Trajectory, other: Trajectory) -> float:
