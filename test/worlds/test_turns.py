@@ -11,7 +11,7 @@ from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
 from swarm_consensus.robot.guidance import guidance
-from swarm_consensus.robot.guidance.arbiter import Arbiter, TickContext
+from swarm_consensus.robot.guidance.arbiter import MotionArbiter, TickContext
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -35,7 +35,7 @@ duration_s: 60
 """
 
 
-class Torn(Arbiter):
+class Torn(MotionArbiter):
     """Stretches its link at first: the northern robot moves east, the southern one west."""
 
     def preferred(self, context: TickContext) -> PreferredVelocity:
@@ -45,7 +45,7 @@ class Torn(Arbiter):
 
 
 def ran() -> Verdict:
-    with mock.patch.object(guidance, "Arbiter", Torn):
+    with mock.patch.object(guidance, "MotionArbiter", Torn):
         return judged_run(parse(WORLD, "doors"), 0)
 
 

@@ -20,7 +20,7 @@ from swarm_consensus.robot.tick_context import TickContext
 _MISSION: Final = Source.MISSION  # a lookup in an enumeration is slow
 
 
-class Arbiter:
+class MotionArbiter:
     """Call `begin` in each tick after the systems have observed, and then `preferred` unless the robot stops.
 
     Attributes

@@ -12,7 +12,7 @@ from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.airspace import Airspace
-from swarm_consensus.robot.guidance.arbiter import Arbiter
+from swarm_consensus.robot.guidance.arbiter import MotionArbiter
 from swarm_consensus.robot.guidance.dead_spots import DeadSpotPilot
 from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
 from swarm_consensus.robot.guidance.docking import leaving
@@ -92,7 +92,7 @@ class MotionGuidance:
         self.deadlock = DeadlockResolver(config, planner.ahead)
         self.progress = ProgressMonitor(config, planner)
         mission = self.mission = MissionSource(config, orders, geofence, planner, systems)
-        self.arbiter = Arbiter(config, intents, mission, systems, self.deadlock.requests)
+        self.arbiter = MotionArbiter(config, intents, mission, systems, self.deadlock.requests)
         self._airspace = Airspace(config)
         self.giving_way = GivingWay(config, neighbours, geofence, self._airspace)
         intents.add(self.giving_way)

@@ -155,7 +155,7 @@ class DriverSettings:
 DEFAULT_DRIVERS = DriverSettings()
 
 
-class Source(Protocol):
+class InputSource(Protocol):
     """A source of tick inputs."""
 
     tick: int  # the last tick delivered

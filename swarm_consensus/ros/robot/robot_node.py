@@ -93,7 +93,7 @@ from swarm_consensus.ros.robot.inputs import (
     DriverSettings,
     FromClock,
     FromWorld,
-    Source,
+    InputSource,
     without_numbers,
 )
 from swarm_consensus.ros.robot.preflight_probe import PreflightProbe
@@ -246,7 +246,7 @@ class RobotNode(GuardedNode):
         for name, switch in self._agent.switches().items():
             offer_switch(self, name, switch)
 
-    def _source(self, qualities: QosProfiles) -> Source:
+    def _source(self, qualities: QosProfiles) -> InputSource:
         """Create the source of tick inputs, with its subscriptions."""
         config = self._agent.config
         needs: dict[str, Any] = {"readings": config.readings, "battery": config.battery is not None}

@@ -126,9 +126,8 @@ class TasksComponent(SystemComponent):
         self.validator.site.workers  # noqa: B018 - a tick has no time to compute the free space
 
     def _objection(self, task: StoredTask) -> str:
-        knows_all = len(self._robot.config.roster) <= len(
-            self.validator.site.names
-        )  # an added robot may be able to do it
+        """The validator does not know an added robot, which may be able to do the task."""
+        knows_all = len(self._robot.config.roster) <= len(self.validator.site.names)
         return "".join(self.validator.problems(task)[:1]) if knows_all else ""
 
     def _recheck(self, entry: OpenTask) -> str | None:

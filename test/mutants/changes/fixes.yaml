@@ -17,8 +17,8 @@ a patrol does not plan around one lost robot:
   origin: reverts ebe16f2a
 an idle robot keeps pushing towards its start:
   file: systems/tasks/worker/parking.py
-  old: self._trip is None or self._trip.obstacle else
-  new: self._trip is None else
+  old: return replace(intent, goal=None) if trip.obstacle else intent
+  new: return intent
   origin: reverts 41e2d9e0
 two poses of one tick discredit the twist:
   file: robot/tracking/tracking.py

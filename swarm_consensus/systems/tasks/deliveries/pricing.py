@@ -101,11 +101,8 @@ class DeliveryPricing(Pricing):
 
     def _count_nearer(self, task: StoredTask, place: Array, context: TickContext) -> int:
         """Return how many idle robots are nearer to a place than this one."""
-        neighbours, names, idle = (
-            context.neighbours,
-            self._worker.robot.config.names,
-            set(self._worker.idle_robots(self._checks, task, context)),
-        )
+        neighbours, names = context.neighbours, self._worker.robot.config.names
+        idle = set(self._worker.idle_robots(self._checks, task, context))
         own, places = math.dist(context.here.numbers[:2], place[:2]), neighbours.places
         others = [robot for robot in neighbours.placed if names[robot] in idle]
         return sum([math.dist((places.x[robot], places.y[robot]), place[:2]) < own for robot in others])
