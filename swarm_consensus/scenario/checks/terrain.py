@@ -54,7 +54,7 @@ def _vehicle_problems(scenario: Scenario, _: Terrain) -> Iterator[str]:
     for name in sorted({entry.vehicle for entry in scenario.robots}):
         model = model_of(scenario, name)
         if model.dims == 2:
-            yield f"terrain is given, but a {name} is a rover, which needs level ground; remove terrain or the rovers"
+            yield f"terrain is given, but {name!r} is a rover, which needs level ground; remove terrain or the rovers"
         elif high < (least := low + 2.0 * (model.headroom + SPARE)) - _ROUNDED:
             yield f"altitude_m ends at {high:g}, must be at least {least:g} for a {name} to pass the highest ground"
 
