@@ -21,6 +21,7 @@ from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
+from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -144,6 +145,8 @@ class RightOfWay(SystemComponent):
         """Follow the planned course or change altitude, if other robots make that necessary."""
         self._preferred = preferred
         planner = self._planner
+        if self._robot.intents.driver is Source.EXTERNAL:  # also before its first decision, which ranks the trip
+            self._control.note_command(math.hypot(preferred.velocity[0], preferred.velocity[1]))
         if self._has_plan:
             return self._share_control(situation, preferred)
         if not self._is_detouring:
@@ -168,7 +171,6 @@ class RightOfWay(SystemComponent):
     def _share_control(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Leave the robot to the user's program, or follow the planned course at that program's speed."""
         control, here, velocity = self._control, situation.position, preferred.velocity.copy()
-        control.note_command(math.hypot(velocity[0], velocity[1]))
         if not control.steers:
             return preferred
         course = self._planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), self._lead)

@@ -57,7 +57,7 @@ class SharedControl:
         return min(self._speed, limit) or 0.5 * limit
 
     def ahead(self, route: Array, paths: PathGuide, clearance: float) -> PlanAhead | None:
-        """Return the part of a `SystemComponent.route` to announce, up to the first wall that it crosses.
+        """Return the part of an `Intent.path` to announce, up to the first wall that it crosses.
 
         None if the robot is at the end of that, or if its program has left the plan.
         """
