@@ -30,6 +30,7 @@ class Source(Enum):
     GEOFENCE = auto()  # back inside an ordered geofence
     RADIO_SHADOW = auto()  # out from behind a wall, to where a link can form
     BASE = auto()  # the base robot stays where it is
+    POLICY = auto()  # the velocities or the policy of a `Simulation`
     ORDER = auto()  # an operator's goal or route
     EXTERNAL = auto()  # a command or a goal of the user's program
     TASK = auto()  # a delivery, a survey, or the parking of an idle robot
@@ -38,14 +39,13 @@ class Source(Enum):
     ROUTE = auto()  # the mission's waypoints
     DECISION = auto()  # the meeting point on which the swarm has decided
     USER_SYSTEM = auto()  # `prefer` of a user's system
-    POLICY = auto()  # the velocities or the policy of a `Simulation`
     DEAD_SPOT = auto()  # back into radio contact, or out of the way of a robot that cannot be heard
     MISSION = auto()  # the mission's behaviour, which always steers
 
 
 TABLE: Final = tuple(Source)
 # These see the goal of a trip in their `Situation`. While one of them steers, the trip's source counts as the driver.
-SERVE_TRIPS: Final = (Source.USER_SYSTEM, Source.POLICY, Source.MISSION)
+SERVE_TRIPS: Final = (Source.USER_SYSTEM, Source.MISSION)
 # While any other source steers, the behaviour is asked for its notes to the other robots, with ``meanwhile``.
 WITHOUT_MEANWHILE: Final = (
     Source.GIVING_WAY,
@@ -96,6 +96,11 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
     awaits_controller: Destination | None = None
     awaits_log: bool = False
     is_manual: bool = False
+
+    def dock_target(self) -> Array | None:
+        """Return the end of its path, (2,) m, if it is a visit to a dock; else None."""
+        path = self.path() if self.is_dock_visit and self.path is not None else None
+        return None if path is None else path[-1]
 
 
 class MotionSource(Protocol):
@@ -152,8 +157,3 @@ class Intents:
     def path(self) -> Array | None:
         """Return the rest of the winner's path, (k, 2) m, or only its end; None if it does not know where it leads."""
         return None if self.winner.path is None else self.winner.path()
-
-    def dock_target(self) -> Array | None:
-        """Return the end of that path, (2,) m, if the winner is a visit to a dock; else None."""
-        path = self.path() if self.winner.is_dock_visit else None
-        return None if path is None else path[-1]

@@ -119,7 +119,7 @@ def _report_territories(status: Status, robot: Parts, tick: int) -> None:
 
 
 def _report_closed_goal(status: Status, robot: Parts) -> None:
-    dock = robot.intents.dock_target()
+    dock = robot.intents.winner.dock_target()
     goal = robot.orders.task.goal if dock is None else dock
     area = "" if goal is None else robot.planner.closed_at(float(goal[0]), float(goal[1]))
     if area:

@@ -157,7 +157,7 @@ def test_the_released_hooks_become_an_intent(orders, at):
     errand.is_due = True
     assert flight.fly() == NORTH
     assert flight.intents.driver is Source.USER_SYSTEM
-    assert flight.intents.dock_target().tolist() == [0.0, 3.0]
+    assert flight.intents.winner.dock_target().tolist() == [0.0, 3.0]
 
 
 def test_the_specification_has_the_same_table():

@@ -96,7 +96,7 @@ def test_a_request_on_a_topic_whose_handler_fails_is_refused():
         assert [each.name for each in sim.verdict().expectations if not each] == ["internal_errors"]
 
 
-@pytest.mark.parametrize("hook", ["begin", "act", "observe", "prefer", "say"])
+@pytest.mark.parametrize("hook", ["begin", "act", "observe", "intent", "say"])
 def test_a_system_that_fails_once_in_the_tick_stops_the_robot_until_its_restart(hook):
     with unsigned(faults=[{"robot": "bot_0", "crash_s": 12, "restart_s": 13}]) as sim:
         until(sim, lambda: speed(sim) > 0.3)

@@ -173,7 +173,7 @@ class ExcursionControl:
 
     def _stay_together(self, now: TickContext) -> None:
         excursion, home, task = self._excursion, self._sortie.homeward, self._orders.task
-        dock = self._intents.dock_target()
+        dock = self._intents.winner.dock_target()
         goal = task.goal if dock is None else dock
         self._watch_links(now, home or (None if goal is None else (float(goal[0]), float(goal[1]))))
         if now.tick < self._retry or not self._territories.is_ready or self._sortie.hold() is not None:

@@ -36,12 +36,12 @@ class SystemSource:
 
     def __init__(self, inner: MotionSource, errors: InternalErrors) -> None:
         self.source: Source = inner.source
-        self._intent: Callable[[], Intent | None] = inner.intent
+        self._inner = inner
         self._errors = errors
 
     def intent(self) -> Intent | None:
         try:
-            return self._intent()
+            return self._inner.intent()
         except Exception as error:
             self._errors.stop(error)
             return None

@@ -98,12 +98,13 @@ class Steering:
             return False
         return self.policy is not None or robot.config.index in self.velocities
 
-    def preferred(self, robot: RobotContext, situation: Situation) -> PreferredVelocity:
-        """Return the preferred velocity of a robot that the program `drives`."""
+    def preferred(self, robot: RobotContext, situation: Situation) -> PreferredVelocity | None:
+        """Return the preferred velocity of a robot that the program `drives`. A policy lets it go to a dock."""
         velocity = self.velocities.get(robot.config.index)
         if velocity is not None:
             return _preferring(velocity, situation)
-        assert self.policy is not None
+        if self.policy is None or any(each.dock_target() is not None for each in robot.components.intents()):
+            return None
         situation = situation if robot.config.assist else unplanned(situation)
         return self._answer(partial(_asked, self.policy, situation)) or _preferring((0.0, 0.0), situation)
 
@@ -125,8 +126,10 @@ class _SteeredRobot(SystemComponent):
     def intent(self) -> Intent | None:
         return Intent(steer=self._steer) if self._steering.drives(self._robot) else None
 
-    def _steer(self, situation: Situation) -> Override:
+    def _steer(self, situation: Situation) -> Override | None:
         preferred = self._steering.preferred(self._robot, situation)
+        if preferred is None:
+            return None
         law = LawOutput(preferred, is_users=True, reads_graph=True, is_assisted=self._robot.config.assist)
         return Override(preferred, yields=False, law=law)
 

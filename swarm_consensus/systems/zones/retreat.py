@@ -89,7 +89,7 @@ class ZoneRetreat:
     def _is_idle(self, way: Array | None, remaining: float) -> bool:
         task = self._robot.active_orders.task
         is_parked = way is None or (task.behaviour == "tasks" and remaining < _THERE)
-        return is_parked and task.stay is None and self._robot.intents.dock_target() is None
+        return is_parked and task.stay is None and self._robot.intents.winner.dock_target() is None
 
     def _exit(self, here: Array) -> Array:
         if self._before is None:  # it has started inside
