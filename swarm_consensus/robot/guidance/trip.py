@@ -10,7 +10,6 @@ with an approach corridor, the first two steps concern the entrance.
 from __future__ import annotations
 
 import math
-from collections.abc import Collection
 from enum import Enum
 from typing import Final
 
@@ -22,9 +21,9 @@ from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.destination import Destination
+from swarm_consensus.robot.guidance.destination_queue import DestinationQueue, Rivals
 from swarm_consensus.robot.guidance.docking import Docking
 from swarm_consensus.robot.guidance.positioning import Positioning
-from swarm_consensus.robot.guidance.station_queue import StationQueue
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.planning.progress_monitor import blocker
@@ -37,6 +36,7 @@ from swarm_consensus.utilities.arrays import spatial
 THERE: Final = 0.3  # m, within which a destination is reached
 BLOCKED_S: Final = 30.0  # without progress, after which a trip is blocked
 _SETTLES_S: Final = 3.0  # for which the setpoint must be there if the body cannot get as near, as in wind
+_HELD_UP_S: Final = 1.0  # without progress, after which a robot looks whether it is another's turn
 _STEP: Final = 0.1  # m by which the remaining path must shrink to count as progress
 _DETOUR: Final = 0.5  # m in any direction that count as progress, the first time; Nav2's default
 _TURNING: Final = 0.2  # rad/s, beyond the noise of odometry
@@ -62,7 +62,10 @@ class Trip:
     stay
         For how long the robot keeps its right of way at the destination, s. None: it is no waypoint or stop.
     patience
-        Time without progress after which the trip is blocked, s; by default `BLOCKED_S`.
+        Time without progress after which the trip is blocked, s; by default `BLOCKED_S`. It does not run while the
+        robot waits for its turn at the destination.
+    rivals
+        Returns the other robots that are known to have the same destination.
 
     Attributes
     ----------
@@ -83,6 +86,7 @@ class Trip:
         destination: Destination,
         stay: float | None = None,
         patience: float | None = None,
+        rivals: Rivals = tuple,
     ) -> None:
         self._robot = robot
         self._source = source
@@ -92,9 +96,7 @@ class Trip:
         if corridor is not None:
             position = np.array((*corridor.point(-corridor.length), position[2]))
         self._goal = TripGoal(spatial(position), None if stay is None else stay + _SETTLES_S)  # the body lags
-        self._queue = (
-            None if corridor is None else StationQueue(corridor, robot.config.period, robot.planner.lasting_guidance)
-        )
+        self._queue = DestinationQueue(robot, destination, stay or 0.0, rivals)
         self.target = position
         self.watch = ProgressWatch(_STEP, _DETOUR)
         self.outcome = TripOutcome.UNDER_WAY
@@ -111,19 +113,17 @@ class Trip:
     @property
     def goal(self) -> TripGoal:
         """Where the robot heads for now."""
-        queue = self._queue
-        return (
-            self._goal if queue is None or queue.place is None or self.is_there else TripGoal(spatial(queue.place), 0.0)
-        )
+        place = self._queue.place
+        return self._goal if place is None or self.is_there else TripGoal(spatial(place), 0.0)
 
     def intent(self, takes_pose: bool = True) -> Intent:
         """Let the mission's behaviour drive there. A trip that `takes_pose` then brings the robot to rest itself."""
-        queue, positioning = self._queue, self._positioning
+        positioning = self._positioning
         awaits_controller = isinstance(positioning, Docking) and positioning.awaits_controller
         return Intent(
             goal=self.goal,
             steer=self.override if takes_pose and self.is_there else None,
-            queues_behind=None if queue is None or self.is_there else queue.awaited,
+            queues_behind=None if self.is_there else self._queue.awaited,
             awaits_controller=self.destination if awaits_controller else None,
         )
 
@@ -144,17 +144,14 @@ class Trip:
         self.watch.restart()
         self.blocker = ""
 
-    def update(self, context: TickContext, is_trying: bool = True, rivals: Collection[int] = ()) -> None:
-        """Advance by one tick. Unless the robot `is_trying`, the tick does not count towards the patience.
-
-        `rivals` are the other robots that are known to have the same destination.
-        """
+    def update(self, context: TickContext, is_trying: bool = True) -> None:
+        """Advance by one tick. Unless the robot `is_trying`, the tick does not count towards the patience."""
         if self._positioning is not None and self._may_have_moved(context):
             self._positioning = None
         self._context = context
-        if self._queue is not None and not self.is_there:
-            self._queue.update(context, rivals)
-            is_trying = is_trying and not self._queue.is_behind_others
+        if not self.is_there:
+            self._queue.update(context, is_held_up=self.watch.idle > _HELD_UP_S)
+            is_trying = is_trying and not self._queue.awaits_turn
         if math.isinf(self.remaining):
             self._robot.planner.pay_for_goal()
         if context.tick % self._robot.config.rate == 0 or math.isinf(self.remaining):

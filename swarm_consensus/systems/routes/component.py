@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from swarm_consensus.robot.destination import Destination
-from swarm_consensus.robot.guidance.trip import THERE, Trip
+from swarm_consensus.robot.guidance.trip import Trip
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -46,8 +45,6 @@ class RouteComponent(SystemComponent):
         self._next = 0  # waypoint
         self._stayed = 0  # ticks spent there
         self._trip = self._next_trip()
-        self._occupant: int | None = None  # the other robot that was last at the waypoint
-        self._turn_ends = 0  # tick by which that robot should leave
         self._skipped: tuple[SkippedWaypoints, ...] = ()
 
     def _next_trip(self) -> Trip:
@@ -69,8 +66,6 @@ class RouteComponent(SystemComponent):
         if not self._is_in_force:
             trip.restart()
             return
-        if self._queues(context):
-            trip.restart()
         awaits_formation = robot.active_orders.task.behaviour != "go_to" and not context.active
         trip.update(context, is_trying=not (robot.intents.is_overruled(self.source) or awaits_formation))
         self._stayed += trip.is_there
@@ -84,21 +79,7 @@ class RouteComponent(SystemComponent):
     def _advance(self) -> None:
         self._next = (self._next + 1) % len(self._route.places)
         self._stayed = 0
-        self._occupant = None
-        self._turn_ends = 0
         self._trip = self._next_trip()
 
     def status(self) -> Mapping[str, Any]:
         return {"reports": self._skipped}
-
-    def _queues(self, context: TickContext) -> bool:
-        """Return whether another robot is taking its turn at the waypoint."""
-        places = context.neighbours.places
-        there = self._trip.destination.position[: self._robot.config.vehicle.dims].tolist()
-        for other in context.neighbours.placed:
-            place = places.x[other], places.y[other], places.z[other]
-            if other != self._occupant and math.dist(place[: len(there)], there) < THERE:
-                self._occupant = other
-                self._turn_ends = context.tick + self._route.stay
-                break
-        return context.tick <= self._turn_ends

@@ -299,7 +299,7 @@ random 1.43:
   old: within = 100.0 * (
   new: within = 101.0 * (
   origin: drawn with seed 1
-  equivalent: The distance within which a robot counts as working at a stop grows from 55 cm by 5.5 mm, less than the centimetre to which places are rounded. It only decides whether waiting counts as a lack of progress.
+  equivalent: The distance within which two stops count as one place grows from 55 cm by 5.5 mm, less than the centimetre to which places are rounded. It only decides which robots queue behind each other.
 random 1.44:
   file: systems/tasks/board/signed.py
   old: |2

@@ -11,17 +11,16 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.scenario.places import SLACK
 from swarm_consensus.systems.tasks.deliveries.checks import DeliveryChecks
 from swarm_consensus.systems.tasks.deliveries.pricing import is_shut_out
-from swarm_consensus.systems.tasks.interface.context import WorkerContext, newer_place
+from swarm_consensus.systems.tasks.interface.context import WorkerContext
 from swarm_consensus.systems.tasks.interface.execution import NEAR_S, Execution
 from swarm_consensus.systems.tasks.model.actions import ActionResult, TaskAction
 from swarm_consensus.systems.tasks.model.commands import Fail, shortened
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
-from swarm_consensus.systems.tasks.model.task import LOAD, handling_of
+from swarm_consensus.systems.tasks.model.task import LOAD, TaskStop, handling_of
 from swarm_consensus.utilities.arrays import Array, Vector
 
 ACTION_S = 300.0  # without a result, after which an action counts as blocked
 RETRY_S = 30.0  # after an error of the station
-_HELD_UP_S = 1.0  # without progress, after which a robot looks whether it is queueing
 TRIES = 3  # robots that try an action, and attempts of an empty robot at a faulty station
 
 
@@ -42,7 +41,7 @@ class DeliveryExecution(Execution):
         stop = self._stop = self.task.stops[self.progress]
         config = self._robot.config
         unnamed = Destination(stop.place(config.task.altitude), slack=SLACK + 0.05)
-        self._trip = Trip(self._robot, Source.TASK, config.places.get(stop.name, unnamed), 0.0)
+        self._trip = Trip(self._robot, Source.TASK, config.places.get(stop.name, unnamed), 0.0, rivals=self._rivals)
         self._trip.must_stand = bool(stop.action)
         self._stayed = 0  # ticks
         self._acted = 0  # ticks
@@ -117,8 +116,8 @@ class DeliveryExecution(Execution):
         if self._deck.state.action is not None:
             self._await_result(part, has_lease)
             return
-        trip, stop, rivals = self._trip, self._stop, self._rivals(part)
-        trip.update(context, is_trying and not (trip.watch.idle > _HELD_UP_S and self._queues(part, context)), rivals)
+        trip, stop = self._trip, self._stop
+        trip.update(context, is_trying)
         self.milestones.watch(trip, self.progress)
         self.remaining = trip.remaining if self.progress == self._first and not (trip.is_there or self._stayed) else 0.0
         self.activity = "travelling"
@@ -192,25 +191,12 @@ class DeliveryExecution(Execution):
     def ahead(self) -> list[tuple[Array, float]]:
         return [(stop.place(), stop.stay_ms / 1000.0) for stop in self.task.stops[self.progress :]]
 
-    def _rivals(self, own: Part) -> list[int]:
-        """Return the other robots whose next stop is the same station."""
-        if self._trip.destination.corridor is None:
-            return []
-        names, held = self._robot.config.names, self._board.held.values()
-        others = [(entry.task.stops, part) for entry, part in held if part is not own and not part.stranded]
-        bound = [part.robot for stops, part in others if stops and stops[part.start].name == self._stop.name]
-        return [names.index(robot) for robot in bound if robot in names]
-
-    def _queues(self, own: Part, context: TickContext) -> bool:
-        """Return whether another robot is working at the stop."""
-        place, corridor = (self._stop.x, self._stop.y), self._trip.destination.corridor
-        within = 100.0 * (THERE + SLACK + (0.0 if corridor is None else corridor.length))
-        others = [part for _, part in self._board.held.values() if math.dist(part.place, place) < within]
-        return any(
-            math.dist(newer_place(part, self._robot.config, context) or part.place, place) < within
-            for part in others
-            if part is not own and not part.stranded
-        )
+    def _rivals(self) -> list[int]:
+        """Return the other robots whose next stop is at the same place."""
+        names, own = self._robot.config.names, self._robot.config.index
+        held = [(entry.task.stops, part) for entry, part in self._board.held.values() if not part.stranded]
+        bound = [part.robot for stops, part in held if stops and _is_same_place(stops[part.start], self._stop)]
+        return [names.index(robot) for robot in bound if robot in names and robot != names[own]]
 
     def _advance(self) -> None:
         """Count the present stop as served."""
@@ -229,3 +215,10 @@ class DeliveryExecution(Execution):
     def intent(self) -> Intent:
         """At a stop the robot yields to nobody, not even to its own trip to a dock."""
         return self._trip.intent(takes_pose=not self.is_done)
+
+
+def _is_same_place(stop: TaskStop, other: TaskStop) -> bool:
+    """A named place may have moved since the log got its coordinates."""
+    within = 100.0 * (THERE + SLACK)  # cm
+    has_same_name = bool(stop.name) and stop.name == other.name
+    return has_same_name or math.hypot(stop.x - other.x, stop.y - other.y) < within

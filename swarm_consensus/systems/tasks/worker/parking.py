@@ -8,7 +8,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from swarm_consensus.robot.destination import Destination
-from swarm_consensus.robot.guidance.station_queue import ROOM, is_in_corridor, waiting_place
+from swarm_consensus.robot.guidance.destination_queue import ROOM, is_in_corridor, waiting_place
 from swarm_consensus.robot.guidance.trip import Trip
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.robot_context import RobotContext
