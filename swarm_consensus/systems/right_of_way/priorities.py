@@ -37,7 +37,6 @@ _BESIDE: Final = 0.08  # m, planned beyond the minimum separation from a robot t
 _TOLL: Final = 12.0  # s per metre through a robot that would have to make way
 _BACKTRACK: Final = 60.0  # s per metre, added to that toll whenever the robot pushes back with an escape
 _TRAPPED: Final = 2  # times that one robot must push back until any refuge will do
-_SOON: Final = 2.5  # m from its target, within which a robot is about to rest there
 _KEPT: Final = 2.0  # s after which a trajectory without conflicts is planned again
 _WORTH: Final = 4.0  # s that squeezing past an oncoming robot must save
 _BARGAIN: Final = 3.0  # s between attempts to go ahead of another robot
@@ -87,7 +86,6 @@ class PrioritisedPlanner:
         self._index = index
         self._cell = 0.5 * (apart + MARGIN)
         self.paths = paths
-        self._target = (math.inf, math.inf)
         self._field: DistanceField | None = None
         self._plan_field: PlanField | None = None  # replaces it while the robot follows a user's plan
         self._sensed: Any = None if isinstance(paths, ShortestPaths) else paths  # `SensedPaths`
@@ -141,7 +139,6 @@ class PrioritisedPlanner:
         on its target to leave. `course` stays as it is until the searches have ended.
         """
         now = direct[0][0]
-        self._target = trip.target
         if self._sensed is not None:
             self._follow_map(now)
         direct, is_whole = _within_horizon(direct, speed)
@@ -300,13 +297,6 @@ class PrioritisedPlanner:
                 self.known.budget.spent += 3 * len(plan.trajectory)
             elif other.obstructs:
                 reserved.add_disc(robot, x, y, radius, _TOLL)
-            elif (
-                plan is not None
-                and math.dist(plan.target, (x, y)) < _SOON
-                and math.dist(plan.target, self._target) > radius
-            ):
-                # It is about to rest there, and this robot should not have to wait for it.
-                reserved.add_disc(robot, plan.target[0], plan.target[1], radius, _TOLL)
         return reserved
 
     def _kept(self, reserved: Reservations, speed: float, stays: bool) -> Found | None:
