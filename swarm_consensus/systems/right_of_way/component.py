@@ -42,7 +42,7 @@ EVERY: Final = 0.5  # s between decisions
 PENDING: Final = 2.5  # s after which a decision whose searches have not ended starts again, from fresh data
 VALID: Final = 3.0  # s for which a received plan is valid
 HELD: Final = 2.0  # s after which a robot that may not move announces itself as an obstacle
-STALLED: Final = 3.0  # s without progress after which a robot avoids those that should have yielded
+STALLED: Final = 3.0  # s without progress after which a robot no longer relies on the plans alone
 STUCK: Final = 8.0  # s without progress after which it gives up its priority
 ANNOUNCED: Final = 3.0  # m of progress for which a robot without a goal of its own announces its path, once blocked
 _LONGEST: Final = 3600.0  # s, the longest trip as far as priorities go
@@ -283,7 +283,7 @@ class RightOfWay(SystemComponent):
         self._defer_if_stuck(trip, direct, stalled, plans)
         planner.keep_to(ahead.points, ahead.returns)
         self._speed = speed
-        plan = yield from planner.plan(trip, direct, speed, self._others(context, plans, z, stalled), displaces=False)
+        plan = yield from planner.plan(trip, direct, speed, self._others(context, plans, z), displaces=False)
         control.decide(planner.course, direct, ahead.returns)
         if not control.steers:
             planner.forget()
@@ -320,7 +320,7 @@ class RightOfWay(SystemComponent):
         trip = self._ranked_trip(context, target, (u, v), direct[-1][0], is_new)
         self._defer_if_stuck(trip, direct, stalled, plans)
         altitude = float(target.place[2]) if len(target.place) == 3 else z
-        others = self._others(context, plans, altitude, stalled)
+        others = self._others(context, plans, altitude)
         planner.keep_to(None, False)
         self._plan_end = math.inf, math.inf
         self._speed = speed
@@ -364,11 +364,9 @@ class RightOfWay(SystemComponent):
                 found[robot] = plan
         return found
 
-    def _others(
-        self, context: TickContext, plans: dict[int, MotionPlan], altitude: float, stalled: float
-    ) -> list[Other]:
+    def _others(self, context: TickContext, plans: dict[int, MotionPlan], altitude: float) -> list[Other]:
         """Return the robots and the closed areas that a robot at an altitude, m, can run into."""
-        neighbours, here = context.neighbours, context.neighbours.here
+        neighbours = context.neighbours
         places, found = neighbours.places, []
         for robot in neighbours.placed:
             x, y, apart = places.x[robot], places.y[robot], neighbours.margins.apart[robot]
@@ -379,11 +377,8 @@ class RightOfWay(SystemComponent):
             if robot in neighbours.lost:
                 found.append(Other.fixed(robot, x, y, apart))
                 continue
-            plan, (u, v, _) = plans.get(robot), neighbours.velocity(robot)
-            blocks = stalled > STALLED and math.hypot(x - here.x, y - here.y) < 2.0 * apart
-            stands = math.hypot(u, v) < SLOW
-            found.append(Other(robot, x, y, apart, self._margins[robot], plan, blocks or (stands and plan is None)))
-            found[-1].stands = stands
+            u, v, _ = neighbours.velocity(robot)
+            found.append(Other(robot, x, y, apart, self._margins[robot], plans.get(robot), math.hypot(u, v) < SLOW))
         for disc in self._robot.components.closed():
             found.append(Other.fixed(NOBODY, float(disc.middle[0]), float(disc.middle[1]), disc.radius))
         return found

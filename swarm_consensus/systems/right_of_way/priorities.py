@@ -52,7 +52,7 @@ class Other:
     """Another robot at (x, y), from which this one must keep `apart`, m, and `margin` more while it moves."""
 
     def __init__(
-        self, robot: int, x: float, y: float, apart: float, margin: float, plan: MotionPlan | None, obstructs: bool
+        self, robot: int, x: float, y: float, apart: float, margin: float, plan: MotionPlan | None, stands: bool
     ) -> None:
         self.robot = robot
         self.x = x
@@ -60,8 +60,7 @@ class Other:
         self.apart = apart
         self.margin = margin
         self.plan = plan
-        self.obstructs = obstructs  # it is worth avoiding where it is now, even if it has to yield
-        self.stands = False
+        self.stands = stands
 
     @staticmethod
     def fixed(robot: int, x: float, y: float, apart: float) -> Other:
@@ -295,7 +294,7 @@ class PrioritisedPlanner:
                 trajectory = _postponed(plan.trajectory, reserved.now, x, y) if other.stands else plan.trajectory
                 reserved.add_trajectory(robot, trajectory, plan.stays, other.apart + other.margin, other.stands)
                 self.known.budget.spent += 3 * len(plan.trajectory)
-            elif other.obstructs:
+            elif plan is None and other.stands:
                 reserved.add_disc(robot, x, y, radius, _TOLL)
         return reserved
 

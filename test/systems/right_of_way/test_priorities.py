@@ -39,9 +39,7 @@ class Robot:
 def _other(robot, rank, path, *, since=0.0, target=None, escapes=False):
     """Return a robot that stands at the start of a path, and has announced that it sets off at the time `since`."""
     plan = MotionPlan(rank, timed(path, since, SPEED, math.inf), True, target or tuple(path[-1]), escapes)
-    other = Other(robot, *path[0], APART, MARGIN, plan, False)
-    other.stands = True
-    return other
+    return Other(robot, *path[0], APART, MARGIN, plan, stands=True)
 
 
 @pytest.mark.parametrize("age", [0.1, 0.3, 0.5, 0.7])
