@@ -171,6 +171,7 @@ an action counts as published once it is durable: test/flight_record/test_flight
 an echo has four reports at most: test/safety/test_motion_lease.py::test_the_echo_passes_on_many_different_reports
 an expired lease admits to a zone: test/systems/zones/test_capacity.py::test_a_holder_does_not_enter_once_its_lease_has_expired
 an idle robot keeps pushing towards its start: test/systems/tasks/test_task_runs.py::test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying
+an idle rover parks in the way into a station: test/systems/tasks/deliveries/test_stations.py::test_an_idle_rover_that_starts_at_the_entrance_parks_elsewhere
 an internal error in the tick does not stop the robot: test/robot/test_internal_errors.py::test_a_system_that_fails_once_in_the_tick_stops_the_robot_until_its_restart[begin]
 an interrupted action counts as not begun: test/systems/tasks/deliveries/test_loads.py::test_after_a_restart_in_mid_action_the_executor_tells_what_has_happened[False-False-failed-1]
 an invalid beam counts as free: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
@@ -191,6 +192,7 @@ any picture beside a lane replaces its own: test/systems/tasks/surveys/test_reta
 any resume confirms the near zone: test/robot/test_near_zone_store.py::test_resume_that_ends_a_halt_confirms_nothing
 both robots of a pair win the tie: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_is_named_and_refused[UPDATE log SET data = x'93010161' WHERE place = 2-entry 2]
+drones do not keep right: test/safety/test_columns.py::test_four_drones_with_plain_gps_form_a_roundabout
 each vote counts twice: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 elections never time out apart: test/agreement/test_raft_rules.py::test_no_campaign_before_the_election_timeout
 entries of another log are accepted: test/agreement/test_log_identity.py::test_a_lone_old_log_is_set_aside_whole_and_its_member_joins
@@ -204,8 +206,10 @@ line of sight ignores the tails: test/safety/test_shield_rules.py::test_a_robot_
 line of sight trusts old data: test/safety/test_shield_rules.py::test_a_robot_does_not_move_towards_a_wall_that_a_possible_link_touches[2.0-0.0-False]
 links constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_at_the_end_of_its_link
 missing joiners are ignored: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it
+multirotors do not pass at another level: test/systems/right_of_way/test_levels.py::test_flyers_pass_over_each_other_where_there_is_height[0]
 new entries outpace repairs: test/systems/shared_log/test_large_log.py::test_followers_catch_up_although_new_commands_could_take_the_whole_budget
 no pictures from the edge of a closed space: test/systems/tasks/surveys/test_photographing.py::test_space_around_a_lost_drone_is_photographed_from_its_edge
+no robot goes ahead of another: test/systems/right_of_way/test_priorities.py::test_robot_overtakes_others_but_none_that_escapes[False]
 no teammate hides in a shadow: test/safety/test_teammate_rule.py::test_robots_meet_at_a_blind_corner_without_touching
 one clock sets the time of the log: test/agreement/test_clocks.py::test_time_reports_are_not_journalled_and_change_nothing_else
 one grant counts as that of a quorum: test/safety/test_restarted_witness.py::test_robot_counts_its_travel_from_a_grant_of_the_neighbour_or_of_a_quorum
@@ -293,14 +297,18 @@ random 1.46: test/systems/tasks/deliveries/test_task_actions.py::test_a_load_is_
 random 1.47: test/systems/tasks/test_task_rounds.py::test_rover_leaves_the_others_for_a_stop_beyond_the_links_and_serves_it
 random 1.48: test/systems/tasks/board/test_task_board.py::test_first_find_ends_a_search_but_no_survey
 ready votes do not spread: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
+robots do not follow their planned course: test/worlds/test_traffic.py::test_all_arrive_where_only_one_fits[0-door]
+robots do not squeeze past each other: test/worlds/test_traffic.py::test_two_robots_pass_in_a_corridor_wherever_they_meet[7.0]
 robots that meet head on do not step aside: test/motion/deadlock/test_right_hand_rule.py::test_blocked_robot_turns_right_and_returns_when_free[0]
 roles are fresh without a read: test/systems/operators/test_authority.py::test_a_robot_that_has_just_started_denies_and_says_why
 roles never become stale: test/systems/operators/test_authority.py::test_a_view_is_fresh_from_the_question_on_for_so_many_ticks
 roles stay fresh twice as long: test/systems/operators/test_authority.py::test_a_view_is_fresh_from_the_question_on_for_so_many_ticks
+rovers do not line up at a station: test/systems/tasks/deliveries/test_stations.py::test_a_rover_queues_beside_the_way_out_and_says_for_whom_it_waits
 scans constrain nothing: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
 separation trusts old data: test/safety/test_shield_rules.py::test_old_data_ends_the_freedom_to_approach_a_robot_and_to_leave_it[1.5-False]
 sessions are left out of snapshots: test/agreement/test_sessions.py::test_a_snapshot_remembers_what_was_done
 shared views hide the shadows: test/robot/test_shared_views.py::test_an_old_view_frees_nothing
+sidestepping has no budget: test/worlds/test_laws.py::test_sidestepping_ends_and_the_verdict_says_that_it_has_turned_the_law
 snapshot chunks are repeated under congestion: test/agreement/test_raft_rules.py::test_congestion_holds_snapshot_chunks_back_until_it_clears
 teammates count as stationary obstacles: test/safety/test_teammate_rule.py::test_robots_that_drive_at_each_other_come_close_without_touching
 the altitude band has no ceiling: test/safety/test_shield_rules.py::test_a_drone_stays_in_its_altitude_band[1.0-3.0]

@@ -137,7 +137,27 @@ def test_four_drones_with_plain_gps_form_a_roundabout():
         vehicles={"gps": {"kind": "multirotor", "like": "copter_450", "localisation_m": [2.5, 0.7]}},
         robots=[{"name": f"d{i}", "vehicle": "gps", "position_m": [*at, 5]} for i, at in enumerate(starts)],
         mission={"behaviour": "go_to", "goals_m": {f"d{i}": goal for i, goal in enumerate(goals.tolist())}},
-        duration_s=25,  # twice the time of the straight way, and the start
+        duration_s=20,  # they need 17 s, and 22 s if each turns only once it is blocked
+        **SKY,
+    )
+    run = sc.Simulation(described)
+    while not run.done and np.abs(run.state.positions[:, :2] - goals).max() > 1.0:
+        run.step()
+    assert not run.done
+
+
+@pytest.mark.release
+def test_stacked_drones_pass_above_each_other_where_two_do_not_fit_side_by_side():
+    goals = np.array([[12, 0], [-12, 0]])
+    described = small_world(
+        bounds_m=[[-22, -6], [22, 6]],
+        vehicles={"gps": {"kind": "multirotor", "like": "copter_450", "localisation_m": [2.5, 0.7]}},
+        robots=[
+            {"name": f"d{i}", "vehicle": "gps", "position_m": [-x, 0, 5]} for i, (x, _) in enumerate(goals.tolist())
+        ],
+        mission={"behaviour": "go_to", "goals_m": {f"d{i}": goal for i, goal in enumerate(goals.tolist())}},
+        control={"stacked_flight": True},
+        duration_s=25,
         **SKY,
     )
     run = sc.Simulation(described)

@@ -228,4 +228,5 @@ SWAPS = {
 @pytest.mark.parametrize("site", SWAPS)
 def test_robots_swap_places_without_a_radio(site):
     ends = [[-4, 0], [4, 0]]
-    assert time_to_arrive(scanning(ends, ends[::-1], obstacles=SWAPS[site], radio=SILENT)) < 90.0
+    limit = 29.0 if site == "a wide aisle" else 90.0  # there they need 23 s, and 34 s without giving each other a berth
+    assert time_to_arrive(scanning(ends, ends[::-1], obstacles=SWAPS[site], radio=SILENT)) < limit

@@ -8,6 +8,7 @@ from experiments.standstill import Watch
 from experiments.traffic import PLACES, passed
 from settled import late_seeds, missed, settled_run
 
+from swarm_consensus import Simulation
 from swarm_consensus.motion.behaviour import MAKERS, Briefing, PreferredVelocity, Situation
 from swarm_consensus.motion.potential import attraction
 from swarm_consensus.run.memory import run_in_memory
@@ -100,8 +101,16 @@ def test_all_robots_pass_random_narrow_layouts(kind: str) -> None:
 
 @pytest.mark.release
 def test_blocked_robot_with_right_of_way_lets_others_try() -> None:
-    """Regression: in this layout two robots had no room to yield, and two waited for them."""
-    assert passed("bays", 2, 1005).time is not None
+    """A link holds the robot with the higher priority back, while it announces a path across the other's."""
+    world = (
+        "file_version: 1\nname: lane\nradio: {range_m: 7}\nbounds_m: [[-7, -5], [5, 5]]\n"
+        + _walls((-7, -5, 1, -0.6), (-7, 0.6, 1, 5))
+        + _robots(anchor=(-6, 0), held=(0, 0), crossing=(2, -4))
+        + "mission: {behaviour: go_to, goals_m: {anchor: [-6, 0], held: [4, 0], crossing: [2, 4]}}\nduration_s: 35"
+    )
+    with Simulation(parse(world, "lane"), physics="kinematic") as sim:
+        while sim.step().positions[2, 1] < 2.0:
+            assert not sim.done
 
 
 @pytest.mark.release

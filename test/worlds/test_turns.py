@@ -40,7 +40,7 @@ class Torn(MotionArbiter):
 
     def preferred(self, context: TickContext) -> PreferredVelocity:
         preferred = super().preferred(context)
-        east = 0.5 if context.here.y > 0.0 else -0.5
+        east = 0.5 if context.here.numbers[1] > 0.0 else -0.5
         return PreferredVelocity(np.array([east, 0.0]), arrived=False) if context.tick < APART else preferred
 
 

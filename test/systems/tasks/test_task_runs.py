@@ -36,7 +36,8 @@ def test_nearest_eligible_robot_takes_a_task_and_priority_goes_before_distance()
 
 
 @pytest.mark.release
-def test_robots_queue_for_a_stop_for_longer_than_their_patience_and_then_park():
+def test_robots_queue_for_a_stop_for_longer_than_their_patience_and_then_park(monkeypatch):
+    monkeypatch.setattr("swarm_consensus.robot.guidance.trip.BLOCKED_S", 5.0)  # 20 s of waiting for right of way
     tasks = [{"name": name, "stops": [{"at_m": [4.5, 5], "stay_s": stay}]} for name, stay in (("a", 50), ("b", 1))]
     tasks[1]["at_s"] = 15
     sim = Simulation(world(tasks, duration_s=100))
@@ -72,7 +73,8 @@ def test_task_under_a_wreck_fails_visibly_and_blocks_no_other():
 
 @pytest.mark.release
 def test_idle_robot_lets_out_one_that_is_wedged_between_it_and_a_wreck():
-    sim = Simulation(world([visit("order", [8, 5])], faults=[{"robot": "bot_3", "crash_s": 7}], duration_s=50))
+    """The task is done after 38 s, and after 48 s if the wedged robot does not ask for room."""
+    sim = Simulation(world([visit("order", [8, 5])], faults=[{"robot": "bot_3", "crash_s": 7.8}], duration_s=44))
     assert [each.robot for each in run_until(sim, 1)] == ["bot_2"]
 
 
