@@ -6,13 +6,14 @@ needs a valid lease still needs a renewal in the log. So a lost or false keep-al
 
 from __future__ import annotations
 
+from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.shared_log.relay import MeshChannel
-from swarm_consensus.systems.tasks.interface.context import newer_place
 from swarm_consensus.systems.tasks.model.commands import Place
 from swarm_consensus.systems.tasks.model.parts import Part
+from swarm_consensus.systems.tasks.model.task import centimetres
 
 _TOPIC = "~tasks"  # a user's channel may be named "tasks"
 
@@ -48,4 +49,13 @@ class KeepAlives:
         return token == b"%d" % part.token and since < received <= tick
 
     def place_of(self, part: Part) -> Place | None:
-        return None if self._context is None else newer_place(part, self._robot.config, self._context)
+        return None if self._context is None else _newer_place(part, self._robot.config, self._context)
+
+
+def _newer_place(part: Part, config: AgentConfig, context: TickContext) -> Place | None:
+    """Return where the holder of a part was last heard, if that was after its last renewal."""
+    known = context.neighbours
+    if part.robot not in config.names or known.newest(robot := config.names.index(part.robot)) <= part.renewed:
+        return None
+    x, y = context.here.numbers[:2] if robot == config.index else (known.places.x[robot], known.places.y[robot])
+    return centimetres(x), centimetres(y)

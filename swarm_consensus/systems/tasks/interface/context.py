@@ -6,15 +6,13 @@ from typing import Protocol
 
 import shapely
 
-from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.systems.tasks.interface.checks import TaskChecks
-from swarm_consensus.systems.tasks.model.commands import Place
 from swarm_consensus.systems.tasks.model.deck import Deck
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
-from swarm_consensus.systems.tasks.model.task import StoredTask, centimetres
+from swarm_consensus.systems.tasks.model.task import StoredTask
 from swarm_consensus.utilities.arrays import Array
 
 EMPTY_S = 20.0  # that a bid costs more with an empty battery than with a full one
@@ -78,12 +76,3 @@ class WorkerContext:
             for index, name in enumerate(self.robot.config.names)
             if name == self.name or (name not in held and index not in lost and checks.may_do(name, task))
         ]
-
-
-def newer_place(part: Part, config: AgentConfig, context: TickContext) -> Place | None:
-    """Return where the holder of a part was last heard, if that was after its last renewal."""
-    known = context.neighbours
-    if part.robot not in config.names or known.newest(robot := config.names.index(part.robot)) <= part.renewed:
-        return None
-    x, y = context.here.numbers[:2] if robot == config.index else (known.places.x[robot], known.places.y[robot])
-    return centimetres(x), centimetres(y)
