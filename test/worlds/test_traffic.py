@@ -100,6 +100,11 @@ def test_all_robots_pass_random_narrow_layouts(kind: str) -> None:
 
 
 @pytest.mark.release
+def test_robots_pass_although_two_have_no_room_to_yield() -> None:
+    assert passed("bays", 2, 1005).time is not None
+
+
+@pytest.mark.release
 def test_blocked_robot_with_right_of_way_lets_others_try() -> None:
     """A link holds the robot with the higher priority back, while it announces a path across the other's."""
     world = (
