@@ -6,7 +6,9 @@ import argparse
 from collections.abc import Callable
 
 import _support  # noqa: F401
-from campaign.judge import JAM, Finding
+from campaign.cases import Case
+from campaign.findings import Finding, failures
+from campaign.runs import run
 from joblib import Parallel, delayed
 
 
@@ -19,13 +21,21 @@ def chosen_seeds(description: str, runs: int) -> range:
     return range(chosen.first, chosen.first + chosen.runs)
 
 
-def search(run: Callable[[int], list[Finding]], seeds: range) -> tuple[int, int]:
+def _findings_of(case_of: Callable[[int], Case], seed: int) -> list[Finding]:
+    return run(case_of(seed))
+
+
+def search(case_of: Callable[[int], Case], seeds: range) -> tuple[int, int]:
     """Print the first finding of each seed, and return the numbers of failures and of jams."""
     failed = jams = 0
-    for seed, findings in zip(seeds, Parallel(-1, return_as="generator")(map(delayed(run), seeds)), strict=True):
-        for finding in findings[:1]:
-            failed, jams = failed + (finding.kind != JAM), jams + (finding.kind == JAM)
-            print(f"seed {seed}: {finding}", flush=True)
+    results = Parallel(-1, return_as="generator")(delayed(_findings_of)(case_of, seed) for seed in seeds)
+    for seed, findings in zip(seeds, results, strict=True):
+        if found := failures(findings):
+            failed += 1
+            print(f"seed {seed}: {found[0]}", flush=True)
+        elif findings:
+            jams += 1
+            print(f"seed {seed}: {findings[0]}", flush=True)
         if (done := seeds.index(seed) + 1) % 50 == 0:
             print(f"{done} of {len(seeds)} runs", flush=True)
     return failed, jams

@@ -5,9 +5,9 @@ cross at close range, with kinematic physics: rovers, drones with simulated auto
 position errors of up to 2.5 m. A run without faults finds the closest moments. Four seeds each add one or two faults
 there, of which many never end: radios or nodes fail, robots restart or are carried, and ticks are late.
 
-A run fails on a contact, unless the verdict shows a breach of A6 or A11. If all faults end, it also fails if a robot
-then stands for 15 s beyond twice ``lost_after_s``, without a status that asks for a person. A robot that stands in
-traffic counts as a *jam*.
+A run fails on a finding of the campaign's judge. A contact is only counted if the verdict shows a breach of A6 or A11.
+If all faults end, a robot must not stand for 15 s beyond twice ``lost_after_s`` without a status that asks for a
+person. A robot that stands in traffic counts as a *jam*.
 
 ``--without MUTANT ...`` tests the search itself. It applies each mutant of test/mutants/changes to a copy of the
 checkout, and reports the first seed that fails there. ``--write SEED`` writes the world of one seed.
@@ -27,8 +27,9 @@ from pathlib import Path
 import _support
 import campaign
 from campaign import shrinking
-from campaign.contacts.search import OUTSIDE, PER_CROSSING, aimed_case, failures, run
-from campaign.judge import JAM
+from campaign.contacts.search import PER_CROSSING, aimed_case
+from campaign.findings import JAM, OUTSIDE, failures
+from campaign.runs import run
 from experiments.campaign import carried_on, options
 from experiments.records import Tally, fingerprint, read
 from joblib import delayed

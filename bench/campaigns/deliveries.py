@@ -5,8 +5,9 @@ three orders at two conveyors and two shelves, with kinematic physics. For 40 s,
 suspends, most often during an action. Actions take up to 4 s and may fail, a lift may be broken, and a robot may
 restart and lose its executor's keys, or its disk. The operator then does what the alarms ask.
 
-A run fails on a second load, an empty delivery, motion during an action, a forgotten load or a contact. Every fourth
-seed goes on until all work is done, and counts as a *jam* if that takes 200 s more; the others end after 15 s.
+A run fails on a second load, an empty delivery, motion during an action, a forgotten load, or a finding of the
+campaign's judge, such as a contact. Every fourth seed goes on until all work is done, and counts as a *jam* if that
+takes 200 s more; the others end after 16 s.
 """
 
 from __future__ import annotations
@@ -15,13 +16,13 @@ import sys
 
 from _seeds import chosen_seeds, search
 from _support import store
-from campaign.deliveries.search import FINISHED, run
+from campaign.deliveries.search import FINISHED, delivery_case
 
 
 def main() -> int:
     """Run the seeds, and return 1 if one fails."""
     seeds = chosen_seeds(__doc__, 100)
-    failed, jams = search(run, seeds)
+    failed, jams = search(delivery_case, seeds)
     finished = sum(seed % FINISHED == 0 for seed in seeds)
     row = {"Runs": len(seeds), "Failed": failed, "Run to the end": finished, "Ended in a jam": jams}
     print(row)

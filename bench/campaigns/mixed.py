@@ -21,7 +21,8 @@ import _support
 import campaign
 from campaign import shrinking
 from campaign.cases import Case, case_of
-from campaign.runs import failures, run
+from campaign.findings import failures
+from campaign.runs import run
 from campaign.selection import features_of_seed
 from experiments.campaign import carried_on, options
 from experiments.records import Tally, fingerprint, read

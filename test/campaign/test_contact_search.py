@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import pytest
 from campaign.contacts.faults import FOR_EVER, last_change
-from campaign.contacts.search import aimed_case, failures, run
+from campaign.contacts.search import aimed_case
+from campaign.findings import failures
+from campaign.runs import run
 
 
 @pytest.mark.slow

@@ -1,10 +1,11 @@
 """Rovers whose scanners keep them apart touch nothing, and do each task once."""
 
 import pytest
-from campaign import runs
 from campaign.dead_spots.encounters import least_gap
-from campaign.dead_spots.errands import run
+from campaign.dead_spots.errands import errand_case
 from campaign.dead_spots.mixed import scanning_case
+from campaign.findings import failures
+from campaign.runs import run
 from campaign.selection import ROWS
 
 
@@ -19,11 +20,11 @@ def test_hostile_drivers_cause_no_contact(seed):
 @pytest.mark.release
 @pytest.mark.parametrize("seed", range(40))
 def test_each_task_is_done_once(seed):
-    assert not run(seed)
+    assert not run(errand_case(seed))
 
 
 @pytest.mark.slow
 @pytest.mark.release
 @pytest.mark.parametrize("seed", range(ROWS))
 def test_the_other_features_and_faults_work_with_separation_by_scanners(seed):
-    assert not runs.failures(runs.run(scanning_case(seed)))
+    assert not failures(run(scanning_case(seed)))

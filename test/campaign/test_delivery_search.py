@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import pytest
-from campaign.deliveries.search import run
+from campaign.deliveries.search import delivery_case
+from campaign.runs import run
 
 
 @pytest.mark.slow
 @pytest.mark.release_after(1)
 @pytest.mark.parametrize("seed", range(1, 101))
 def test_loads_are_handled_safely(seed: int) -> None:
-    assert not run(seed)
+    assert not run(delivery_case(seed))

@@ -12,8 +12,8 @@ import pytest
 from campaign import shrinking
 from campaign.cases import Case, drawn
 from campaign.draft import CALM_S
-from campaign.judge import JAM
-from campaign.runs import failures, run
+from campaign.findings import JAM, failures
+from campaign.runs import run
 from msgspec import structs
 
 from swarm_consensus.cli import main

@@ -6,8 +6,8 @@ import os
 
 import pytest
 from campaign.cases import case_of
-from campaign.judge import JAM
-from campaign.runs import failures, run
+from campaign.findings import JAM, failures
+from campaign.runs import run
 from campaign.selection import ROWS
 
 # `make release-test` goes on from CI's seeds. Set the variable to try others.

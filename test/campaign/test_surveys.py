@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from campaign.judge import JAM
-from campaign.surveys.search import run
+from campaign.findings import failures
+from campaign.runs import run
+from campaign.surveys.search import survey_case
 
 REPAIRED = (57, 102, 220, 257, 269, 417, 523, 1160)  # each has shown a fault of its own
 
@@ -13,4 +14,4 @@ REPAIRED = (57, 102, 220, 257, 269, 417, 523, 1160)  # each has shown a fault of
 @pytest.mark.release
 @pytest.mark.parametrize("seed", [*range(30), *REPAIRED])
 def test_surveys_come_home_with_their_pictures(seed: int) -> None:
-    assert not [each for each in run(seed) if each.kind != JAM]
+    assert not failures(run(survey_case(seed)))

@@ -1,5 +1,7 @@
-"""The mixed campaign: random worlds that combine features and faults, judged by ground truth.
+"""Random worlds with faults, judged by ground truth.
 
-A seed selects features (`selection`) from the table (`features`), which write a world (`draft`, `cases`). `runs`
-simulates it until its outcome is settled, `judge` evaluates it, and `shrinking` reduces a failure to a small world.
+In the pairwise campaign, a seed selects features (`selection`) from the table (`features`), which write a world
+(`draft`, `cases`). Each other folder is a search, with worlds of its own and a `Script` that aims its faults. `runs`
+simulates any of these cases until its outcome is settled, `judge` evaluates it, and `shrinking` reduces a failure to a
+small world.
 """

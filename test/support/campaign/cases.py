@@ -10,11 +10,15 @@ from typing import Any
 
 from campaign.draft import Draft, UnsuitableDrawError
 from campaign.features import FEATURES, FLEET
+from campaign.interventions import Interventions
+from campaign.judge import with_guarantees
+from campaign.script import Script
 from campaign.selection import features_of_seed
 from swarm_consensus.errors import InputError
-from swarm_consensus.run.experiment import resolve
+from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.simulation.engine import Engine
 
 _ATTEMPTS = 2000  # most end at an unsuitable draw, before the costly validation
 
@@ -25,11 +29,16 @@ class Case:
     seed: int = 0  # of the radio, the sensors and the interventions
     interventions: frozenset[str] = frozenset()
     attempt: int = 0  # with the seed, it determines the draws
+    script: Callable[[Engine, Case], Script] = Interventions
+    physics: str = "kinematic"
 
     @cached_property
     def scenario(self) -> Scenario:
         """The validated world. Raises `InputError` if ``swarm run`` would refuse it."""
         return resolve(Options(self.world, seed=self.seed))
+
+    def make_engine(self) -> Engine:
+        return make_engine(Options(self.scenario, seed=self.seed, physics=self.physics), self.scenario)
 
     @property
     def features(self) -> frozenset[str]:
@@ -53,7 +62,7 @@ def drawn(seed: int, attempt: int, features: frozenset[str], robots: int = 0) ->
     for each in chosen:
         if each.name not in FLEET:
             each.add(draft, stream(each.name))
-    return Case(draft.world, seed, frozenset(draft.interventions), attempt)
+    return Case(with_guarantees(draft.world), seed, frozenset(draft.interventions), attempt)
 
 
 def case_of(seed: int) -> Case:

@@ -108,13 +108,7 @@ class Draft:
             "robots": list(self.robots.values()),
             "radio": {"range_m": round(3.0 * self.site.half_x, 1)},
             "control": {"rate_hz": rate, "margin_m": 0.15},
-            "expect": {
-                "contacts": 0,
-                "inside_fence": True,
-                "connected": True,
-                "links_kept": True,
-                "one_side_moves": True,
-            },
+            "expect": {},
             "duration_s": CALM_S + PATIENCE_S,
         }
 

@@ -4,15 +4,35 @@ from __future__ import annotations
 
 import math
 from random import Random
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from campaign.draft import CALM_S, interval
+from campaign.loads import LoadHandling
 from swarm_consensus.network.channel import Outage
 from swarm_consensus.robot.messages import ExternalInput, VelocityCommand
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.overruns import Overruns
 from swarm_consensus.simulation.engine import Engine
+
+if TYPE_CHECKING:
+    from campaign.cases import Case
+
+
+class Interventions(LoadHandling):
+    """The script of the pairwise campaign, which applies the faults that `Case.interventions` names."""
+
+    def __init__(self, engine: Engine, case: Case) -> None:
+        super().__init__(engine, case)
+        if "one_way_links" in case.interventions:
+            engine.outages += one_way_links(engine, case.seed)
+        if "late_ticks" in case.interventions:
+            self.overruns = late_ticks(engine, case.seed)
+        self._commands = HostileCommands(engine, case.seed) if "hostile_commands" in case.interventions else None
+
+    def before_tick(self) -> dict[int, ExternalInput]:
+        return {} if self._commands is None else self._commands.inputs()
 
 
 def one_way_links(engine: Engine, seed: int) -> list[Outage]:

@@ -5,12 +5,13 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from typing import Any
 
 import numpy as np
 import shapely
 
-from campaign.draft import CALM_S, SURVEY
+from campaign.draft import SURVEY
+from campaign.findings import JAM, OUTSIDE, Finding
 from swarm_consensus.evaluation.judge import Expectation
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.pedestrians import PedestrianJudge
@@ -23,30 +24,26 @@ from swarm_consensus.systems.shared_log.configuration import log_config_of
 from swarm_consensus.systems.shared_log.status import LogStatus
 from swarm_consensus.utilities.arrays import Array
 
-JAM = "jam"  # arrival is not guaranteed, so this kind of finding is counted, and fails no run
-SETTLE_S = 7.0  # after the faults: a robot that rejoins waits for lost_after_s, which is at most 5 s
 _MOVED_M = 0.3
 _ARRIVED_M = 0.5  # beyond the tracking error
 _BRAKING_S = 2.5  # for a halt to arrive, and a rover to stop
-_EVENTUAL = (  # expectations that may still be open; some names go on with that of a quantity or a choice
-    *("tasks_done", "orders_agree", "active_by_s", "decided_alike", "barriers_at_least"),
-    *("mean_within", "agreed_within", "chosen_within"),
-)
-_TRAFFIC = {Reason.BLOCKED, Reason.WAITING, Reason.GIVING_WAY}
+_WRONG_WAY_M = 1.0  # that a robot may move against a lane, as when it backs off another
+TRAFFIC = {Reason.BLOCKED, Reason.WAITING, Reason.GIVING_WAY}
 
 
-@dataclass(frozen=True)
-class Finding:
-    kind: str  # an expectation, "ignored_halt", "standstill", "exception" or `JAM`
-    text: str
-
-    @property
-    def is_eventual(self) -> bool:
-        """Whether the expectation may still be met. With squads, a dismissal waits for a barrier."""
-        return self.kind.startswith(_EVENTUAL) or self.text.startswith("nobody was dismissed")
-
-    def __str__(self) -> str:
-        return f"{self.kind}: {self.text}"
+def with_guarantees(world: dict[str, Any]) -> dict[str, Any]:
+    """Return a world that expects each guarantee that the product gives with its settings."""
+    control = world.get("control", {})
+    is_separated_by_radio = control.get("separation", "radio") == "radio"
+    keeps_links = is_separated_by_radio and control.get("redundancy", 1) and not world["radio"].get("access_points_m")
+    expect = {"contacts": 0, "inside_fence": True, "links_kept": True}
+    if is_separated_by_radio:
+        expect["one_side_moves"] = True
+    if keeps_links:
+        expect["connected"] = True
+    if "agreement" in world:
+        expect["one_log"] = True
+    return world | {"expect": expect | world.get("expect", {})}
 
 
 def _log_reports(statuses: Iterable[Status | None]) -> list[LogStatus]:
@@ -54,10 +51,13 @@ def _log_reports(statuses: Iterable[Status | None]) -> list[LogStatus]:
 
 
 class GroundTruthJudge:
-    """Observes an engine from its first tick."""
+    """Observes an engine from its first tick. `Script` explains the other parameters."""
 
-    def __init__(self, engine: Engine) -> None:
+    def __init__(self, engine: Engine, calm_s: float, settle_s: float, duties: tuple[str, ...]) -> None:
         self._engine = engine
+        self._calm_s = calm_s
+        self._settle_s = settle_s
+        self._duties = duties
         self._scenario = engine.scenario
         self._monitor = Monitor(engine.scenario, engine.robots, engine.world.substeps)
         self._records: list[TickRecord] = []
@@ -68,21 +68,31 @@ class GroundTruthJudge:
         self._records.append(record)
 
     def observe(self, path: Array) -> None:
-        if not self._counts_at_calm and self._engine.time >= CALM_S:
+        if not self._counts_at_calm and self._engine.time >= self._calm_s:
             self._counts_at_calm = self._counts(self._verdict())
 
     def findings(self) -> tuple[list[Finding], list[Finding]]:
         """Return the violations so far, which are final, and the work that has not resumed yet."""
         verdict = self._verdict()
         breaches = "".join(f"; broken assumption {each}" for each in verdict.breaches)
+        is_outside = any(each.assumption in self._duties for each in verdict.breaches)
         unmet = [
-            Finding(each.name, f"{each.value}; {each.detail}{breaches}")
+            Finding(
+                OUTSIDE if is_outside and each.name == "contacts" else each.name,
+                f"{each.value}; {each.detail}{breaches}",
+            )
             for each in verdict.expectations
             if not each.held and not self._is_excused(each)
         ]
         violations = [each for each in unmet if not each.is_eventual]
+        violations += [*self._ignored_halts(), *self._wrong_ways(verdict)]
+        if math.isinf(self._calm_s):
+            return violations, []
         pending = [each for each in unmet if each.is_eventual]
-        pending += [*self._stalled(verdict), *self._standing()]
+        return violations, self._with_cause([*pending, *self._stalled(verdict), *self._standing()], verdict)
+
+    def _with_cause(self, pending: list[Finding], verdict: Verdict) -> list[Finding]:
+        """Count the pending work as a jam if the state of the world is one in which it need not resume."""
         if any(note.startswith(f"task {SURVEY} has failed") and "gap" in note for note in verdict.notes):
             pending = [Finding(JAM, f"the survey has failed with a gap; {each}") for each in pending]
         if self._monitor.series.parts.last > 1:  # of the true radio graph: work resumes only if the network allows it
@@ -91,7 +101,7 @@ class GroundTruthJudge:
             pending = [Finding(JAM, f"the log waits for an operator; {each}") for each in pending]
         elif self._awaits_retired_member():
             pending = [Finding(JAM, f"the fleet waits for an operator; {each}") for each in pending]
-        return [*violations, *self._ignored_halts()], pending
+        return pending
 
     def _awaits_retired_member(self) -> bool:
         """By S13, a member that is retired and goes off unheard still counts. The robots must then name the repair."""
@@ -173,6 +183,12 @@ class GroundTruthJudge:
                     if moved > _MOVED_M:
                         yield Finding("ignored_halt", f"{robot.name} moves {moved:.2f} m after the halt at {halt} s")
 
+    def _wrong_ways(self, verdict: Verdict) -> Iterator[Finding]:
+        """Only a user's commands may drive a robot against a lane."""
+        back = verdict.metrics["zones"]["wrong_way_m"] if self._scenario.zones else 0.0
+        if back > _WRONG_WAY_M and not self._scenario.external.takeover:
+            yield Finding("wrong_way", f"a robot moves {back} m against a lane")
+
     def _travel(self, robot: int, begin: float, end: float = math.inf) -> float:
         """Return how far a robot gets from where it is at `begin`, m."""
         path = np.array([each.truth.position[robot] for each in self._records if begin <= each.time <= end])
@@ -192,11 +208,14 @@ class GroundTruthJudge:
     def _standing(self) -> Iterator[Finding]:
         """Each running robot must move again, unless the world gives it a reason to stand."""
         for index, status in enumerate(self._records[-1].status):
-            if status is None or self._travel(index, CALM_S + SETTLE_S) > _MOVED_M or self._may_rest(index, status):
+            if status is None or self._has_resumed(index) or self._may_rest(index, status):
                 continue
-            is_in_traffic = status.reason in _TRAFFIC or (status.reason is Reason.NONE and status.active)
+            is_in_traffic = status.reason in TRAFFIC or (status.reason is Reason.NONE and status.active)
             text = f"{self._engine.robots[index].name} stands ({status.reason.value}): {status.text}, {status.active}"
             yield Finding(JAM if is_in_traffic else "standstill", text)
+
+    def _has_resumed(self, index: int) -> bool:
+        return self._travel(index, self._calm_s + self._settle_s) > _MOVED_M
 
     def _may_rest(self, index: int, status: Status) -> bool:
         """A status alone excuses nothing: the world must contain its cause."""
@@ -238,7 +257,7 @@ class GroundTruthJudge:
         return (
             self._has_left_in_partition(other)
             and any(each.robot == names[index] and (each.restart_s or 0.0) > left for each in scenario.faults)
-            and math.dist(places[index], places[other]) < self._engine.robots[other].speed * SETTLE_S
+            and math.dist(places[index], places[other]) < self._engine.robots[other].speed * self._settle_s
         )
 
     def _was_grounded(self, index: int) -> bool:
@@ -255,4 +274,4 @@ class GroundTruthJudge:
         if robot.name in mission.goals_m:
             place = self._records[-1].truth.position[index]
             return math.dist(mission.goals_m[robot.name][:2], place[:2]) <= _ARRIVED_M + robot.model.reach
-        return not (mission.repeat and robot.name in mission.routes_m)
+        return not (mission.repeat and len(mission.routes_m.get(robot.name, ())) > 1)

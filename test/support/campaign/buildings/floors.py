@@ -117,7 +117,7 @@ def _work(rng: Random, names: list[str], starts: list[list[float]], places: list
         pairs = [rng.sample([rng.choice(places[:2]), rng.choice(places[2:])], 2) for _ in names]
         stops = [[{"at_m": one, "action": "load"}, {"at_m": two, "action": "unload"}] for one, two in pairs]
         tasks = [{"name": f"order_{number}", "stops": each} for number, each in enumerate(stops)]
-        return {"mission": {"behaviour": "tasks"}, "tasks": tasks}
+        return {"mission": {"behaviour": "tasks"}, "tasks": tasks, "expect": {"tasks_done": len(tasks)}}
     routes = {name: [rng.choice(places), [-x, y]] for name, (x, y) in zip(names, starts, strict=True)}
     return {"mission": {"behaviour": "go_to", "routes_m": routes}}
 

@@ -72,7 +72,6 @@ def draw_crossing(rng: Random) -> Crossing:
         "radio": {"range_m": round(6.0 * radius + 20.0), "loss": rng.choice([0.0, 0.05, 0.3])},
         "control": {"rate_hz": _RATE, "margin_m": 0.3, "land_after_s": 6} | rng.choice(_TIMEOUTS),
         "mission": {"behaviour": "go_to", "routes_m": routes, "repeat": True},
-        "expect": {"contacts": 0},
     }
     has_autopilot = "copter_450" in vehicles
     if has_autopilot:

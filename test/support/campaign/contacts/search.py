@@ -2,42 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import math
+from collections.abc import Sequence
 from copy import deepcopy
 from functools import lru_cache
 from random import Random
 from typing import Any
 
 import numpy as np
-from scipy.sparse.csgraph import connected_components
 
 from campaign.cases import Case
 from campaign.contacts.crossings import Crossing, draw_crossing
 from campaign.contacts.faults import FAULTS, Encounter, halt, last_change
 from campaign.draft import UnsuitableDrawError
+from campaign.findings import JAM, Finding
 from campaign.interventions import late_ticks
-from campaign.judge import JAM, Finding
+from campaign.judge import TRAFFIC, with_guarantees
+from campaign.script import WATCH_S, Script
 from swarm_consensus.errors import InputError
-from swarm_consensus.evaluation.monitor import Monitor
-from swarm_consensus.evaluation.verdict import judge
-from swarm_consensus.robot.messages import Status, TickOutput
-from swarm_consensus.run.experiment import make_engine
-from swarm_consensus.run.memory import TickLoop, infrequent_collection
-from swarm_consensus.run.options import Options
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
+from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array
 
-OUTSIDE = "contact outside the assumptions"  # counted, and fails no run
-_DUTIES = ("A6", "A11")  # the assumptions that a drawn world can break by itself
 PER_CROSSING = 4  # consecutive seeds that hit the same crossing
 _PROBE_S = 10.0
-_WATCH_S = 15.0  # in which robots must move again
-_LANDING_S = 45.0  # in addition, for a blind landing
-_MOVED_M = 0.3
+_LANDING_S = 45.0  # beyond `WATCH_S`, for a blind landing
 _ATTEMPTS = 200
 _NEEDS_A_PERSON = {Reason.NO_CLEARANCE, Reason.MISPLACED, Reason.DISARMED}
-_TRAFFIC = {Reason.NONE, Reason.BLOCKED, Reason.WAITING, Reason.GIVING_WAY}
 
 
 def aimed_case(seed: int) -> Case:
@@ -49,11 +43,10 @@ def aimed_case(seed: int) -> Case:
         try:
             for fault in [*rng.sample(FAULTS, rng.choice([1, 1, 2])), *[halt] * (rng.random() < 0.1)]:
                 fault(hit, _aimed(closest, rng), rng)
-            duration = (
-                last_change(hit.world)[0] + _settling(hit.world) + _WATCH_S + _LANDING_S * ("sortie" in hit.world)
-            )
-            is_late = rng.random() < 0.25
-            case = Case(hit.world | {"duration_s": round(duration, 1)}, first, frozenset(["late_ticks"] * is_late))
+            duration = last_change(hit.world)[0] + _settling(hit.world) + WATCH_S + _LANDING_S * ("sortie" in hit.world)
+            interventions = frozenset(["late_ticks"] if rng.random() < 0.25 else [])
+            world = with_guarantees(hit.world | {"duration_s": round(duration, 1)})
+            case = Case(world, first, interventions, script=Aftermath)
             if case.scenario:
                 return case
         except (UnsuitableDrawError, InputError):
@@ -67,28 +60,40 @@ def _probed_crossing(seed: int) -> tuple[Crossing, list[Encounter]]:
     for _ in range(_ATTEMPTS):
         crossing = draw_crossing(rng)
         try:
-            probe = _engine(Case(crossing.world | {"duration_s": crossing.begins + _PROBE_S}, seed))
+            probe = Case(crossing.world | {"duration_s": crossing.begins + _PROBE_S}, seed).make_engine()
         except InputError:
             continue
-        return crossing, _encounters(crossing, probe)
+        approaches = ClosestApproaches(crossing)
+        probe.observers.append(approaches)
+        run_in_memory(probe)
+        return crossing, approaches.encounters()
     raise AssertionError(f"seed {seed} finds no valid crossing")
 
 
-def _engine(case: Case) -> Engine:
-    return make_engine(Options(case.scenario, seed=case.seed), case.scenario)
+class ClosestApproaches:
+    """Observes when each pair of robots is closest in the plane, or farthest apart if the crossing is tethered."""
 
+    def __init__(self, crossing: Crossing) -> None:
+        self._crossing = crossing
+        self._closest: dict[tuple[int, int], tuple[float, float]] = {}  # by pair: the distance, m, and the time, s
 
-def _encounters(crossing: Crossing, probe: Engine) -> list[Encounter]:
-    """Run the crossing, and return the moments of the three pairs that come closest in the plane, or are farthest."""
-    loop, closest = TickLoop(probe), {}
-    while not probe.done:
+    def record(self, record: TickRecord) -> None:
+        time = (record.tick + 1) / self._crossing.world["control"]["rate_hz"]  # the end of the tick
+        if time < self._crossing.begins:
+            return
         # A vehicle stops at its setpoint, so that is where a fault leaves it.
-        places = np.array([output.status.reference[:2] for output in loop.step()])
-        distances = np.linalg.norm(places[:, None] - places, axis=-1) * (-1.0 if crossing.is_tethered else 1.0)
-        for pair in zip(*np.triu_indices(len(places), 1), strict=True) if probe.time >= crossing.begins else ():
-            closest[pair] = min(closest.get(pair, (np.inf, 0.0)), (float(distances[pair]), probe.time))
-    pairs = sorted(closest, key=closest.__getitem__)[:3]
-    return [Encounter(closest[pair][1], *[crossing.names[each] for each in pair]) for pair in pairs]
+        places = np.array([status.reference[:2] for status in record.status])
+        distances = np.linalg.norm(places[:, None] - places, axis=-1) * (-1.0 if self._crossing.is_tethered else 1.0)
+        for pair in zip(*np.triu_indices(len(places), 1), strict=True):
+            self._closest[pair] = min(self._closest.get(pair, (np.inf, 0.0)), (float(distances[pair]), time))
+
+    def observe(self, path: Array) -> None:
+        pass
+
+    def encounters(self) -> list[Encounter]:
+        """Return those of the three most critical pairs."""
+        pairs = sorted(self._closest, key=self._closest.__getitem__)[:3]
+        return [Encounter(self._closest[pair][1], *[self._crossing.names[each] for each in pair]) for pair in pairs]
 
 
 def _aimed(closest: list[Encounter], rng: Random) -> Encounter:
@@ -98,84 +103,49 @@ def _aimed(closest: list[Encounter], rng: Random) -> Encounter:
     return Encounter(round(time, 2), *rng.sample([found.first, found.second], 2))
 
 
-def run(case: Case) -> list[Finding]:
-    """Return the first contact, or else the robots that stand although all faults have ended."""
-    engine = _engine(case)
-    statuses, travel = _simulate(case, engine)
-    if engine.world.contacts:
-        return [_contact(case)]
-    if not last_change(case.world)[1] or not _is_connected(engine):  # work resumes only if the network allows it
-        return []
-    return list(_standing(engine, travel, statuses))
-
-
-def _simulate(case: Case, engine: Engine) -> tuple[list[Status | None], Array]:
-    """Return the last statuses, and how far each robot has got since it should have resumed its work, m."""
-    calm, all_end = last_change(case.world)
-    shuttles = [len(route) > 1 for route in case.world["mission"]["routes_m"].values()]
-    settled = calm + _settling(case.world)
-    overruns = late_ticks(engine, case.seed, calm + 1.0) if case.interventions else None
-    loop, track, outputs = TickLoop(engine, overruns=overruns), [], []
-    with infrequent_collection():
-        while not (engine.done or engine.world.contacts):
-            outputs = loop.step()
-            if engine.time <= settled:
-                track.clear()
-            track.append(engine.truth.position.copy())
-            has_resumed = all_end and (_extent(track)[shuttles] >= _MOVED_M).all()
-            if (has_resumed or engine.time >= settled + _WATCH_S) and not _may_land(engine, outputs):
-                break
-    return [each and each.status for each in outputs], _extent(track)
-
-
-def _extent(track: list[Array]) -> Array:
-    return np.ptp(track, axis=0).max(axis=1)
-
-
 def _settling(world: dict[str, Any]) -> float:
     """Return the time from the last fault until robots must move again, s. A robot that rejoins waits for a lease."""
     return 2.0 * world["control"]["lost_after_s"] + 1.0
 
 
-def _contact(case: Case) -> Finding:
-    """Repeat a run with the monitor of the verdict, which is too slow for every run."""
-    engine = _engine(case)
-    monitor = Monitor(engine.scenario, engine.robots, engine.world.substeps)
-    engine.observers.append(monitor)
-    _simulate(case, engine)
-    breaches = judge(monitor, engine.world.contacts, 0, {}).breaches
-    kind = OUTSIDE if any(each.assumption in _DUTIES for each in breaches) else "contact"
-    return Finding(kind, "; ".join(map(str, [engine.world.contacts[0], *breaches])))
+class Aftermath(Script):
+    """Watches the robots for `WATCH_S` after they should have resumed their work, and until no drone is landing."""
 
+    duties = ("A6", "A11")
+    jammed_s = math.inf
 
-def _is_connected(engine: Engine) -> bool:
-    places = engine.truth.position
-    in_range = np.linalg.norm(places[:, None] - places, axis=-1) < engine.scenario.radio.range_m
-    return connected_components(in_range)[0] == 1
+    def __init__(self, engine: Engine, case: Case) -> None:
+        super().__init__(engine, case)
+        last, all_end = last_change(case.world)
+        self.calm_s = last if all_end else math.inf
+        self.settle_s = _settling(case.world)
+        if "late_ticks" in case.interventions:
+            self.overruns = late_ticks(engine, case.seed, last + 1.0)
+        self._ends_s = last + self.settle_s + WATCH_S
+        self._statuses: Sequence[Status | None] = ()
 
+    def after_tick(self, statuses: Sequence[Status | None]) -> None:
+        self._statuses = statuses
 
-def _may_land(engine: Engine, outputs: list[TickOutput | None]) -> bool:
-    """Return whether a drone is in the air and does not follow its mission."""
-    return any(
-        altitude > 0.5 and (output is None or output.status.reason not in _TRAFFIC)
-        for altitude, output in zip(engine.truth.position[:, 2], outputs, strict=True)
-    )
+    def is_busy(self) -> bool:
+        """A drone that is in the air and does not follow its mission may yet land on another robot."""
+        return any(
+            altitude > 0.5 and (status is None or status.reason not in {Reason.NONE, *TRAFFIC})
+            for altitude, status in zip(self.engine.truth.position[:, 2], self._statuses, strict=True)
+        )
 
+    def is_over(self) -> bool:
+        return self.engine.time >= self._ends_s and not self.is_busy()
 
-def _standing(engine: Engine, travel: Array, statuses: list[Status | None]) -> Iterator[Finding]:
-    """Each shuttling robot must move, unless some robot's status asks for a person and the world gives it cause."""
-    scenario = engine.scenario
-    has_cause = scenario.sortie is not None or any(fault.position_m for fault in scenario.faults)
-    if has_cause and any(status and status.reason in _NEEDS_A_PERSON for status in statuses):
-        return
-    for robot, moved, status in zip(engine.robots, travel, statuses, strict=True):
-        if status is not None and moved < _MOVED_M and len(scenario.mission.routes_m[robot.name]) > 1:
-            is_in_traffic = status.reason in _TRAFFIC and (status.active or status.reason is not Reason.NONE)
-            if is_in_traffic and any(limit.startswith("link") for limit in status.active):
-                continue  # it is tethered
-            text = f"{robot.name} stands ({status.reason.value}): {status.text}, {status.active}"
-            yield Finding(JAM if is_in_traffic else "standstill", text)
-
-
-def failures(findings: list[Finding]) -> list[Finding]:
-    return [each for each in findings if each.kind not in (JAM, OUTSIDE)]
+    def remaining(self, pending: list[Finding]) -> list[Finding]:
+        """No work can resume while a robot rightly asks for a person, and a tethered robot is in no jam."""
+        scenario = self.engine.scenario
+        has_cause = scenario.sortie is not None or any(fault.position_m for fault in scenario.faults)
+        if has_cause and any(status and status.reason in _NEEDS_A_PERSON for status in self._statuses):
+            return []
+        tethered = tuple(
+            f"{robot.name} stands"
+            for robot, status in zip(self.engine.robots, self._statuses, strict=True)
+            if status and any(limit.startswith("link") for limit in status.active)
+        )
+        return [each for each in pending if not (each.kind == JAM and each.text.startswith(tethered))]

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import cmath
 import math
-from contextlib import closing, suppress
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
 from itertools import combinations, pairwise
 from random import Random
 from typing import Any
@@ -14,14 +17,14 @@ import shapely
 from two_halls import box
 
 from campaign.cases import Case
-from campaign.judge import Finding
+from campaign.findings import Finding
+from campaign.judge import with_guarantees
+from campaign.runs import run
+from campaign.script import Script
 from swarm_consensus import InputError
 from swarm_consensus.network.channel import Outage
-from swarm_consensus.robot.messages import ExternalInput, VelocityCommand
+from swarm_consensus.robot.messages import ExternalInput, Status, VelocityCommand
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.run.experiment import make_engine
-from swarm_consensus.run.memory import TickLoop, infrequent_collection
-from swarm_consensus.run.options import Options
 from swarm_consensus.run.overruns import Overruns
 from swarm_consensus.simulation.engine import Engine
 
@@ -114,10 +117,10 @@ def _draw(rng: Random, presets: bool) -> dict[str, Any]:
     }
 
 
-def encounter(seed: int, presets: bool = False) -> Case:
+def _encounter(seed: int, presets: bool = False) -> Case:
     """Return the first draw that the product accepts."""
     for attempt in range(50):
-        case = Case(_draw(Random(f"{seed} {attempt} encounter"), presets), seed)
+        case = Case(with_guarantees(_draw(Random(f"{seed} {attempt} encounter"), presets)), seed)
         with suppress(InputError):
             _ = case.scenario
             return case
@@ -140,26 +143,37 @@ def _radio_faults(engine: Engine, rng: Random) -> list[Outage]:
     return rng.choice([*spans, *spans[:1] * 4, flickers, flickers])
 
 
-class Drivers:
-    """Each drives to the origin, and at the true position of the nearest robot once no wall is in the way."""
+class Drivers(Script):
+    """Each drives to the origin, and at the true position of the nearest robot once no wall is in the way.
 
-    def __init__(self, engine: Engine, rng: Random) -> None:
-        self._engine = engine
-        self._walls = shapely.union_all([shapely.Polygon(each.polygon_m) for each in engine.scenario.obstacles]).buffer(
-            0.3
-        )
+    The least gap of each tick is appended to `gaps`, m.
+    """
+
+    calm_s = math.inf
+
+    def __init__(self, engine: Engine, case: Case, gaps: list[float]) -> None:
+        super().__init__(engine, case)
+        rng = Random(f"{case.seed} drivers")
+        engine.outages += _radio_faults(engine, rng)
+        self.overruns = _aimed_stalls(engine, rng) if rng.random() < 0.7 else None
+        walls = shapely.union_all([shapely.Polygon(each.polygon_m) for each in engine.scenario.obstacles])
+        self._walls = walls.buffer(0.3)
         self._lead = rng.choice([0.0, 0.7])  # s, by which they aim ahead
+        self._gaps = gaps
 
-    def inputs(self) -> dict[int, ExternalInput]:
-        return {robot: ExternalInput(self._command(robot)) for robot in range(len(self._engine.robots))}
+    def before_tick(self) -> dict[int, ExternalInput]:
+        return {robot: ExternalInput(self._command(robot)) for robot in range(len(self.engine.robots))}
+
+    def after_tick(self, statuses: Sequence[Status | None]) -> None:
+        self._gaps.append(_gap(self.engine))
 
     def _command(self, robot: int) -> VelocityCommand:
-        truth = self._engine.truth
+        truth = self.engine.truth
         here, others = truth.position[robot, :2], np.delete(truth.position + self._lead * truth.velocity, robot, axis=0)
         target = min(others[:, :2], key=lambda other: math.dist(other, here))
         x, y = -here if self._walls.intersects(shapely.LineString([here, target])) else target - here
         bearing = math.remainder(math.atan2(y, x) - heading_of(truth.orientation[robot]), math.tau)
-        speed = self._engine.robots[robot].speed * math.cos(bearing)
+        speed = self.engine.robots[robot].speed * math.cos(bearing)
         return VelocityCommand(np.array([speed, 0.0, 0.0]), min(max(3.0 * bearing, -1.5), 1.5))
 
 
@@ -184,14 +198,7 @@ def _aimed_stalls(engine: Engine, rng: Random) -> Overruns:
 
 
 def least_gap(seed: int, physics: str = "kinematic", presets: bool = False) -> tuple[float, list[Finding]]:
-    """Return the least gap of one run, m, and its contacts."""
-    scenario, rng = encounter(seed, presets).scenario, Random(f"{seed} drivers")
-    engine = make_engine(Options(scenario, seed=seed, physics=physics), scenario)
-    engine.outages += _radio_faults(engine, rng)
-    loop = TickLoop(engine, overruns=_aimed_stalls(engine, rng) if rng.random() < 0.7 else None)
-    drivers, least = Drivers(engine, rng), math.inf
-    with closing(engine.world), infrequent_collection():
-        while not engine.done and not engine.world.contacts:
-            loop.step(drivers.inputs())
-            least = min(least, _gap(engine))
-    return least, [Finding("contact", str(each)) for each in engine.world.contacts]
+    """Return the least gap of one run, m, and its findings."""
+    gaps: list[float] = []
+    findings = run(replace(_encounter(seed, presets), script=partial(Drivers, gaps=gaps), physics=physics))
+    return min(gaps, default=math.inf), findings

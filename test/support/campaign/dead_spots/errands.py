@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+import math
 from random import Random
 from typing import Any
 
 from two_halls import OPERATED, box
 
 from campaign.cases import Case
-from campaign.deliveries.executors import Executors
-from campaign.judge import JAM, Finding
-from swarm_consensus.run.api.tasks import TaskRequests
-from swarm_consensus.run.experiment import make_engine
-from swarm_consensus.run.memory import TickLoop, infrequent_collection
-from swarm_consensus.run.options import Options
+from campaign.judge import with_guarantees
+from campaign.loads import LoadHandling
 
-_ENDED = ("done", "failed", "cancelled")
+
+class Errands(LoadHandling):
+    calm_s = 32.0
+    jammed_s = math.inf  # a robot may be out of radio range for minutes
+
+
+def errand_case(seed: int) -> Case:
+    return Case(with_guarantees(draw_errands(seed)), seed, script=Errands)
 
 
 def draw_errands(seed: int) -> dict[str, Any]:
@@ -60,25 +64,7 @@ def draw_errands(seed: int) -> dict[str, Any]:
         "tasks": [{"name": f"order_{index}", "stops": stops} for index, stops in enumerate(orders)],
         "faults": [{"robot": rng.choice(names + ["mast"] * has_base), **rng.choice([*faults, faults[0]])}]
         * (rng.random() < 0.6),
+        "expect": {"tasks_done": len(orders)},
         "duration_s": 300,
     }
     return world | (OPERATED if rng.random() < 0.2 else {})
-
-
-def run(seed: int) -> list[Finding]:
-    """Return the first violation, or a jam if work remains at the end."""
-    scenario = Case(draw_errands(seed), seed).scenario
-    engine = make_engine(Options(scenario, seed=seed), scenario)
-    loop, executors = TickLoop(engine), Executors(engine, seed, longest=2.0, sensors=1.0)
-    desk, names = TaskRequests(loop, executors.answer), {task.name for task in scenario.tasks}
-    with infrequent_collection():
-        while not engine.done:
-            statuses = [output and output.status for output in loop.step()]
-            executors.step(statuses)
-            if findings := [Finding("contact", str(each)) for each in engine.world.contacts] or executors.findings:
-                return findings[:1]
-            states = {row.name: row.state for row in desk.rows()}
-            if all(states.get(name) in _ENDED for name in names):
-                wrong = [name for name in sorted(names) if states[name] != "done" or name not in executors.delivered]
-                return [Finding("lost_task", f"{name} is {states[name]}") for name in wrong]
-    return [Finding(JAM, f"{states}; {[each.text for each in statuses]}")]

@@ -38,7 +38,6 @@ def draw_depot(seed: int) -> dict[str, Any]:
         "mission": {"behaviour": "tasks"},
         "agreement": {},
         "tasks": [_order(rng, index, [each["name"] for each in stations + shelves]) for index in range(3)],
-        "expect": {"contacts": 0},
         "duration_s": CALM_S + 200.0,
     }
     if rng.random() < 0.25:

@@ -33,7 +33,6 @@ def blocking_walls(draft, rng):
 @feature(lambda case: case.scenario.control.redundancy == 0)
 def no_links(draft, rng):
     draft.set("control", redundancy=0)
-    del draft.world["expect"]["connected"]
 
 
 @feature(lambda case: case.scenario.control.redundancy == 2, robots=3)

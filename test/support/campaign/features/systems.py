@@ -17,7 +17,6 @@ def _order(draft, at_s, order, operator="ada", **arguments):
 @feature(lambda case: case.scenario.agreement is not None)
 def log(draft, rng):
     draft.set("agreement", report_s=4)
-    draft.set("expect", one_log=True)
     if "anywhere" not in draft.features:  # the verdict counts a minority among the initial voters
         draft.set("expect", minority_commits=0)
 

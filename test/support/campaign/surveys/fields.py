@@ -45,7 +45,6 @@ def draw_field(seed: int) -> dict[str, Any]:
         "agreement": {},
         "tasks": [{"name": "field", "survey": survey}],
         "sortie": {"gnss_error_m": [0.0, 0.5 * error], "faults": _faults(rng, names)},
-        "expect": {"contacts": 0},
         "duration_s": 600,
     }
     if rng.random() < 0.5:

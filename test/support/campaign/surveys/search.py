@@ -5,19 +5,18 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from random import Random
-from typing import Any
 
 import numpy as np
 import shapely
 
 from campaign.cases import Case
-from campaign.judge import JAM, Finding
+from campaign.findings import JAM, Finding
+from campaign.judge import with_guarantees
+from campaign.script import Script
 from campaign.surveys.fields import draw_field
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.run.experiment import make_engine
-from swarm_consensus.run.memory import TickLoop, infrequent_collection
-from swarm_consensus.run.options import Options
+from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
@@ -43,7 +42,9 @@ class Crew:
     """It unplugs a drone as soon as that has landed with a low battery, whatever the others do."""
 
     def __init__(self, loop: TickLoop, seed: int) -> None:
-        self._loop, self._engine, self._rng = loop, loop.engine, Random(f"{seed} crew")
+        self._loop = loop
+        self._engine = loop.engine
+        self._rng = Random(f"{seed} crew")
         self._due: dict[int, float] = {}  # by robot: when its new battery is in, s
         self._armed: dict[int, float] = {}  # when it was last ordered to arm, s
 
@@ -60,8 +61,8 @@ class Crew:
                 engine.switch_off(robot)
                 self._due[robot] = now + self._rng.choice([5.0, 20.0, 70.0])
             elif status.state is LifeState.LANDED and now > self._armed.get(robot, 0.0) + _PATIENCE_S:
-                self._armed[robot], tasks = now, self._loop.agents[robot].part(TasksComponent)
-                tasks.obey("reinstate")
+                self._armed[robot] = now
+                self._loop.agents[robot].part(TasksComponent).obey("reinstate")
                 self._loop.agents[robot].order("arm")
 
 
@@ -111,46 +112,67 @@ class Isolation:
                 self.overdue.add(robot)
 
 
-def run(seed: int) -> list[Finding]:
-    return fly(draw_field(seed), seed)
+def survey_case(seed: int) -> Case:
+    return Case(with_guarantees(draw_field(seed)), seed, script=SurveyDay)
 
 
-def fly(world: dict[str, Any], seed: int = 0) -> list[Finding]:
-    """Return the first violation, or else a jam if the survey has not ended. A ground hit is a contact."""
-    scenario = Case(world, seed).scenario
-    engine = make_engine(Options(scenario, seed=seed), scenario)
-    loop, witness = TickLoop(engine), Witness([robot.position for robot in engine.robots])
-    engine.observers.append(witness)
-    crew, names = Crew(loop, seed), [robot.name for robot in engine.robots]
-    crashes = {names.index(fault.robot): fault.crash_s for fault in scenario.faults}
-    entries: dict[int, OpenTask] = {}  # by robot: the survey on its board, which keeps its gaps when it ends
-    findings, isolation = None, Isolation(engine)
-    with infrequent_collection():
-        while not engine.done:
-            statuses = [output and output.status for output in loop.step()]
-            if engine.world.contacts:
-                return [Finding("contact", str(engine.world.contacts[0]))]
-            if any(status and status.strays for status in statuses):
-                return [Finding("tracking_error", f"a drone exceeds its bound at {engine.time:.0f} s")]
-            isolation.observe()
-            while witness.in_the_field:
-                robot, pad = witness.in_the_field.pop()
-                if engine.alive[robot] and robot in isolation.overdue and not _holds_territory(loop, robot):
-                    return [Finding(JAM, f"{names[robot]} was cut off for land_after_s, and has landed")]
-                is_closed = any(_closes_pad(engine, witness, other, robot, pad) for other in crashes)
-                if engine.alive[robot] and not is_closed and not _is_pad_taken(engine, robot, pad):
-                    return [Finding("field_landing", f"{names[robot]} at {engine.time:.0f} s")]
-            for robot, agent in enumerate(loop.agents):
-                board = agent.part(TasksComponent).board
-                if board.open:
-                    (entries[robot],) = board.open.values()
-                elif board.outcomes and findings is None:
-                    findings = _judged(entries[robot], witness, engine, crashes)
-            is_flying = any(each.airborne and engine.alive[robot] for robot, each in enumerate(engine.autopilots))
-            if findings is not None and not is_flying:
-                return findings
-            crew.work(statuses, findings is None)
-    return findings or [Finding(JAM, "; ".join([status.text if status else "off" for status in statuses]))]
+class SurveyDay(Script):
+    """Lasts until the survey has ended and all drones have landed. It checks the landings and the true pictures."""
+
+    calm_s = math.inf  # the crew switches drones off until the end
+
+    def __init__(self, engine: Engine, case: Case) -> None:
+        super().__init__(engine, case)
+        self._names = [robot.name for robot in engine.robots]
+        self._crashes = {self._names.index(fault.robot): fault.crash_s for fault in engine.scenario.faults}
+        self._witness = Witness([robot.position for robot in engine.robots])
+        self._isolation = Isolation(engine)
+        self._entries: dict[int, OpenTask] = {}  # by robot: the survey on its board, which keeps its gaps when it ends
+        self._ending: list[Finding] | None = None  # what is wrong with the survey's ending; None until it has ended
+        self._statuses: Sequence[Status | None] = ()
+        engine.observers.append(self._witness)
+
+    def begin(self, loop: TickLoop) -> None:
+        self._loop = loop
+        self._crew = Crew(loop, self.seed)
+
+    def after_tick(self, statuses: Sequence[Status | None]) -> None:
+        self._statuses = statuses
+        if any(status and status.strays for status in statuses):
+            self.findings.append(Finding("tracking_error", f"a drone exceeds its bound at {self.engine.time:.0f} s"))
+        self._isolation.observe()
+        while self._witness.in_the_field:
+            self._check_field_landing(*self._witness.in_the_field.pop())
+        self._watch_boards()
+        self._crew.work(statuses, self._ending is None)
+
+    def is_over(self) -> bool:
+        engine = self.engine
+        is_flying = any(each.airborne and engine.alive[robot] for robot, each in enumerate(engine.autopilots))
+        return self._ending is not None and not is_flying
+
+    def remaining(self, pending: list[Finding]) -> list[Finding]:
+        if self._ending or self.is_over():
+            return self._ending
+        return [Finding(JAM, "; ".join([status.text if status else "off" for status in self._statuses]))]
+
+    def _check_field_landing(self, robot: int, pad: Array) -> None:
+        engine, name = self.engine, self._names[robot]
+        if not engine.alive[robot]:
+            return
+        is_closed = any(_closes_pad(engine, self._witness, other, robot, pad) for other in self._crashes)
+        if robot in self._isolation.overdue and not _holds_territory(self._loop, robot):
+            self.findings.append(Finding(JAM, f"{name} was cut off for land_after_s, and has landed"))
+        elif not is_closed and not _is_pad_taken(engine, robot, pad):
+            self.findings.append(Finding("field_landing", f"{name} at {engine.time:.0f} s"))
+
+    def _watch_boards(self) -> None:
+        for robot, agent in enumerate(self._loop.agents):
+            board = agent.part(TasksComponent).board
+            if board.open:
+                (self._entries[robot],) = board.open.values()
+            elif board.outcomes and self._ending is None:
+                self._ending = _judged(self._entries[robot], self._witness, self.engine, self._crashes)
 
 
 def _holds_territory(loop: TickLoop, robot: int) -> bool:

@@ -3,7 +3,9 @@
 import numpy as np
 import pytest
 from campaign.cases import Case
-from campaign.surveys.search import Crew, Witness, fly
+from campaign.judge import with_guarantees
+from campaign.runs import run
+from campaign.surveys.search import Crew, SurveyDay, Witness
 from hills import ORIGIN
 from small_world import small_world
 
@@ -107,7 +109,7 @@ def test_holder_of_a_territory_takes_over_the_lanes_of_the_drones_that_have_land
 
 @pytest.mark.release
 def test_two_holders_and_the_recharged_drones_finish_together():
-    assert not fly(world(5, "ace"))
+    assert not run(Case(with_guarantees(world(5, "ace")), script=SurveyDay))
 
 
 @pytest.mark.release

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from random import Random
 
-from campaign.judge import Finding
+from campaign.findings import Finding
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.simulation.engine import Engine
@@ -49,9 +49,11 @@ class Executors:
         The share of actions that fail.
     """
 
-    def __init__(self, engine: Engine, seed: int, longest: float = 4.0, sensors: float = 0.6) -> None:
+    def __init__(self, engine: Engine, seed: int, longest: float, sensors: float) -> None:
         """An action takes up to `longest`, s. `sensors` is the probability that answers say what is on board."""
-        self._engine, self._rng, self._longest = engine, Random(f"{seed} executors"), longest
+        self._engine = engine
+        self._rng = Random(f"{seed} executors")
+        self._longest = longest
         self._index = {robot.name: index for index, robot in enumerate(engine.robots)}
         self._has_sensor = self._rng.random() < sensors
         self._results: dict[str, dict[str, ExecutorAnswer]] = defaultdict(dict)  # by robot and key
@@ -72,7 +74,8 @@ class Executors:
         elif motion is not None and request.abort and not motion.is_aborted:
             motion.is_aborted = True
             if self._rng.random() < 0.7:  # otherwise it is too late
-                motion.ends, motion.answer = self._engine.time + self._rng.uniform(0.0, 2.0), ExecutorAnswer("aborted")
+                motion.ends = self._engine.time + self._rng.uniform(0.0, 2.0)
+                motion.answer = ExecutorAnswer("aborted")
         elif motion is None and request.abort:
             return self._with_sensor(robot, ExecutorAnswer("it is not running"))
         elif motion is None:
