@@ -130,7 +130,7 @@ campaign worlds: export OPENBLAS_CORETYPE = Haswell
 campaign worlds: export NPY_DISABLE_CPU_FEATURES = X86_V4 AVX512_ICL AVX512_SPR
 
 campaign: full ## 2,000 new mixed worlds, 11,000 flights, 2,000 crossings and 100,000 logs (over a day; resumable)
-	$(BIN)/python bench/campaigns/mixed.py 2000 --first 156 --record runs/records/mixed.jsonl
+	$(BIN)/python bench/campaigns/mixed.py 2000 --first 138 --record runs/records/mixed.jsonl
 	$(BIN)/python bench/campaigns/standstill.py 100 --record runs/records/standstill.jsonl
 	$(BIN)/python bench/campaigns/safety.py 1000 10000 --record runs/records/safety.jsonl
 	$(BIN)/python bench/campaigns/clusters.py 100000 --jobs 2 --record $(RECORD)

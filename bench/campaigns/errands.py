@@ -1,8 +1,8 @@
 """Deliveries through dead spots, judged by the physical loads.
 
 ``python bench/campaigns/errands.py [RUNS] [--first SEED]`` runs 100 seeds by default. Two or three rovers with scanners
-deliver in a hall of which the radio covers half, while one restarts, or is mute or deaf. A run fails on a finding of the
-campaign's judge, such as a contact or a task that is not done after 300 s, and if a load is taken twice or not
+deliver in a hall of which the radio covers half, while one restarts, or is mute or deaf. A run fails on a finding of
+the campaign's judge, such as a contact or a task that is not done after 300 s, and if a load is taken twice or not
 delivered. It counts as a *jam* if the work remains because a robot is out of radio range.
 """
 

@@ -1,6 +1,6 @@
 """Random worlds that mix all features and faults: every guarantee holds, and work resumes when the faults have ended.
 
-``python bench/campaigns/mixed.py [RUNS] [--first SEED]`` runs 100 seeds by default. Any 52 consecutive seeds contain
+``python bench/campaigns/mixed.py [RUNS] [--first SEED]`` runs 100 seeds by default. Any 46 consecutive seeds contain
 every pair of compatible features. A world has kinematic physics and 2 to 12 robots. Its faults end after 24 s,
 and the run ends when its outcome is settled. Exit status 1 if a run fails. A *jam* is counted but is no failure: a
 robot stays blocked by another robot, a link or a wall, or is left out of radio range, a survey has a gap, or the log

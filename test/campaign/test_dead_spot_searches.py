@@ -3,10 +3,7 @@
 import pytest
 from campaign.dead_spots.encounters import least_gap
 from campaign.dead_spots.errands import errand_case
-from campaign.dead_spots.mixed import scanning_case
-from campaign.findings import failures
 from campaign.runs import run
-from campaign.selection import ROWS
 
 
 @pytest.mark.slow
@@ -21,10 +18,3 @@ def test_hostile_drivers_cause_no_contact(seed):
 @pytest.mark.parametrize("seed", range(40))
 def test_each_task_is_done_once(seed):
     assert not run(errand_case(seed))
-
-
-@pytest.mark.slow
-@pytest.mark.release
-@pytest.mark.parametrize("seed", range(ROWS))
-def test_the_other_features_and_faults_work_with_separation_by_scanners(seed):
-    assert not failures(run(scanning_case(seed)))

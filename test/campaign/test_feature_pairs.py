@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from itertools import combinations
 
 import pytest
@@ -11,6 +12,7 @@ from campaign.features import FEATURES, INCOMPATIBLE
 from campaign.selection import ROWS, compatible_pairs, features_of_seed, with_needs
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.scenario import Scenario
 
 PLAIN = {
     "file_version": 1,
@@ -21,6 +23,23 @@ PLAIN = {
     "mission": {"behaviour": "wait"},
     "duration_s": 10,
 }
+REFUSALS = (
+    "with claims it must be pass",
+    "a fixed (set of voters|number|roster)",
+    "one log",
+    "only rovers obey it",
+    "leaves the scan plane",
+    "need no territories",
+    "robots keep no links",
+    "pedestrians need level ground",
+)
+# These keys change no robot's behaviour, or the reader converts them into other keys.
+NOT_DRAWN = {"description", "floor_plan", "origin", "map", "included_map"}
+
+
+@cache
+def first_cases() -> list[Case]:
+    return [case_of(seed) for seed in range(ROWS + 1)]
 
 
 def missing_pairs(worlds: list[frozenset[str]]) -> list[tuple[str, str]]:
@@ -29,10 +48,16 @@ def missing_pairs(worlds: list[frozenset[str]]) -> list[tuple[str, str]]:
 
 @pytest.mark.slow
 def test_each_pair_of_compatible_features_is_in_a_world_that_ci_runs_also_with_the_next_seeds() -> None:
-    worlds = [case_of(seed).features for seed in range(ROWS + 1)]
+    worlds = [case.features for case in first_cases()]
     assert not missing_pairs(worlds[:-1])
     assert not missing_pairs(worlds[1:])
     assert missing_pairs(worlds[: ROWS // 2])
+
+
+@pytest.mark.slow
+def test_each_section_of_a_world_file_is_drawn() -> None:
+    drawn_keys = {key for case in first_cases() for key in case.world}
+    assert set(Scenario.__struct_encode_fields__) - drawn_keys == NOT_DRAWN
 
 
 @pytest.mark.slow
@@ -53,18 +78,15 @@ def test_only_declared_reasons_exclude_a_pair() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("pair", [pair for pair, reason in INCOMPATIBLE.items() if reason.startswith("refused")])
 def test_product_refuses_the_pairs_that_are_excluded_for_that_reason(pair: tuple[str, str]) -> None:
-    refused = 0
-    for attempt in range(5):
+    for attempt in range(10):
         try:
             case = drawn(0, attempt, with_needs(pair if "tasks" in pair else [*pair, "patrol"]))
         except UnsuitableDrawError:
             continue
-        with pytest.raises(
-            InputError, match=r"with claims it must be pass|a fixed (set of voters|number|roster)|one log"
-        ):
+        with pytest.raises(InputError, match="|".join(REFUSALS)):
             _ = case.scenario
-        refused += 1
-    assert refused
+        return
+    pytest.fail("no attempt has drawn a world")
 
 
 @pytest.mark.slow

@@ -54,11 +54,11 @@ def drawn(seed: int, attempt: int, features: frozenset[str], robots: int = 0) ->
 
     chosen = [each for name, each in FEATURES.items() if name in features]
     count = robots or max(stream("count").choice([2, 2, 3, 3, 3, 3, 4, 5]), *[each.robots for each in chosen])
-    vehicles = ["rover"] * count
+    vehicles = ["multirotor" if "terrain" in features else "rover"] * count
     for each in chosen:
         if each.name in FLEET:
             each.add(vehicles, stream(each.name))
-    draft = Draft(stream("site"), features, vehicles)
+    draft = Draft(stream("site"), features, vehicles, is_divided=any(each.divides for each in chosen))
     for each in chosen:
         if each.name not in FLEET:
             each.add(draft, stream(each.name))

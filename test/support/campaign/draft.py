@@ -42,22 +42,40 @@ def rectangle(x: float, y: float, half_x: float, half_y: float) -> list[list[flo
 
 
 class Site:
-    """A rectangle around the origin, whose size follows from the number and size of the vehicles."""
+    """A rectangle around the origin, whose size follows from the number and size of the vehicles.
 
-    def __init__(self, rng: Random, vehicles: Sequence[str]) -> None:
+    On a divided site, a strip along the north-south axis stays free for zones, a wall or a ridge. The robots start west
+    of it, and the first of any further places lies east of it.
+    """
+
+    def __init__(self, rng: Random, vehicles: Sequence[str], is_divided: bool) -> None:
         widest = max(presets()[each].radius + presets()[each].reach for each in vehicles)
         self.unit = 2.0 * widest + 0.15  # m, a little more than the largest minimum separation
-        self.half_x = round(self.unit * (rng.uniform(3.0, 4.5) + 0.25 * len(vehicles)), 2)
+        self.strip = 1.2 * self.unit if is_divided else 0.0  # m, to each side of the axis
+        self.half_x = round(self.unit * (rng.uniform(3.0, 4.5) + 0.25 * len(vehicles)) + 0.5 * self.strip, 2)
         self.half_y = round(0.7 * self.half_x, 2)
         self.ceiling = round(1.0 + 3.0 * self.unit, 2)
         self._kept_free: list[list[float]] = []
 
-    def places(self, rng: Random, count: int, east: float = 1.0) -> list[list[float]]:
-        """Draw places that robots can occupy at once, and keep them free. `east` limits x, as a share of the site."""
+    def starts(self, rng: Random, count: int) -> list[list[float]]:
+        reach = self.half_x - self.unit
+        western = (-reach, -self.strip if self.strip else 0.1 * reach)
+        return self._spaced(rng, count, western, western)
+
+    def places(self, rng: Random, count: int) -> list[list[float]]:
+        """Draw places that robots can occupy at once, and keep them free."""
+        reach = self.half_x - self.unit
+        return self._spaced(rng, count, (self.strip or -reach, reach), (-reach, reach))
+
+    def _spaced(
+        self, rng: Random, count: int, first_x: tuple[float, float], other_x: tuple[float, float]
+    ) -> list[list[float]]:
         found: list[list[float]] = []
-        reach_x, reach_y = self.half_x - self.unit, self.half_y - self.unit
+        reach_y = self.half_y - self.unit
         for _ in range(50 * count):
-            place = [between(rng, -reach_x, east * reach_x), between(rng, -reach_y, reach_y)]
+            place = [between(rng, *(other_x if found else first_x)), between(rng, -reach_y, reach_y)]
+            if abs(place[0]) < self.strip:
+                continue
             if all(math.dist(place, other) >= 1.3 * self.unit for other in found):
                 found.append(place)
             if len(found) == count:
@@ -73,6 +91,7 @@ class Site:
         free = [
             [x, y]
             for x, y in centres
+            if not self.strip or abs(x) > self.strip + half_x
             if all(abs(x - east) > clear_x or abs(y - north) > clear_y for east, north in self._kept_free)
         ]
         return pick(rng, free)
@@ -84,14 +103,14 @@ class Site:
 class Draft:
     """The content of a world file, which each feature extends in turn."""
 
-    def __init__(self, rng: Random, features: frozenset[str], vehicles: Sequence[str]) -> None:
+    def __init__(self, rng: Random, features: frozenset[str], vehicles: Sequence[str], is_divided: bool) -> None:
         self.features = features
-        self.site = Site(rng, vehicles)
+        self.site = Site(rng, vehicles, is_divided)
         self.names = [f"r{index}" for index in range(len(vehicles))]
         self.models = {name: presets()[each] for name, each in zip(self.names, vehicles, strict=True)}
         self.drones = [name for name in self.names if self.models[name].dims == 3]
         self.workers = list(self.names)  # neither the base nor a relay
-        self.starts = dict(zip(self.names, self.site.places(rng, len(vehicles), east=0.1), strict=True))
+        self.starts = dict(zip(self.names, self.site.starts(rng, len(vehicles)), strict=True))
         self.interventions: set[str] = set()  # faults that no world file can express
         self._off: dict[str, list[tuple[float, float]]] = defaultdict(list)
         self.robots = {
@@ -121,8 +140,14 @@ class Draft:
     def at_altitude(self, rng: Random, robot: str, place: list[float]) -> list[float]:
         """Return a copy of a place, with a random altitude if the robot flies."""
         margin = 0.7 * self.site.unit
-        altitude = between(rng, 0.5 + margin, self.site.ceiling - margin)
+        lowest = 1.1 if "terrain" in self.features else 0.5  # over terrain, the product asks for more room
+        altitude = between(rng, lowest + margin, self.site.ceiling - margin)
         return [*place, altitude] if robot in self.drones else list(place)
+
+    def require_working_rover(self) -> None:
+        """The first worker has the first goal, and is never retired."""
+        if self.workers[0] in self.drones:
+            raise UnsuitableDrawError
 
     def allow_stranded_load(self) -> None:
         """A robot stops for good, and may carry the only delivery's load."""

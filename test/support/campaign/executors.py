@@ -20,6 +20,8 @@ from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 AT_REST = 0.02  # m/s, at the start of an action
 STILL = 0.02  # m and rad, by which a rover may move during an action
+_AT_PLACE_M = 0.6  # the verdict counts no stop as served from farther away
+_ODOMETRY_ERROR = 0.02  # m and rad: the tolerances apply to the robot's own localisation
 _LOADS = {"load": True, "pick": True, "unload": False, "drop": False}  # whether the deck is then occupied
 
 
@@ -88,6 +90,8 @@ class Executors:
         speed = math.hypot(*self._engine.truth.velocity[index])
         if speed > AT_REST and self._engine.robots[index].model.dims == 2:
             self._find("moving", f"{robot} requests {request.key} at {speed:.2f} m/s")
+        if self._engine.robots[index].model.dims == 2:
+            self._check_pose(request, index)
         if loads and (on_board or request.task in self._taken):
             self._find("second_load", f"{robot} loads {request.task}, with {on_board} on board")
         if loads is False and on_board != request.data.get("load", request.task):
@@ -99,6 +103,17 @@ class Executors:
             answer = ExecutorAnswer("it has failed", rng.choice(["", "robot", "station", "task"]))
         ends = self._engine.time + self._longest * rng.random() ** 2
         self.running[robot] = _Motion(request, ends, answer, self._pose(index))
+
+    def _check_pose(self, request: TaskAction, index: int) -> None:
+        """A rover that acts at a named place must truly be within its tolerances."""
+        x, y, heading = self._pose(index)
+        for place in self._engine.scenario.places:
+            distance = math.dist(place.at_m[:2], (x, y))
+            if place.parking or place.within_m is None or distance > _AT_PLACE_M:
+                continue
+            turn = 0.0 if place.heading_rad is None else abs(math.remainder(heading - place.heading_rad, math.tau))
+            if distance > place.within_m + _ODOMETRY_ERROR or turn > place.within_rad + _ODOMETRY_ERROR:
+                self._find("wrong_pose", f"{request.robot} acts {distance:.2f} m and {turn:.2f} rad from {place.name}")
 
     def step(self, statuses: Sequence[Status | None]) -> None:
         for robot, index in self._index.items():

@@ -18,11 +18,15 @@ class Feature:
     is_in: Callable[[Case], Any]  # reads the validated world, so a feature that drew nothing does not count
     needs: tuple[str, ...]  # other features
     robots: int  # the least number
+    divides: bool  # it lies along the site's north-south axis, between the starts and some of the work
+    cost: int  # the CPU time that it adds to a world, in units of about a third of a plain world's
 
 
-def feature(is_in: Callable[[Case], Any], needs: str = "", robots: int = 2) -> Callable[..., Feature]:
+def feature(
+    is_in: Callable[[Case], Any], needs: str = "", robots: int = 2, divides: bool = False, cost: int = 0
+) -> Callable[..., Feature]:
     """Declare a function as a feature of the same name. `needs` has names, separated by spaces."""
-    return lambda add: Feature(add.__name__, add, is_in, tuple(needs.split()), robots)
+    return lambda add: Feature(add.__name__, add, is_in, tuple(needs.split()), robots, divides, cost)
 
 
 def features_of(*modules: ModuleType) -> dict[str, Feature]:

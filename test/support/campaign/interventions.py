@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Sequence
 from random import Random
 from typing import TYPE_CHECKING
 
@@ -11,13 +12,17 @@ import numpy as np
 from campaign.draft import CALM_S, interval
 from campaign.loads import LoadHandling
 from swarm_consensus.network.channel import Outage
-from swarm_consensus.robot.messages import ExternalInput, VelocityCommand
+from swarm_consensus.robot.messages import ExternalInput, Status, VelocityCommand
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.overruns import Overruns
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
 
 if TYPE_CHECKING:
     from campaign.cases import Case
+
+_CROSSED_S = CALM_S + 30.0  # until which a run waits for a robot to cross a divided site
+_MOVING = 0.1  # m/s
 
 
 class Interventions(LoadHandling):
@@ -30,9 +35,24 @@ class Interventions(LoadHandling):
         if "late_ticks" in case.interventions:
             self.overruns = late_ticks(engine, case.seed)
         self._commands = HostileCommands(engine, case.seed) if "hostile_commands" in case.interventions else None
+        self._must_cross = bool(engine.scenario.zones or engine.scenario.terrain)
+        self._statuses: Sequence[Status | None] = ()
 
     def before_tick(self) -> dict[int, ExternalInput]:
         return {} if self._commands is None else self._commands.inputs()
+
+    def after_tick(self, statuses: Sequence[Status | None]) -> None:
+        super().after_tick(statuses)
+        self._statuses = statuses
+        if self._must_cross and (self.engine.truth.position[self.engine.alive, 0] > 0.0).any():
+            self._must_cross = False
+
+    def is_busy(self) -> bool:
+        """If the faults have kept all robots from the site's zones or ridge, let those that are under way get there."""
+        if not self._must_cross or self.engine.time >= _CROSSED_S:
+            return False
+        is_moving = np.linalg.norm(self.engine.truth.velocity, axis=1).max() > _MOVING
+        return is_moving or any(status and status.reason in (Reason.NONE, Reason.WAITING) for status in self._statuses)
 
 
 def one_way_links(engine: Engine, seed: int) -> list[Outage]:

@@ -10,6 +10,7 @@ from typing import Any
 import numpy as np
 import shapely
 
+from campaign.closures import ClosureJudge
 from campaign.draft import SURVEY
 from campaign.findings import JAM, OUTSIDE, Finding
 from swarm_consensus.evaluation.judge import Expectation
@@ -60,12 +61,14 @@ class GroundTruthJudge:
         self._duties = duties
         self._scenario = engine.scenario
         self._monitor = Monitor(engine.scenario, engine.robots, engine.world.substeps)
+        self._closures = ClosureJudge(engine.scenario, engine.robots)
         self._records: list[TickRecord] = []
         self._counts_at_calm: dict[str, int] = {}
         engine.observers += [self._monitor, self]
 
     def record(self, record: TickRecord) -> None:
         self._records.append(record)
+        self._closures.look(record)
 
     def observe(self, path: Array) -> None:
         if not self._counts_at_calm and self._engine.time >= self._calm_s:
@@ -85,7 +88,7 @@ class GroundTruthJudge:
             if not each.held and not self._is_excused(each)
         ]
         violations = [each for each in unmet if not each.is_eventual]
-        violations += [*self._ignored_halts(), *self._wrong_ways(verdict)]
+        violations += [*self._ignored_halts(), *self._wrong_ways(verdict), *self._closures.findings]
         if math.isinf(self._calm_s):
             return violations, []
         pending = [each for each in unmet if each.is_eventual]
@@ -170,7 +173,10 @@ class GroundTruthJudge:
         )
 
     def _ignored_halts(self) -> Iterator[Finding]:
-        """A rover that receives a halt stands until `resume`. An order to go down may commit later, and lift it."""
+        """A rover that receives a halt stands until `resume`. An order to go down may commit later, and lift it.
+
+        It holds its estimated position, so its body may follow the position error from one bound to the other.
+        """
         commands = self._scenario.commands
         if any(each.order in ("home", "land") for each in commands):
             return
@@ -180,7 +186,7 @@ class GroundTruthJudge:
             for index, robot in enumerate(self._engine.robots):
                 if robot.model.dims == 2 and all(each.alive[index] for each in around):
                     moved = self._travel(index, halt + _BRAKING_S, end)
-                    if moved > _MOVED_M:
+                    if moved > _MOVED_M + 2.0 * robot.model.localisation[0]:
                         yield Finding("ignored_halt", f"{robot.name} moves {moved:.2f} m after the halt at {halt} s")
 
     def _wrong_ways(self, verdict: Verdict) -> Iterator[Finding]:
@@ -190,8 +196,11 @@ class GroundTruthJudge:
             yield Finding("wrong_way", f"a robot moves {back} m against a lane")
 
     def _travel(self, robot: int, begin: float, end: float = math.inf) -> float:
-        """Return how far a robot gets from where it is at `begin`, m."""
-        path = np.array([each.truth.position[robot] for each in self._records if begin <= each.time <= end])
+        """Return how far a robot gets from where it is at `begin`, m. Being carried does not count."""
+        records = [each for each in self._records if begin <= each.time <= end]
+        path = np.array([each.truth.position[robot] for each in records])
+        for index in [index for index, each in enumerate(records) if index and robot in each.carried]:
+            path[index:] -= path[index] - path[index - 1]
         return float(np.linalg.norm(path - path[0], axis=1).max()) if len(path) else 0.0
 
     def _counts(self, verdict: Verdict) -> dict[str, int]:

@@ -7,19 +7,26 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from functools import cache
-from itertools import combinations, cycle, islice
+from itertools import combinations
 from random import Random
 
 from campaign.features import FEATURES, INCOMPATIBLE, MISSIONS
 
-ROWS = 52
+_MISSIONS = [*MISSIONS] * 4 + ["tasks"] * 2  # of the rows; tasks are the main job
+ROWS = len(_MISSIONS)
+_RESTARTS = 20
 _SHARE = 0.04  # of the features outside its row that a seed gets
 _SMALL_FLEET = 4  # robots; the worlds of smaller fleets cost about as much
 
 
+@cache
+def _with_own_needs(name: str) -> frozenset[str]:
+    return with_needs(FEATURES[name].needs) | {name}
+
+
 def with_needs(names: Iterable[str]) -> frozenset[str]:
     """Return the features with all that they need."""
-    return frozenset(each for name in names for each in (name, *with_needs(FEATURES[name].needs)))
+    return frozenset().union(*map(_with_own_needs, names))
 
 
 def are_compatible(names: frozenset[str]) -> bool:
@@ -30,28 +37,54 @@ def compatible_pairs() -> list[tuple[str, str]]:
     return [pair for pair in combinations(FEATURES, 2) if are_compatible(with_needs(pair))]
 
 
+@cache
 def _fleet_size(names: frozenset[str]) -> int:
     return max(_SMALL_FLEET, *[FEATURES[name].robots for name in names])
 
 
-def _growth(row: frozenset[str], more: frozenset[str]) -> tuple[int, int]:
-    """Return the cost of adding features to a row. Large fleets are slow, so they get few rows and few features."""
-    before, after = _fleet_size(row), _fleet_size(row | more)
-    return after - before, (after * len(row | more)) ** 2 - (before * len(row)) ** 2
+def _cost(names: frozenset[str]) -> int:
+    return sum(FEATURES[name].cost for name in names)
+
+
+def _growth(row: frozenset[str], more: frozenset[str]) -> tuple[int, int, int]:
+    """Return what it costs to add features to a row: first in robots, then in CPU time, then in crowding.
+
+    Large fleets are slow, so they get few rows and few features. Costly features gather in few rows.
+    """
+    before = _fleet_size(row)
+    after = max(before, _fleet_size(more))
+    crowding = (after * len(row | more)) ** 2 - (before * len(row)) ** 2
+    return after - before, after * _cost(more - row), crowding
+
+
+def _difficulty(names: frozenset[str]) -> tuple[int, bool, int, int]:
+    """Few rows have a large fleet, or any one mission. Among those, features that exclude others have least choice."""
+    exclusions = sum(not names.isdisjoint(pair) for pair in INCOMPATIBLE)
+    return _fleet_size(names), not names.isdisjoint(MISSIONS), exclusions, _cost(names)
+
+
+def _add(rows: list[frozenset[str]], needed: frozenset[str]) -> bool:
+    """Put some features into the row where they cost least, and return whether any row has room for them."""
+    if any(needed <= row for row in rows):
+        return True
+    for index in sorted(range(ROWS), key=lambda index: _growth(rows[index], needed)):
+        if are_compatible(rows[index] | needed):
+            rows[index] |= needed
+            return True
+    return False
 
 
 @cache
 def covering_array() -> list[frozenset[str]]:
-    """Put each pair into the row where it costs least, beginning with the pairs that need the most robots."""
-    missions = cycle([*MISSIONS, "tasks", "tasks"])  # tasks are the main job
-    rows = [with_needs([mission]) for mission in islice(missions, ROWS)]
-    for pair in sorted(compatible_pairs(), key=lambda pair: -_fleet_size(with_needs(pair))):
-        needed = with_needs(pair)
-        by_growth = sorted(range(ROWS), key=lambda index: _growth(rows[index], needed))
-        best = next((index for index in by_growth if are_compatible(rows[index] | needed)), None)
-        assert best is not None, f"no row has room for {pair}; increase ROWS"
-        rows[best] |= needed
-    return rows
+    """Add the pairs in the order of their difficulty. If one finds no room, begin again with it."""
+    pairs = sorted(map(with_needs, compatible_pairs()), key=_difficulty, reverse=True)
+    for _ in range(_RESTARTS):
+        rows = [with_needs([mission]) for mission in _MISSIONS]
+        left_out = next((pair for pair in pairs if not _add(rows, pair)), None)
+        if left_out is None:
+            return rows
+        pairs.insert(0, left_out)
+    raise AssertionError(f"no row has room for {', '.join(sorted(left_out))}; add one to _MISSIONS")
 
 
 def features_of_seed(seed: int) -> frozenset[str]:

@@ -3,11 +3,11 @@
 from itertools import combinations
 
 from campaign.feature import features_of
-from campaign.features import faults, fleet, missions, numbers, radio, roles, site, systems
+from campaign.features import faults, fleet, missions, numbers, places, radio, roles, site, systems, zones
 
 FLEET = features_of(fleet)
 MISSIONS = features_of(missions)
-FEATURES = features_of(fleet, roles, missions, systems, numbers, site, radio, faults)
+FEATURES = features_of(fleet, roles, missions, systems, places, zones, numbers, site, radio, faults)
 
 INCOMPATIBLE = {
     **dict.fromkeys(combinations(MISSIONS, 2), "a world has one mission"),
@@ -19,4 +19,16 @@ INCOMPATIBLE = {
     ("squads", "tasks"): "refused: tasks need one log",
     ("squads", "anywhere"): "refused: squads are formed from the start positions of a fixed roster",
     ("decision", "added_robot"): "refused: the quorum of a decision is a share of a fixed set of voters",
+    ("squads", "zone_capacity"): "refused: the leases of a zone need one log",
+    ("squads", "doors"): "refused: the leases of a door need one log",
+    ("drones", "zone_capacity"): "refused: only rovers obey a capacity",
+    ("drones", "doors"): "refused: only rovers obey a door",
+    ("drones", "scanner_separation"): "refused: a drone leaves the scan plane",
+    ("apart", "scanner_separation"): "refused: such rovers need no territories",
+    ("scanner_separation", "redundant_links"): "refused: such rovers keep no links",
+    ("access_points", "redundant_links"): "refused: robots keep no links through access points",
+    ("terrain", "people"): "refused: simulated pedestrians need level ground",
+    ("terrain", "rectangles"): "only rovers are rectangles, and terrain is for drones alone",
+    ("one_way_lanes", "terrain"): "only rovers obey lanes, and terrain is for drones alone",
+    ("approaches", "terrain"): "only rovers have approaches, and terrain is for drones alone",
 }

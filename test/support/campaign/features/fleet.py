@@ -1,4 +1,4 @@
-"""Features that choose the vehicles. Each changes a list of presets, which at first are all `rover`."""
+"""Features that choose the vehicles. Each changes a list of presets, at first all `rover`, or drones over terrain."""
 
 from campaign.feature import feature
 from swarm_consensus.robot.presets import presets

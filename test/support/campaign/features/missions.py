@@ -63,8 +63,10 @@ def follow(draft, rng):
 
 @feature(_runs("formation"))
 def formation(draft, rng):
-    draft.set("mission", behaviour="formation", goal_m=[0, 0], slots_m=draft.site.places(rng, len(draft.workers)))
-    draft.site.keep_free([0, 0])
+    places = draft.site.places(rng, len(draft.workers))
+    x, y = places[0]
+    slots = [[round(east - x, 2), round(north - y, 2)] for east, north in places]
+    draft.set("mission", behaviour="formation", goal_m=[x, y], slots_m=slots)
 
 
 @feature(_runs("coverage"))

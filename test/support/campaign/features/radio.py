@@ -30,6 +30,12 @@ def blocking_walls(draft, rng):
     draft.set("radio", walls="block", **rng.choice([{}, {}, {"wall_loss_db": 7}]))
 
 
+@feature(lambda case: case.scenario.radio.access_points_m)
+def access_points(draft, rng):
+    """Even with a short range, they cover the floor where no wall is in the way."""
+    draft.set("radio", access_points_m=[[round(side * 0.5 * draft.site.half_x, 2), 0.0] for side in (-1, 1)])
+
+
 @feature(lambda case: case.scenario.control.redundancy == 0)
 def no_links(draft, rng):
     draft.set("control", redundancy=0)

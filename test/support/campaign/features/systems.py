@@ -10,11 +10,11 @@ def _has_order(*orders):
     return lambda case: any(command.order in orders for command in case.scenario.commands)
 
 
-def _order(draft, at_s, order, operator="ada", **arguments):
+def give_order(draft, at_s, order, operator="ada", **arguments):
     draft.append("commands", at_s=at_s, operator=operator, order=order, heard_by=list(draft.names), **arguments)
 
 
-@feature(lambda case: case.scenario.agreement is not None)
+@feature(lambda case: case.scenario.agreement is not None, cost=1)
 def log(draft, rng):
     draft.set("agreement", report_s=4)
     if "anywhere" not in draft.features:  # the verdict counts a minority among the initial voters
@@ -40,16 +40,31 @@ def squads(draft, rng):
     draft.world["expect"].pop("minority_commits", None)
 
 
-@feature(lambda case: any(task.survey for task in case.scenario.tasks), needs="tasks")
-def survey(draft, rng):
-    (centre,), half = draft.site.places(rng, 1), 0.9 * draft.site.unit
+def _area(draft, rng, half):
+    """Draw a square of two lanes, and allow the time for it: twice the lanes and the way. `half` is its swath, m."""
+    (centre,) = draft.site.places(rng, 1)
     corners = rectangle(*centre, half, half)
     for corner in corners:
         draft.site.keep_free(corner)
-    draft.append("tasks", name=SURVEY, at_s=between(rng, 0, 10), survey={"polygon_m": corners, "swath_m": half})
-    draft.set("expect", tasks_done=len(draft.world["tasks"]))
     slowest = min(each["speed_m_s"] for each in draft.world["vehicles"].values())
-    draft.world["duration_s"] += round(2 * (8 * half + 2 * draft.site.half_x) / slowest)  # twice the lanes and the way
+    draft.world["duration_s"] += round(2 * (8 * half + 2 * draft.site.half_x) / slowest)
+    height = {"above_ground_m": draft.site.ceiling} if "terrain" in draft.features else {}
+    return {"polygon_m": corners, "swath_m": half, **height}
+
+
+@feature(lambda case: any(task.survey for task in case.scenario.tasks), needs="tasks", cost=1)
+def survey(draft, rng):
+    draft.append("tasks", name=SURVEY, at_s=between(rng, 0, 10), survey=_area(draft, rng, 0.9 * draft.site.unit))
+    draft.set("expect", tasks_done=len(draft.world["tasks"]))
+
+
+@feature(lambda case: any(task.search for task in case.scenario.tasks), needs="tasks", cost=1)
+def search(draft, rng):
+    area = _area(draft, rng, 0.5 * draft.site.unit)
+    (west, south), _, (east, north), _ = area["polygon_m"]
+    target = [between(rng, west, east), between(rng, south, north)]
+    draft.append("tasks", name="search", at_s=between(rng, 0, 10), search=area | {"target_m": target})
+    draft.set("expect", tasks_done=len(draft.world["tasks"]))
 
 
 @feature(lambda case: case.scenario.security)
@@ -63,9 +78,17 @@ def operators(draft, rng):
     draft.append("operators", name="ada", role="administrator")
     draft.set("expect", orders_agree=True)
     if "tasks" in draft.features:
-        _order(draft, CALM_S + 1, "behaviour", behaviour="tasks")
-        _order(draft, CALM_S + 2, "arm")
-        _order(draft, CALM_S + 20, "arm")  # for a drone that was still landing
+        give_order(draft, CALM_S + 1, "behaviour", behaviour="tasks")
+        give_order(draft, CALM_S + 2, "arm")
+        give_order(draft, CALM_S + 20, "arm")  # for a drone that was still landing
+    elif "terrain" in draft.features:  # a drone that the faults have grounded is yet to cross the ridge
+        give_order(draft, CALM_S + 1, "arm")
+
+
+@feature(lambda case: not case.scenario.armed, needs="operators")
+def disarmed_start(draft, rng):
+    draft.world["armed"] = False
+    give_order(draft, between(rng, 0.5, 3.5), "arm")
 
 
 @feature(_has_order("goto", "home", "land", "disarm", "fence"), needs="operators")
@@ -80,13 +103,13 @@ def orders(draft, rng):
         "disarm": rng.choice([some, {}]),
     }
     for order in rng.sample(list(choices), rng.randint(1, 2)):
-        _order(draft, between(rng, 4, 13), order, **choices[order])
+        give_order(draft, between(rng, 4, 13), order, **choices[order])
 
 
 @feature(_has_order("halt"), needs="operators")
 def halt(draft, rng):
-    _order(draft, between(rng, 13.5 if "orders" in draft.features else 4, CALM_S - 4), "halt")
-    _order(draft, CALM_S, "resume")
+    give_order(draft, between(rng, 13.5 if "orders" in draft.features else 4, CALM_S - 4), "halt")
+    give_order(draft, CALM_S, "resume")
 
 
 @feature(_has_order("revoke"), needs="operators")
@@ -95,8 +118,8 @@ def revocation(draft, rng):
     dismissed = between(rng, 6, CALM_S - 6)
     draft.append("operators", name="bob", role="operator")
     for at_s, goal in zip((dismissed - 3, dismissed + 5), draft.site.places(rng, 2), strict=True):
-        _order(draft, round(at_s, 2), "goto", "bob", goal_m=goal, to=[rng.choice(draft.workers)])
-    _order(draft, dismissed, "revoke", who="bob")
+        give_order(draft, round(at_s, 2), "goto", "bob", goal_m=goal, to=[rng.choice(draft.workers)])
+    give_order(draft, dismissed, "revoke", who="bob")
     draft.set("expect", dismissed_obeyed_s=2.6)
 
 
@@ -138,7 +161,7 @@ def claims(draft, rng):
     draft.set("claims", lease_s=20)
 
 
-@feature(lambda case: case.scenario.sortie is not None, needs="drones inertia")
+@feature(lambda case: case.scenario.sortie is not None, needs="drones inertia", cost=2)
 def sortie(draft, rng):
     draft.set("sortie", boot_s=1, gnss_accuracy_m=0)
     draft.set("expect", unordered_arming=0)
