@@ -69,7 +69,9 @@ class Reservations:
 
     def add_disc(self, robot: int, x: float, y: float, radius: float, toll: float) -> None:
         """Reserve a disc for good. A robot that is inside it may keep its present distance."""
-        self._discs.append(Disc(robot, x, y, min(radius, math.hypot(x - self.x, y - self.y) - _SLACK), toll))
+        radius = min(radius, math.hypot(x - self.x, y - self.y) - _SLACK)
+        if radius > 0.0:  # from its centre, as on a dock, every way leads out
+            self._discs.append(Disc(robot, x, y, radius, toll))
 
     def add_trajectory(
         self, robot: int, trajectory: Trajectory, stays: bool, radius: float, stands: bool = False

@@ -95,3 +95,9 @@ def test_simplified_trajectory_stays_within_its_tolerance(steps: list) -> None:
     trajectory = [(time, 0.05 * x, 0.05 * y) for time, (_, (x, y)) in zip(times, steps, strict=True)]
     fewer = simplified(trajectory, 0.1)
     assert all(math.dist(position_at(fewer, time), (x, y)) <= 0.1 + 1e-9 for time, x, y in trajectory)
+
+
+def test_robot_at_the_centre_of_a_closed_dock_may_leave_it() -> None:
+    reserved = Reservations(0.0, 0.001, 0.0)
+    reserved.add_disc(NOBODY, 0.0, 0.0, 1.5, math.inf)
+    assert reserved.first_disc(timed([[0.001, 0.0], [3.0, 0.0]], 0.0, SPEED, math.inf)) is None
