@@ -313,7 +313,9 @@ class MotionGuidance:
         self.progress.update(preferred, step.start, decision.active, self._intents.winner)
         if preferred.arrived:
             tracking.stall.blocked = False
-        override = self.arbiter.override
+        override, pose = self.arbiter.override, tracking.pose
+        if pose is not None and override is not None and override.heading is not None and self._dims == 3:
+            tracking.gaze.face(override.heading, pose.heading)  # also during an announced stop
         if tracking.stall.blocked:
             decision.is_moving = False
             decision.cause = STALLED
@@ -353,9 +355,7 @@ class MotionGuidance:
                 active = (*active, TEAMMATES)
             if pose is not None and self._perception.is_working and not preferred.arrived:
                 tracking.gaze.update(requested, step.result, pose.heading)
-            override, law = self.arbiter.override, self.arbiter.law
-            if pose is not None and override is not None and override.heading is not None and self._dims == 3:
-                tracking.gaze.face(override.heading, pose.heading)
+            law = self.arbiter.law
             active = (*active, _STRAYED) if tracking.body.strayed else active
             decision.is_moving = step.result.feasible
             near_cylinder, has_budget = bool(self._neighbours.uncertain), law is not None and law.reads_graph
