@@ -55,6 +55,7 @@ from swarm_consensus.systems.operators.roles import (
 )
 from swarm_consensus.systems.operators.zone_orders import ZoneOrders
 
+MOTION = {"goal", "altitude", "behaviour"}  # subjects of `ABOUT` that a landing ends
 ABOUT = {
     "goto": "goal",
     "route": "goal",

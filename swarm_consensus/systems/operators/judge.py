@@ -21,6 +21,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import group_of, members
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.operators.commands import ABOUT, MOTION
 from swarm_consensus.systems.operators.device import StationReply
 from swarm_consensus.systems.operators.in_force import in_force
 from swarm_consensus.systems.operators.restraints import Restraint, RestraintJudge
@@ -28,6 +29,7 @@ from swarm_consensus.systems.operators.roles import ONCE, Ruling
 from swarm_consensus.systems.operators.status import RulingsStatus
 from swarm_consensus.systems.shared_log.layout import layout_of
 
+_ON_THE_GROUND = (LifeState.PREFLIGHT, LifeState.READY, LifeState.LANDED)
 _STOPS = {"halt", "land", "home", "disarm"}  # orders that require a robot to stop
 COMMITS = 1000  # commit times that are kept; a ruling is observed long before that many more
 SAMPLE_S = 0.5  # least time between two records of the orders in force
@@ -55,6 +57,7 @@ class OrdersJudge(Judge):
         self._answered: set[int] = set()  # scripted commands with a final ruling
         self._rulings: dict[tuple[int, str], dict[str, Any]] = {}  # rows of the verdict, by log index and author
         self._denied: dict[str, str] = {}  # by order: the first denial that a robot reported
+        self._ended_by_landing: set[int] = set()  # log indexes
         self._seen: set[int] = set()  # entries that at least one robot obeyed
         self._goals: dict[int, tuple[float, float] | None] = {}  # ordered goal by robot; None: ordered to stop
         self._sent: list[tuple[float, ...]] = []  # tick, robot, goal from then on, m; NaN: no ordered goal
@@ -81,6 +84,9 @@ class OrdersJudge(Judge):
             known, self._reports[robot] = self._reports.get(robot), status.orders
             if known is None or known.obeyed != status.orders.obeyed:
                 self._changed = True
+                if known is not None and status.state in _ON_THE_GROUND and self._flies[robot]:
+                    ended = [order for order in known.obeyed if order not in status.orders.obeyed]
+                    self._ended_by_landing |= {order.index for order in ended if ABOUT.get(order.action) in MOTION}
                 for order in status.orders.obeyed:
                     if order.index and (known is None or order not in known.obeyed):
                         self._note(robot, order, record.time)
@@ -239,7 +245,7 @@ class OrdersJudge(Judge):
 
     def _agree(self, wanted: bool) -> Expectation:
         living = [] if self._record is None else np.flatnonzero(self._record.alive).tolist()
-        obeyed = {robot: tuple([order.index for order in each.obeyed]) for robot, each in self._reports.items()}
+        obeyed = {robot: self._comparable(each) for robot, each in self._reports.items()}
         newest: dict[tuple[bool, ...], set[tuple[int, ...]]] = {}  # grouped by the orders that address a robot
         for robot in living:
             newest.setdefault(self._addressed(robot), set()).add(obeyed.get(robot, ()))
@@ -247,6 +253,10 @@ class OrdersJudge(Judge):
         value = "yes" if found else "no"
         detail = self.twice or "; ".join(f"{self._names[robot]}: {obeyed.get(robot, ())}" for robot in living)
         return Expectation("orders_agree", "yes" if wanted else "no", value, found == wanted, "" if found else detail)
+
+    def _comparable(self, report: OrdersStatus) -> tuple[int, ...]:
+        """Return the log indexes of a robot's orders, without those that some drone has ended by landing."""
+        return tuple([order.index for order in report.obeyed if order.index not in self._ended_by_landing])
 
     def _addressed(self, robot: int) -> tuple[bool, ...]:
         """Return, for each command with addressees, whether it addresses this robot."""

@@ -37,6 +37,7 @@ from swarm_consensus.systems.operators.authority import FreshnessGate
 from swarm_consensus.systems.operators.commands import (
     ABOUT,
     MOST,
+    MOTION,
     RESTRAINTS,
     STATE_S,
     Commands,
@@ -91,9 +92,8 @@ LONGEST = 160  # characters of a reason in a reply
 OBJECTION = 14  # bytes that an objection adds to a log entry, besides its reason
 SPARE = OBJECTION + 18  # bytes that an order in `ONCE` leaves free: only an objection can deny it for its content
 AGAIN_S = 3  # s after which a repeated request without a ruling is proposed again
-_MOTION = {"goal", "altitude", "behaviour"}  # subjects that a landing ends
 _OUT_OF_SERVICE = {"goal", "behaviour", "suspension"}  # subjects that `reinstate` ends
-_TASK = {*_MOTION, "fence"}  # subjects that change the task
+_TASK = {*MOTION, "fence"}  # subjects that change the task
 _DESCENTS = {"land": Descent.HERE, "home": Descent.HOME}
 _encoder = msgspec.msgpack.Encoder()
 
@@ -449,7 +449,7 @@ class OrderDesk:
         if self._standing[0] is not self.machine.standing:
             found = self.machine.standing_of(self._own)
             ended = {
-                about for about in _MOTION & found.keys() if self.machine.brought(found[about].index) < self._landed
+                about for about in MOTION & found.keys() if self.machine.brought(found[about].index) < self._landed
             }
             if (last := found.get("reinstatement")) is not None:
                 ended |= {about for about in _OUT_OF_SERVICE & found.keys() if found[about].index < last.index}
