@@ -72,8 +72,8 @@ def build(
     frame.offer(territories)
     if neighbours.sensed is not None:
         frame.offer(neighbours.sensed.note(neighbours.links.maintained, neighbours.heard))
-    turns = [behaviour, *parts.say(_TURNS, frame.left)]
-    for messages in turns if odd else reversed(turns):
+    turns = parts.say(_TURNS, frame.left, later_first=not odd)
+    for messages in [behaviour, *turns] if odd else [*turns, behaviour]:
         frame.offer(messages)
     for messages in parts.say(_OFFERED, frame.left, later_first=not odd):
         frame.offer(messages)

@@ -57,6 +57,7 @@ class FilesComponent(SystemComponent):
 
     def act(self, position: Array | None) -> None:
         self.bundles.act(self._tick)
+        self.priority = Priority.TURNS if self.bundles.is_crowded_out else Priority.REST
 
     def say(self, room: int) -> tuple[Raw, ...]:
         return self.bundles.take(room)

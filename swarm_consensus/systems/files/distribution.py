@@ -67,6 +67,7 @@ class FileDistribution:
         self._disk, self._activations, self._ask = disk, activations, ask
         self._credit = 0  # bytes times rate
         self._out: list[Message] = []
+        self._crowded_out = 0  # frames in a row that had no room for a message
         self._last_seen: dict[int, int] = {}  # by neighbour: tick of its last message
         self._tick = 0
         self._asked = -rate
@@ -186,17 +187,26 @@ class FileDistribution:
             return ()
         serves = not any(isinstance(message, FileChunk) for message in self._out)
         self._out = [*self._out, *self.transfer.tick(serves)][-OUTBOX:]
-        room = min(room, self._credit // self._rate)
         notes: list[Raw] = []
+        lacks_room = has_chunk = False
         for message in list(self._out):
             note = packed(Note(TOPIC, Raw(pack_message(message))))
-            if len(note) <= room:
+            if len(note) > room:
+                lacks_room = True
+            elif len(note) <= self._credit // self._rate:
                 room -= len(note)
                 self._out.remove(message)
                 self._credit -= len(note) * self._rate
                 self.sent += len(note)
                 notes.append(note)
+                has_chunk = has_chunk or isinstance(message, FileChunk)
+        self._crowded_out = self._crowded_out + 1 if lacks_room and not has_chunk else 0
         return tuple(notes)
+
+    @property
+    def is_crowded_out(self) -> bool:
+        """Whether the robot's other messages have left no room for a chunk for a second."""
+        return self._crowded_out >= self._rate
 
     def status(self, names: Sequence[str]) -> BundleStatus | None:
         """Return the bundle's status, with robot names; None if this robot knows of no bundle."""
