@@ -211,7 +211,7 @@ def test_only_the_tick_steps_the_shield_and_only_the_vehicles_monitor_resets_it(
 
 @pytest.mark.slow
 def test_the_core_imports_nothing_that_proposes():
-    allowed = ("safety", "arrays", "errors", "network.frame", "network.decoded_frame")
+    allowed = ("safety", "utilities.arrays", "errors", "network.frame", "network.decoded_frame")
     core, beyond, _ = audited_core.groups().values()
     files = list((PACKAGE / "safety").rglob("*.py"))
     assert {path for path in files if path.name != "__init__.py"} <= {*core, *beyond}
