@@ -9,8 +9,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.safety.rectangle.shape import distances_to
+from swarm_consensus.safety.body.shape import distances_to
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.pedestrians import Crowd
@@ -29,7 +30,7 @@ class Touch(NamedTuple):
     time: float  # s
     robot: int
     pedestrian: int
-    speed: float  # m/s, of the robot
+    speed: float  # m/s, of the robot's fastest point
     at_fault: bool
 
 
@@ -45,7 +46,7 @@ class PedestrianJudge(Judge):
         self._crowd, self._tell = Crowd(scenario.pedestrians), tell
         self._names = [robot.name for robot in robots]
         self._radius = np.array([robot.model.radius for robot in robots])
-        self._footprints = [robot.model.footprint for robot in robots]
+        self._models = [robot.model for robot in robots]
         self._truth: Truth | None = None  # at the start of the period
         self._people, self._most = scenario.people, scenario.expect.pedestrian_contacts or 0
         self._period = 1.0 / scenario.control.rate_hz
@@ -75,8 +76,9 @@ class PedestrianJudge(Judge):
             begins = touches & ~np.append((robot, person) in self._touching, touches[:-1]) & self._alive[robot]
             for k in np.flatnonzero(begins).tolist():
                 velocity = (path[k, robot] - (path[k - 1] if k else self._start)[robot]) / step
-                at_fault = self._is_at_fault(velocity, towards[k], aside[k], above[k])
-                found.append(Touch(float(times[k]), robot, person, float(length(velocity)), at_fault))
+                speed = self._speed(robot, velocity)
+                at_fault = self._is_at_fault(speed, velocity, towards[k], aside[k], above[k])
+                found.append(Touch(float(times[k]), robot, person, speed, at_fault))
         self._touching = touching
         for touch in sorted(found):
             self.touches.append(touch)
@@ -85,17 +87,24 @@ class PedestrianJudge(Judge):
 
     def _from_footprint(self, robot: int, offsets: NDArray[np.complex128]) -> Array | float:
         """Return the distance of a point from a rectangular robot in each step, m; 0 for a round robot."""
-        footprint, truth = self._footprints[robot], self._truth
+        footprint, truth = self._models[robot].footprint, self._truth
         if footprint is None or truth is None:
             return 0.0
         turns = truth.angular_velocity[robot, 2] * np.linspace(0.0, self._period, len(offsets) + 1)[1:]
         seen = offsets * np.exp(-1j * (heading_of(truth.orientation[robot]) + turns))
         return distances_to(footprint, seen)
 
-    def _is_at_fault(self, velocity: Array, towards: complex, aside: float, above: float) -> bool:
+    def _speed(self, robot: int, velocity: Array) -> float:
+        """Return the speed of a robot's fastest point, given the velocity of its centre; m/s."""
+        model = self._models[robot]
+        if model.footprint is None or self._truth is None:
+            return float(length(velocity))
+        return fastest_speed(model, self._truth, robot, complex(velocity[0], velocity[1]))
+
+    def _is_at_fault(self, speed: float, velocity: Array, towards: complex, aside: float, above: float) -> bool:
         """`towards` leads to the person's axis; their nearest point is `aside` m that way and `above` m lower."""
         if self._people is not None:
-            return bool(length(velocity) > self._people.contact_speed_m_s)
+            return speed > self._people.contact_speed_m_s
         way = np.array([towards.real, towards.imag, 0.0])
         if above:
             way = way * aside / max(abs(towards), 1e-9) - (0.0, 0.0, above)

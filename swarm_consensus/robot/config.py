@@ -76,6 +76,7 @@ class AgentConfig(SafetyConfig):
     terrain: Terrain | None = None  # None: the ground is level, at z = 0
     zones: tuple[Zone, ...] = ()
     teammates: TeammateModel | None = None  # None: the radio alone keeps robots apart
+    takeover: int = 0  # ticks for which a joystick's command is valid; 0 if it is not in ``external.takeover``
     graph: GraphSchedule | None = None  # whom a law listens to; None: the robots that it hears directly
     assist: bool = True  # False: only the shield changes the command of the mission's behaviour or of a policy
 

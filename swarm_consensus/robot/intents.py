@@ -82,8 +82,6 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
         The place at which the robot waits for the user's docking controller.
     awaits_log
         The work cannot go on without the replicated log, so the robot should be in radio contact.
-    is_manual
-        A joystick has taken the robot over from its mission.
     """
 
     goal: TripGoal | None = None
@@ -95,7 +93,6 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
     queues_behind: int | None = None
     awaits_controller: Destination | None = None
     awaits_log: bool = False
-    is_manual: bool = False
 
     def dock_target(self) -> Array | None:
         """Return the end of its path, (2,) m, if it is a visit to a dock; else None."""

@@ -51,6 +51,7 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
     elif life.state is LifeState.IN_SWARM:
         _report_progress(status, robot)
     if shield.filter.teammates is not None:
+        _report_impasse(status, shield.filter.teammates, decision)
         _report_invisible(status, robot, shield.filter.teammates, decision)
     return status
 
@@ -90,6 +91,15 @@ def _report_progress(status: Status, robot: Parts) -> None:
         status.detail = unseen
     if robot.neighbours.parking_closed:
         _report_closed_goal(status, robot)
+
+
+def _report_impasse(status: Status, teammates: TeammateRule, decision: TickDecision) -> None:
+    """Say why a robot that wants to move cannot, if no other stop applies."""
+    impasse = teammates.impasse
+    if impasse is not None and decision.is_moving and status.reason is not Reason.ARRIVED and any(decision.desired):
+        status.mode = impasse.text
+        status.reason = impasse.reason
+        status.detail = impasse.detail
 
 
 def _report_invisible(status: Status, robot: Parts, teammates: TeammateRule, decision: TickDecision) -> None:

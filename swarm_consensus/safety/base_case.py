@@ -111,7 +111,7 @@ class BaseCase:
 
     def _check_walls(self) -> None:
         wall = self._filter.nearest_obstacle(self._peers.here, self._clearance)
-        if wall is not None and self._filter.corridor.active is None and not self._filter.is_in_passage:
+        if wall is not None and not self._filter.is_close:
             self._note(self._clearance - wall.distance, wall.offset, wall.limit.name, "")
 
     def _check_borders(self) -> None:

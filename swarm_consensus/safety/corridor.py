@@ -1,8 +1,8 @@
 """The approach corridor of a station, in which a rover may come closer to walls than its wall clearance.
 
 A rover is *in* a corridor from a request or a placement there, until it has left through the entrance. Meanwhile its
-segment stays in the corridor's rectangle, its speed is limited, and it keeps its radius from walls, but no margin for
-its errors. Other robots are avoided as everywhere. See "Approach corridors" in docs/specification/guarantees.md.
+segment stays in the corridor's rectangle, and its speed is limited. `BodyRule` keeps its body from everything but the
+station. See "Approach corridors" in docs/specification/guarantees.md.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import VehicleModel
 
-SPEED: Final = 0.3  # m/s, that neither the setpoint nor a command exceeds in a corridor
+SPEED: Final = 0.3  # m/s, that neither the setpoint nor any point of the body exceeds in a corridor
 HALF_WIDTH: Final = 0.12  # m
 MOUTH: Final = 0.2  # m, by which the rectangle extends behind the entrance
 _OVERRUN: Final = 0.02  # m, by which it extends beyond the pose, besides the localisation error
@@ -26,12 +26,18 @@ _LIMIT: Final = Limit("corridor")
 
 @dataclass(frozen=True, slots=True)
 class ApproachCorridor:
-    """The straight way of `length`, m, that ends at (x, y), m, with a `heading`, rad."""
+    """The straight way of `length`, m, that ends at (x, y), m, in the direction `heading`, rad."""
 
     x: float
     y: float
     heading: float
     length: float
+    backwards: bool = False  # the rover reverses in
+
+    @property
+    def docked_heading(self) -> float:
+        """The direction that the rover faces, rad."""
+        return self.heading + math.pi if self.backwards else self.heading
 
     def coordinates(self, x: float, y: float) -> tuple[float, float]:
         """Return how far a point is beyond the end, and to the left of the centre line, m."""
@@ -43,6 +49,11 @@ class ApproachCorridor:
         return self.x + ahead * math.cos(self.heading), self.y + ahead * math.sin(self.heading)
 
 
+def overrun(vehicle: VehicleModel) -> float:
+    """Return how far beyond a docked pose a rover may go, m. A docking controller needs that to correct its errors."""
+    return _OVERRUN + vehicle.localisation[0]
+
+
 class CorridorRule:
     """One rover's state. Set `requested` in each tick, and call `update` before the constraints are collected.
 
@@ -50,14 +61,11 @@ class CorridorRule:
     ----------
     active
         The corridor that the rover is in, or None.
-    clearance
-        The distance between its setpoint and walls there, m.
     """
 
     def __init__(self, corridors: tuple[ApproachCorridor, ...], vehicle: VehicleModel) -> None:
         self.corridors = corridors
-        self._end: float = vehicle.offset + _OVERRUN + vehicle.localisation[0]  # m beyond the pose, of the setpoint
-        self.clearance: float = vehicle.radius - vehicle.offset
+        self._end: float = vehicle.offset + overrun(vehicle)  # m beyond the pose, of the setpoint
         self.requested: ApproachCorridor | None = None
         self.active: ApproachCorridor | None = None
         self._is_placed = False  # since the last update
@@ -70,8 +78,7 @@ class CorridorRule:
     def note_placement(self) -> None:
         self._is_placed = True
 
-    def update(self, own: RobotPlace, has_room: bool) -> None:
-        """`has_room`: the scanners, if any, show the usual clearance about the segment `own` to be free."""
+    def update(self, own: RobotPlace) -> None:
         if self._is_placed:
             inside = [each for each in self.corridors if self._contains(each, own, _EDGE, 0.0)]
             self.active = inside[0] if inside else None
@@ -80,7 +87,7 @@ class CorridorRule:
         if active is None:
             if requested in self.corridors and requested is not None and self._contains(requested, own, 0.0, MOUTH):
                 self.active = requested
-        elif requested != active and has_room and max([ahead for ahead, _ in _ends(active, own)]) <= -active.length:
+        elif requested != active and max([ahead for ahead, _ in _ends(active, own)]) <= -active.length:
             self.active = None
 
     def _contains(self, corridor: ApproachCorridor, own: RobotPlace, edge: float, behind: float) -> bool:

@@ -10,21 +10,22 @@ from typing import Any, Final
 import numpy as np
 
 from swarm_consensus.network.frame import ROBOTS
+from swarm_consensus.safety.body.rule import BodyRule
+from swarm_consensus.safety.body.shape import NOISE, STEERING, BodyShape
 from swarm_consensus.safety.config import SafetyConfig, sight_room
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.corridor import CorridorRule
+from swarm_consensus.safety.corridor import CorridorRule, overrun
 from swarm_consensus.safety.cylinder import keep_outside
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.obstacles import FreeSpace
 from swarm_consensus.safety.peer_table import PeerTable
-from swarm_consensus.safety.rectangle.rule import PassageRule
-from swarm_consensus.safety.rectangle.shape import NOISE, STEERING, Rectangle
 from swarm_consensus.safety.sensing.outline import UNSEEN, FreeOutline
 from swarm_consensus.safety.sensing.perception import Perception
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.separation import keep_apart
 from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.safety.teammates.floor import own_floor
 from swarm_consensus.safety.teammates.rule import TeammateRule
 from swarm_consensus.safety.terrain import GroundRule
 from swarm_consensus.safety.trail import off_by
@@ -83,9 +84,9 @@ def wall_clearance(config: SafetyConfig) -> float:
     Only a rectangular rover needs less than its `turning_clearance`.
     """
     vehicle, turning = config.vehicle, turning_clearance(config)
-    if vehicle.footprint is None or config.senses_walls or config.teammates is not None:
+    if vehicle.footprint is None or config.senses_walls:
         return turning
-    shape = Rectangle(vehicle)
+    shape = BodyShape(vehicle)
     noise: float = max(NOISE - max([0.0, *[each.error for each in vehicle.scanners]]), 0.0)  # unless scans need it too
     beside: float = max(shape.half_width + shape.margin + noise, _sight_clearance(config)) + STEERING
     return min(beside, turning) if shape.radius + shape.margin < turning + STEERING else turning
@@ -110,6 +111,14 @@ def turning_clearance(config: SafetyConfig) -> float:
     return min(max(creeping, _sight_clearance(config)), full)
 
 
+def corridor_clearance(config: SafetyConfig) -> float:
+    """Return the distance from the setpoint to mapped walls in an approach corridor, m."""
+    vehicle = config.vehicle
+    body: float = vehicle.inner_radius - vehicle.offset - overrun(vehicle)
+    circle: float = vehicle.radius - vehicle.offset
+    return max(body, min(_sight_clearance(config), circle))
+
+
 def _sight_clearance(config: SafetyConfig) -> float:
     """The ends of a link must stay farther from walls than its line of sight."""
     sight: float = max([peer.reach + math.hypot(*peer.localisation) for peer in config.roster]) + 2.0 * CLEARANCE
@@ -123,6 +132,15 @@ def parking_clearance(config: SafetyConfig) -> float:
     return clearance
 
 
+def _body_rule(config: SafetyConfig, clearance: float) -> BodyRule | None:
+    """Return None for a drone, and for a disc whose circle is always known to be free, so that every command passes."""
+    vehicle, teammates = config.vehicle, config.teammates
+    if vehicle.dims == 3 or not (vehicle.footprint or vehicle.scanners or config.corridors):
+        return None
+    floor = None if teammates is None else own_floor(config, teammates)
+    return BodyRule(config, clearance, uses_passages(config), floor)
+
+
 class SafetyFilter:
     def __init__(self, config: SafetyConfig) -> None:
         me, vehicle = config.roster[config.index], config.vehicle
@@ -130,10 +148,10 @@ class SafetyFilter:
         self._speed: float = me.speed
         self._dims: int = vehicle.dims
         self.clearance: float = turning_clearance(config)
-        self.passage = PassageRule(config, self.clearance) if uses_passages(config) else None
-        self._narrowest: float = 0.0  # m, from the setpoint to mapped walls in passage mode
-        if self.passage is not None:
-            self._narrowest = max(0.5 * min(vehicle.footprint or ()), _sight_clearance(config))
+        self.body = _body_rule(config, self.clearance)
+        # m, from the setpoint to mapped walls in creep mode
+        self._in_passage: float = max(vehicle.inner_radius, _sight_clearance(config))
+        self._in_corridor: float = corridor_clearance(config)
         self.margin = WallMargin(vehicle, config.period) if vehicle.on_axle else None
         self._walls: list[WallPiece] = []  # those near a robot that has a `margin`
         self._space = FreeSpace(config.obstacles, config.fence)
@@ -154,6 +172,7 @@ class SafetyFilter:
         self.lookout = self.horizon if margin is None else max(margin.span, margin.widest + self.horizon)
         self.perception = Perception(config, self.lookout)
         self.teammates = None if config.teammates is None else TeammateRule(config, config.teammates, self.perception)
+        self._scans: list[Scan] = []  # of this tick, as the shield uses them
         self._extra_error = 0.0  # m, extra tracking error
         self._error = 0.0  # m, of position error beyond the world file's bound
 
@@ -186,40 +205,52 @@ class SafetyFilter:
         u, v, _ = setpoint if tail is None else tail
         self.margin.observe(off_by((position[0], position[1], 0.0), (u, v, 0.0), (setpoint[0], setpoint[1], 0.0)))
 
-    def follow_corridors(self, own: RobotPlace) -> None:
-        """Enter or leave an approach corridor. Call it in every tick, before `see` and `limits`."""
-        corridor, outline, room = self.corridor, None if self.is_in_passage else self.outline, self.clearance
-        is_leaving = corridor.active is not None and corridor.requested != corridor.active
-        corridor.update(own, not is_leaving or outline is None or outline.measure(own, 2.0 * room) >= room)
+    def follow_body(self, own: RobotPlace, off: RobotPlace | None, pose: tuple[complex, float] | None) -> None:
+        """Update `body` with the vehicle's position and heading. Call it in every tick, between `see` and `limits`.
 
-    def follow_passages(self, own: RobotPlace, pose: tuple[complex, float] | None) -> None:
-        """Enter or leave passage mode. Call it for a rectangular rover in every tick, between `see` and `limits`."""
-        passage, margin = self.passage, self.margin
-        assert passage is not None
-        assert margin is not None
-        passage.observe(pose, self.perception.newest, self._error)
-        passage.requested = passage.requested or self.corridor.active is not None
-        was_active = passage.is_active
-        passage.update(own, self.clearance + margin.needed - CLEARANCE)
-        if was_active and not passage.is_active and self.outline is not None:
-            self.perception.retrace(own, self.clearance)
+        `off` is the vehicle's stopping point if it has left the segment `own`.
+        """
+        body, perception, room = self.body, self.perception, self.clearance + CLEARANCE
+        assert body is not None
+        body.observe(pose, self._scans, self._error)
+        has_crept = body.creeps
+        if perception.has_scanners and (has_crept or perception.outline.measure(off or own, room) < room):
+            body.find_intruders(off or own)
+        needed = self.clearance - CLEARANCE + (0.0 if self.margin is None else self.margin.needed)
+        body.update(own, needed, self.corridor.active, off is not None)
+        if has_crept and not body.creeps and self.outline is not None:
+            perception.retrace(own, self.clearance)
 
-    def follow_teammates(self, peers: PeerTable, speed: float, is_admitted: bool) -> None:
-        """Update `teammates` with the vehicle's measured speed, m/s. Call it in every tick, after `see`."""
+    def follow_teammates(self, peers: PeerTable, speed: float, is_admitted: bool, has_joystick: bool = False) -> None:
+        """Update `teammates` with the vehicle's measured speed, m/s. Call it in every tick, after `follow_body`."""
         assert self.teammates is not None
-        own, clearance = peers.here, turning_clearance(self._config) - CLEARANCE
-        is_on_floor = self.corridor.active is not None or self._space.is_clear(own, clearance)
-        self.teammates.update(peers, speed, is_admitted, self.outline is not None, is_on_floor)
+        own, clearance, body = peers.here, turning_clearance(self._config) - CLEARANCE, self.body
+        creeps = body is not None and body.creeps
+        is_clear = not creeps and self._space.is_clear(own, clearance)
+        off_floor = 0.0 if is_clear or body is None else body.off_floor
+        self.teammates.observe(peers, speed, is_admitted, has_joystick)
+        self.teammates.update(peers, self.outline is not None, creeps, off_floor)
 
     @property
-    def is_in_passage(self) -> bool:
-        return self.passage is not None and self.passage.is_active
+    def is_close(self) -> bool:
+        """Whether the gate alone keeps the body from walls, in an approach corridor or a passage."""
+        body = self.body
+        return self.corridor.active is not None or (body is not None and body.creeps and body.uses_passages)
 
     @property
-    def close_speed(self) -> float:
-        """The speed limit of the setpoint and of commands in a corridor or a passage, m/s; elsewhere infinite."""
-        passage, speed = self.passage, self.corridor.speed
-        return min(speed, passage.speed) if passage is not None and passage.is_active else speed
+    def creep_speed(self) -> float:
+        """The speed limit of the setpoint and of commands in creep mode, m/s; otherwise infinite."""
+        body, speed = self.body, self.corridor.speed
+        return min(speed, body.speed) if body is not None and body.creeps else speed
+
+    @property
+    def body_speed(self) -> float:
+        """The speed limit of the body's fastest point in a corridor and among people, m/s; otherwise infinite."""
+        body, people = self.body, self.perception.people
+        if people is None or body is None or body.shape.is_round:
+            return self.corridor.speed
+        forward, yaw_rate = body.momentum.measured
+        return min(self.corridor.speed, people.corner_limit(forward, yaw_rate))
 
     @property
     def excess_error(self) -> float:
@@ -229,7 +260,7 @@ class SafetyFilter:
     @property
     def speed(self) -> float:
         """The speed limit, m/s."""
-        speed = min(self._speed, self.close_speed)
+        speed = min(self._speed, self.creep_speed)
         return speed if self.teammates is None else min(speed, self.teammates.pace)
 
     def off_walls(self, velocity: Vector) -> Vector:
@@ -250,10 +281,13 @@ class SafetyFilter:
         usable = perception.receive(tick, scans)
         if is_void or is_off != (self.outline is None) or (is_off and usable):
             perception.forget()
-            if self.passage is not None:
-                self.passage.note_jump()
-        clearance = self.clearance if self.corridor.active is None else self.corridor.clearance
-        perception.update(usable, off or own, clearance, 0.0 if self.margin is None else self.margin.widest)
+            if self.body is not None:
+                self.body.note_jump()
+        body, free = self.body, self.clearance
+        if body is not None and not body.uses_passages and (body.creeps or self.corridor.active is not None):
+            free = self._config.vehicle.inner_radius  # a body that uses passages contains its scanners' near zones
+        margin = self.clearance - free + (0.0 if self.margin is None else self.margin.widest)
+        self._scans = perception.update(usable, off or own, free, margin)
         self.outline = None if is_off else perception.outline
 
     def scanned(self, own: RobotPlace) -> Constraints:
@@ -291,7 +325,7 @@ class SafetyFilter:
             self._keep_out(into, own, disc)
         self._avoid_unlocated(into, peers)
         if self.teammates is not None:
-            self.teammates.keep(into, self._gain)
+            self.teammates.keep(into, peers, self._gain)
         if self.perception.fault is not None and self.outline is not None:  # a drone may still climb and land
             into.add_stop(UNSEEN)
         return into
@@ -304,36 +338,32 @@ class SafetyFilter:
         """Keep the segment `own` clear of walls, fences and unseen space."""
         if self.corridor.active is not None:
             self.corridor.keep(into, own, self._gain)
-        if self.is_in_passage:
-            self._keep_in_passage(into, own)
-        elif self.corridor.active is not None:
-            self._keep_clearance(into, own, self.corridor.clearance)
-            if self.margin is not None:
-                self.margin.update(0.0)
+        if self.is_close:
+            self._keep_close(into, own)
         elif self.margin is not None:
             self._keep_margin(into, own, self.margin)
         else:
-            self._keep_clearance(into, own, self.clearance)
+            self._keep_clearance(into, own)
 
-    def _keep_in_passage(self, into: Constraints, own: RobotPlace) -> None:
-        """The gate keeps the body from walls. The setpoint keeps from mapped ones only what line of sight needs."""
-        is_fenced = self.passage is not None and self.passage.is_fenced
+    def _keep_close(self, into: Constraints, own: RobotPlace) -> None:
+        """The gate keeps the body from walls. An ordered fence keeps the full clearance."""
+        is_fenced = self.body is not None and self.body.is_fenced
+        least = self._in_passage if self.corridor.active is None else self._in_corridor
         self._walls = []
         for wall in self._space.within(own, self.clearance + self.horizon):
             is_gated = is_fenced or wall.limit.kind != "fence"
-            wall.keep_clear(into, own, self._narrowest if is_gated else self.clearance, self._gain)
+            wall.keep_clear(into, own, least if is_gated else self.clearance, self._gain)
         if self._ordered is not None:
             self._ordered.keep_clear(into, own, self.clearance, self.horizon, self._gain)
         if self.margin is not None:
             self.margin.update(0.0)
 
-    def _keep_clearance(self, into: Constraints, own: RobotPlace, clearance: float) -> None:
-        """An ordered fence keeps the full clearance, since no station was built to touch it."""
-        self._space.keep_clear(into, own, clearance, self.horizon, self._gain)
+    def _keep_clearance(self, into: Constraints, own: RobotPlace) -> None:
+        self._space.keep_clear(into, own, self.clearance, self.horizon, self._gain)
         if self._ordered is not None:
             self._ordered.keep_clear(into, own, self.clearance, self.horizon, self._gain)
         if self.outline is not None:
-            self._keep_inside(into, self.outline, own, clearance)
+            self._keep_inside(into, self.outline, own, self.clearance)
 
     def _avoid_unlocated(self, into: Constraints, peers: PeerTable) -> None:
         """Keep out of the places where robots may be whose positions are unknown or implausible."""

@@ -52,13 +52,20 @@ class Liveness:
         return is_majority(robots, self._everybody & ~robots, self.casting)
 
     def needs_admission(self, robot: int) -> bool:
-        """Return whether a robot has shut down or is retired. One that was declared away may not know of that."""
+        """Return whether a robot has shut down or is retired, and cannot move before a quorum has admitted it again.
+
+        One that was removed without a quorum may never hear of that, and be a quorum by its own ledger.
+        """
         ledger = self._ledger
-        return (
-            ledger is not None
-            and ledger.is_gone(robot)
-            and (ledger.seats[robot].place is not None or ledger.is_retired(robot))
-        )
+        if ledger is None or not ledger.is_gone(robot):
+            return False
+        seat = ledger.seats[robot]
+        return seat.place is not None or (seat.retired and not (seat.forced or seat.pending))
+
+    def parked_at(self, robot: int) -> complex | None:
+        """Return where a robot has shut down, m; None if it is running, or an operator has said where it is."""
+        place = None if self._ledger is None else self._ledger.seats[robot].place
+        return None if place is None else complex(place[0], place[1]) / 100.0
 
     def _running(self) -> int:
         return self._everybody if self._ledger is None else self._ledger.members | self._ledger.joiners

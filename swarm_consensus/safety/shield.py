@@ -87,7 +87,7 @@ class Shield:
         self.filter = SafetyFilter(config)
         self.territories = territories or Territories(config, peers, (), lambda _: None)  # then none can be stored
         self.base_case = BaseCase(config, peers, self.filter, self.territories)
-        self.gate = CommandGate(config, self.filter.passage, self.filter.teammates)
+        self.gate = CommandGate(config, self.filter.body, self.filter.teammates)
         self.blind_landing = BlindLanding(config)
         self._odometer = Odometer(config)
         self._peer = config.roster[config.index]
@@ -136,8 +136,8 @@ class Shield:
         self.base_case.note_placement()
         self._odometer.note_placement()
         self.filter.corridor.note_placement()
-        if self.filter.passage is not None:
-            self.filter.passage.note_placement()
+        if self.filter.body is not None:
+            self.filter.body.note_placement()
         self._setpoint = setpoint
         self._tail = tail
         self._drift = drift
@@ -193,7 +193,7 @@ class Shield:
             self._choose_casting(False)
         self.peers.view_from(self._setpoint, tick, self._tail)
         if self.filter.corridor.corridors:
-            self.filter.follow_corridors(self.peers.here)
+            self.filter.corridor.update(self.peers.here)
         if self.zones is not None:
             self.zones.observe(self.peers.here, position, self.filter.excess_error)
 
@@ -296,8 +296,9 @@ class Shield:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
         start, drift, tail = self._setpoint, self._drift, self._tail
         must_stand = self.base_case.hold is not None or (self.zones is not None and self.zones.must_stand)
-        if self.admitted and not must_stand and (stop is None or not stop.idle):
-            self.gate.open(self._tick, min(self.filter.close_speed, self.command_limit))
+        body_speed = min(self.filter.body_speed, self.command_limit)
+        if self.admitted and not must_stand and body_speed > 0.0 and (stop is None or not stop.idle):
+            self.gate.open(self._tick, self.filter.creep_speed, body_speed)
         else:
             self.gate.close()
         request = self._permitted(request, stop)

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import NamedTuple
+
+import shapely
 
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 
+VISIBLE = 0.5  # share of its radius that a teammate must have in the scan plane
 _LATENCY = 0.2  # s from the end of a sweep to its first use, beyond which a robot stops between scans
 _RESIDUE = 0.005  # m that a vehicle may still creep when it counts as being at rest
 
@@ -16,6 +19,7 @@ _RESIDUE = 0.005  # m that a vehicle may still creep when it counts as being at 
 class TeammateShape(NamedTuple):
     radius: float  # m, of the disc that contains the body
     solid: float  # m, of the disc that every scan plane shows (A19)
+    inner: float  # m, of the disc that the body fills
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,18 +33,18 @@ class TeammateModel:
     unheard: float  # s for which a robot may move out of contact
     base: int | None = None  # the robot that never moves
     access_points: tuple[tuple[float, float], ...] = ()  # m
+    passages: tuple[shapely.Geometry, ...] = ()  # the mapped bands in which rectangles pass and their circles do not
+
+
+def section(radius: float, rise: float) -> float:
+    """Return the radius of a sphere in a plane at a distance from its centre, m."""
+    return math.sqrt(max(radius * radius - rise * rise, 0.0))
 
 
 def shape_of(vehicle: VehicleModel, fleet: Sequence[VehicleModel]) -> TeammateShape:
     """Return how a vehicle shows to a fleet. Each scanner cuts its bounding sphere at the height of its own centre."""
     rise = max(abs(each.height - vehicle.height) for each in fleet)
-    solid = math.sqrt(max(vehicle.radius**2 - rise**2, 0.0))
-    return TeammateShape(vehicle.radius, min(solid, 0.5 * min(vehicle.footprint or (math.inf,))))
-
-
-def with_inertia(vehicle: VehicleModel) -> VehicleModel:
-    """Give a model without inertia the lag that puts its stopping distance at its tracking error bound."""
-    return vehicle if vehicle.trails else replace(vehicle, lag=vehicle.tracking / vehicle.speed)
+    return TeammateShape(vehicle.radius, min(section(vehicle.radius, rise), vehicle.inner_radius), vehicle.inner_radius)
 
 
 def scan_period(vehicle: VehicleModel) -> float:
@@ -55,12 +59,12 @@ def oldest_sweep(vehicle: VehicleModel) -> float:
 
 def window_of(vehicle: VehicleModel, speed: float, period: float) -> float:
     """Return one vehicle's H, s, for its speed limit, m/s, and the duration of a tick, s."""
-    lag, braking, fastest = with_inertia(vehicle).lag, vehicle.braking, RESERVE * speed
+    lag, braking, fastest = vehicle.with_inertia().lag, vehicle.braking, RESERVE * speed
     settling = lag * (1.0 + math.log(max(lag * fastest / _RESIDUE, 1.0)))
     return oldest_sweep(vehicle) + period + vehicle.silence + fastest / braking + settling
 
 
 def ratio_of(vehicle: VehicleModel, window: float, period: float) -> float:
     """Return the k that gives a vehicle the highest steady speed. Any value is safe if the whole fleet uses it."""
-    response = scan_period(vehicle) + period + vehicle.silence + with_inertia(vehicle).lag
+    response = scan_period(vehicle) + period + vehicle.silence + vehicle.with_inertia().lag
     return math.sqrt(1.0 + window / response)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 FOLLOW_GAIN = 2.5  # 1/s, gain of the tracking controller
 LEASH = 0.6  # share of the tracking bound by which the setpoint may lead; the rest covers noise and overshoot
@@ -81,6 +81,23 @@ class VehicleModel:
     def stopping(self, speed: float) -> float:
         """Return the stopping distance from a speed in m/s, m."""
         return (self.lag + 0.5 * speed / self.braking) * speed
+
+    def with_inertia(self) -> VehicleModel:
+        """Give a model without inertia the lag that puts its stopping distance at its tracking error bound."""
+        return self if self.trails else replace(self, lag=self.tracking / self.speed)
+
+    @property
+    def inner_radius(self) -> float:
+        """Radius of the largest disc about its centre that its body fills, m."""
+        return self.radius if self.footprint is None else 0.5 * min(self.footprint)
+
+    def fastest_point(self, forward: float, yaw_rate: float, left: float = 0.0) -> float:
+        """Return the speed of the body's fastest point, m/s, for a velocity in its own frame, m/s and rad/s.
+
+        That is a corner of a rectangle. A disc that turns stays in the same space, so its centre counts.
+        """
+        length, width = self.footprint or (0.0, 0.0)
+        return math.hypot(abs(forward) + 0.5 * width * abs(yaw_rate), abs(left) + 0.5 * length * abs(yaw_rate))
 
     @property
     def reach(self) -> float:

@@ -1,7 +1,7 @@
 """The shield's rules for zones: speed limits, and zones that a robot may not enter.
 
-A speed limit holds for the true speed of a body that overlaps the zone. It is enforced on the command, so it does not
-matter who drives. A zone with a capacity is a wall until the robot may enter, and so is one that is closed. See
+A speed limit holds for the fastest point of a body that overlaps the zone. It is enforced on the command, so it does
+not matter who drives. A zone with a capacity is a wall until the robot may enter, and so is one that is closed. See
 docs/specification/zones.md.
 """
 
@@ -92,7 +92,7 @@ class ZoneRule:
     inside
         Those that its segment overlaps.
     command_limit
-        The speed that no command may exceed in this tick, m/s.
+        The speed that no command may give any point of the body in this tick, m/s.
     """
 
     def __init__(
@@ -107,7 +107,8 @@ class ZoneRule:
             for piece, source in zip(self._map.pieces, self._map.sources, strict=True)
         ]
         limits = {zone.speed for zone in zones} - {math.inf}
-        self._envelopes = {limit: SpeedEnvelope(vehicle, limit, RESERVE * speed, hold) for limit in limits}
+        top = vehicle.fastest_point(RESERVE * speed, vehicle.yaw_rate)
+        self._envelopes = {limit: SpeedEnvelope(vehicle, limit, top, hold) for limit in limits}
         self._reach = max([envelope.reach for envelope in self._envelopes.values()], default=0.0)
         self._gain = min(gain, 1.0 / hold)
         self._horizon = speed / self._gain

@@ -9,12 +9,15 @@ from dataclasses import replace
 import numpy as np
 
 from swarm_consensus.motion.behaviour import Peak, Shape, Task
+from swarm_consensus.motion.planning.passage import passages_of
 from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.robot.admission.notices import Addition, roster_digest
 from swarm_consensus.robot.config import AgentConfig, BatteryModel
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.safety.config import Peer, PeopleModel
+from swarm_consensus.safety.filter import uses_passages
 from swarm_consensus.safety.obstacles import Prism, fence_corners
+from swarm_consensus.safety.teammate_model import TeammateModel
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point
 from swarm_consensus.scenario.dead_spots import teammates_of
@@ -55,6 +58,7 @@ def agent_configs(
     terrain, band = terrain_of(scenario), band_of(scenario)
     systems = systems_of(scenario) if equipped else ()
     teammates, graph = teammates_of(scenario), schedule_of(scenario)
+    timeout = max(round(scenario.external.timeout_s * control.rate_hz), 1)
     configs = tuple(
         AgentConfig(
             index=index,
@@ -98,13 +102,23 @@ def agent_configs(
             corridors=tuple(filter(None, [corridor_of(place, robot.model) for place in scenario.places])),
             zones=zones_of(scenario, robot.speed, robot.model.dims == 3),
             teammates=teammates,
+            takeover=timeout if is_listed(robot.name, scenario.external.takeover) else 0,
             graph=graph,
             assist=scenario.mission.assist,
         )
         for index, robot in enumerate(robots)
     )
     founders = sum(len(names_of(entry)) for entry in scenario.robots if not entry.added)
+    if teammates is not None:
+        configs = _with_passages(configs, founders, teammates)
     return configs if founders == len(robots) else _with_additions(scenario, configs, founders)
+
+
+def _with_passages(configs: Sequence[AgentConfig], founders: int, model: TeammateModel) -> tuple[AgentConfig, ...]:
+    """Tell all robots where the rectangles among the founders pass narrow places."""
+    kinds = {config.vehicle: config for config in configs[:founders]}.values()
+    bands = tuple([band for config in kinds if uses_passages(config) for band in passages_of(config).bands])
+    return tuple([replace(config, teammates=replace(model, passages=bands)) for config in configs])
 
 
 def _with_additions(scenario: Scenario, configs: Sequence[AgentConfig], founders: int) -> tuple[AgentConfig, ...]:

@@ -20,7 +20,8 @@ def corridor_of(place: NamedPlace, model: VehicleModel) -> ApproachCorridor | No
     """Return the corridor in which a vehicle approaches a place. A multirotor needs none."""
     if not place.approach_m or place.heading_rad is None or model.dims == 3:
         return None
-    return ApproachCorridor(place.at_m[0], place.at_m[1], place.heading_rad, place.approach_m)
+    direction = place.heading_rad + math.pi if place.backwards else place.heading_rad
+    return ApproachCorridor(place.at_m[0], place.at_m[1], direction, place.approach_m, place.backwards)
 
 
 def destination_of(place: NamedPlace, model: VehicleModel, position: Array, takes_commands: bool) -> Destination:

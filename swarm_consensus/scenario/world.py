@@ -57,6 +57,7 @@ class NamedPlace(Strict, frozen=True):
     approach_m: Annotated[float, Meta(ge=0.3, le=5.0)] | None = None  # a rover drives this far straight in and out
     controller: bool = False  # true: your docking controller drives the approach of a robot in `external.takeover`
     parking: bool = False  # true: an idle robot may wait here
+    backwards: bool = False  # true: a rover reverses in, so its approach begins `approach_m` in front of it
 
 
 class ZoneSpec(Strict, frozen=True):

@@ -16,11 +16,11 @@ from experiments.rectangles import AMR, BLIND, LENGTH, WIDTH, NarrowSite, driven
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry, TickInput, VelocityCommand
+from swarm_consensus.safety.body.momentum import Momentum
+from swarm_consensus.safety.body.rule import BodyRule
+from swarm_consensus.safety.body.shape import HEADING_ERROR, NOISE, BodyShape, Travel, corners_at, outline_at
 from swarm_consensus.safety.filter import turning_clearance
 from swarm_consensus.safety.gate import CommandGate
-from swarm_consensus.safety.rectangle.momentum import Momentum
-from swarm_consensus.safety.rectangle.rule import PassageRule
-from swarm_consensus.safety.rectangle.shape import HEADING_ERROR, NOISE, Rectangle, Travel, corners_at, outline_at
 from swarm_consensus.safety.sensing.outline import SCAN, UNSEEN
 from swarm_consensus.safety.sensing.scan import Scan, cleaned
 from swarm_consensus.safety.span import RobotPlace
@@ -42,7 +42,7 @@ class GatedRover:
         scenario = parse(json.dumps(self.site.world(vehicle)), "aisle")
         self.config: AgentConfig = agent_configs(scenario, place(scenario, np.random.default_rng(0)))[0]
         self.polygons = [each.polygon_m for each in scenario.obstacles]
-        self.rule = PassageRule(self.config, turning_clearance(self.config))
+        self.rule = BodyRule(self.config, turning_clearance(self.config))
         self.gate = CommandGate(self.config, self.rule)
         self.response = RoverResponse(self.config.vehicle, STEP)
         self.position, self.heading, self.tick = complex(position), heading, 0
@@ -74,7 +74,7 @@ class GatedRover:
 
 
 def test_the_sweep_contains_the_body_for_any_order_of_driving_and_turning() -> None:
-    rng, shape = np.random.default_rng(0), Rectangle(GatedRover().config.vehicle)
+    rng, shape = np.random.default_rng(0), BodyShape(GatedRover().config.vehicle)
     for _ in range(150):
         travel, heading = Travel(*rng.exponential(0.6, 4) * rng.integers(2, size=4)), rng.uniform(-4.0, 4.0)
         hulls, beyond = shape.swept(0j, heading, travel)

@@ -10,10 +10,10 @@ import shapely
 
 from swarm_consensus.motion.planning.free_space import walls_of
 from swarm_consensus.motion.planning.straight_passages import Clearances, StraightPassages, passages_among
+from swarm_consensus.safety.body.shape import STEERING, BodyShape
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.filter import turning_clearance, uses_passages, wall_clearance
 from swarm_consensus.safety.obstacles import Prism, convex_pieces
-from swarm_consensus.safety.rectangle.shape import STEERING, Rectangle
 from swarm_consensus.utilities.arrays import Array
 
 
@@ -39,7 +39,7 @@ def clearances(config: SafetyConfig) -> Clearances:
     beside = 0.5 * passage_width(config)
     if not uses_passages(config):
         return Clearances(beside, beside, beside)
-    shape = Rectangle(config.vehicle)
+    shape = BodyShape(config.vehicle)
     margin = beside - shape.half_width
     turning = max(turning_clearance(config) + scan_margin(config), shape.radius + margin) + 0.25 * STEERING
     return Clearances(beside, shape.half_length + margin, turning)

@@ -26,6 +26,7 @@ from swarm_consensus.safety.census import bits_of
 from swarm_consensus.safety.filter import CLEARANCE, parking_clearance
 from swarm_consensus.safety.ledger import NEWCOMER, Ledger, Place, Seat, Stage
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.sensing.overhang import shows
 from swarm_consensus.utilities.receipts import Receipt, is_durable
 
 LEAVE_S: Final = 4.0  # for which a node goes on after a request to shut down; `ros2 launch` waits for 5 s
@@ -33,11 +34,6 @@ _LINGER_S: Final = 0.5  # in which its last position spreads
 _REPLIES: Final = 4  # notices answered at a time
 _REPAIR: Final = "switch it on, or run 'swarm fleet away'"
 _RETIRED: Final = "retired without a quorum; once it is off, run 'swarm fleet away --force'"
-
-
-def is_scanned(config: AgentConfig, robot: int) -> bool:
-    """Return whether this robot's scanner shows another one, which takes two rovers."""
-    return bool(config.vehicle.scanners) and config.vehicle.dims == 2 and not config.roster[robot].flies
 
 
 class UnheardRobots:
@@ -65,16 +61,16 @@ class UnheardRobots:
             for robot in (*neighbours.census.unknown, *neighbours.silent.absent)
             if seats[robot].stage is not Stage.AWAY
         ]
-        unseen = [robot for robot in sorted(unheard) if not is_scanned(config, robot)]
+        unseen = [robot for robot in sorted(unheard) if not shows(config, robot)]
         # a member that has run and has not left lost its power or its radio wherever it was
         parked = [robot for robot in unseen if config.parking and (ledger.is_gone(robot) or not seats[robot].boot)]
         silent = [robot for robot in neighbours.lost if config.parking and seats[robot].stage is not Stage.AWAY]
-        carried = sorted({*parked, *[robot for robot in silent if not is_scanned(config, robot)]})
+        carried = sorted({*parked, *[robot for robot in silent if not shows(config, robot)]})
         is_inside = bool(carried) and self._is_parked(neighbours)
         may_leave = is_inside and all(self._has_just_left(robot, tick) for robot in carried)
         neighbours.parking_closed = bool(carried) and not may_leave
         late = [robot for robot in unheard if not is_due or not neighbours.is_stationary(robot)]
-        wrong = [robot for robot in neighbours.misplaced if not is_scanned(config, robot)]
+        wrong = [robot for robot in neighbours.misplaced if not shows(config, robot)]
         if late:
             return waiting_for(config, late)
         if len(parked) < len(unseen):
@@ -254,7 +250,7 @@ class Membership:
                 elif before is not None and before.boot != seat.boot:  # this robot has missed a whole run of it
                     neighbours.note_return(robot, min(seat.boot * config.rate, tick))
                 stopped = min((seat.since + 1) * config.rate, tick)
-                neighbours.note_departure(robot, stopped, None if is_scanned(config, robot) else place)
+                neighbours.note_departure(robot, stopped, None if shows(config, robot) else place)
             elif before is None or before.boot != seat.boot or before.stage < Stage.JOINING:
                 started = min(seat.boot * config.rate, tick)
                 self._awaited[robot] = (started, tick + config.lost_after)

@@ -61,7 +61,6 @@ class DeadSpotPilot:
     def observe(self, context: TickContext, intents: list[Intent]) -> None:
         """`intents` are those of the systems, whether or not they drive."""
         contact = self._rule.contact
-        self._rule.is_manual = any(each.is_manual for each in intents)
         if contact.is_in_contact and self._home is None:
             self._home = context.reference
         if contact.is_in_contact or not (contact.must_return or any(each.awaits_log for each in intents)):

@@ -16,7 +16,6 @@ from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, SPEED, ApproachCorridor
-from swarm_consensus.safety.filter import uses_passages
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.utilities.arrays import Array
 
@@ -41,6 +40,8 @@ class Docking:
         self._stopping: Positioning | None = None  # at the end
         self._is_lined_up = False
         self._backs_out = False
+        self._turned = math.pi * corridor.backwards  # rad, from the way in to its heading
+        self._must_look = corridor.backwards and not _sees_behind(config)  # at the floor over which it will reverse
         self.remaining = math.inf  # m
         self.awaits_controller = False
 
@@ -83,9 +84,14 @@ class Docking:
         self._watch.restart()
         if not self._is_lined_up:
             return commanded(self._steering.towards(pose, corridor.point(-corridor.length)), pose.heading)
-        angle = _course_error(self._steering, corridor, pose, 1.0, 0.0)
+        turned = 0.0 if self._must_look else self._turned
+        angle = _course_error(self._steering, corridor, pose, 1.0, turned)
         override = commanded(self._steering.command(0.0, angle, 0.0), pose.heading)
-        is_facing = abs(math.remainder(corridor.heading - pose.heading, math.tau)) < _FACING or abs(angle) < _FACING
+        off = math.remainder(corridor.heading + turned - pose.heading, math.tau)
+        is_facing = min(abs(off), abs(angle)) < _FACING
+        if self._must_look:
+            self._must_look = not is_facing
+            return override
         return replace(override, corridor=corridor) if is_facing else override
 
     def _await_controller(self, pose: VehiclePose, ahead: float) -> Override:
@@ -98,25 +104,31 @@ class Docking:
         return replace(commanded(STOP, pose.heading), cause=cause if self.awaits_controller else None)
 
     def _drive_in(self, pose: VehiclePose, ahead: float) -> Override:
-        vehicle, angle = self._config.vehicle, _course_error(self._steering, self._corridor, pose, 1.0, 0.0)
+        vehicle, angle = self._config.vehicle, _course_error(self._steering, self._corridor, pose, 1.0, self._turned)
         self._watch.elapse(self._config.period)
         self._watch.approach(abs(angle) - ahead)
         coasting = math.hypot(*pose.velocity) * (vehicle.lag + self._config.period)
         if ahead + coasting > 0.0 or self._watch.idle > _STUCK_S:
-            angles = self._corridor.heading, self._destination.within_angle
+            angles = self._corridor.docked_heading, self._destination.within_angle
             self._stopping = Positioning(self._config, math.inf, *angles, is_close=True)
-        return commanded(self._steering.command(_CREEP - ahead - coasting, angle, SPEED), pose.heading)
+        distance = _CREEP - ahead - coasting
+        return commanded(self._steering.command(-distance if self._turned else distance, angle, SPEED), pose.heading)
 
 
 def leaving(config: AgentConfig, corridor: ApproachCorridor, pose: VehiclePose) -> Override:
-    """Return how a rover leaves a corridor: backwards, unless its scanners would not see the way."""
-    steering, scanners = UnicycleSteering(config), config.vehicle.scanners
-    reverses = not scanners or sum([each.field_of_view for each in scanners]) >= 0.99 * math.tau
-    reverses = reverses or uses_passages(config)  # it may have no room to turn, and remembers the way
+    """Return how a rover leaves a corridor: as it came, but a disc that cannot see behind itself turns round."""
+    steering, must_turn = UnicycleSteering(config), config.vehicle.footprint is None and not _sees_behind(config)
+    reverses = not (corridor.backwards or must_turn)
     angle = _course_error(steering, corridor, pose, -1.0, 0.0 if reverses else math.pi)
     distance = corridor.coordinates(pose.position[0], pose.position[1])[0] + corridor.length + 2.0 * MOUTH
     command: VelocityCommand = steering.command(-distance if reverses else distance, angle, SPEED)
     return commanded(command, pose.heading)
+
+
+def _sees_behind(config: AgentConfig) -> bool:
+    """Return whether a rover may reverse over floor that it has not looked at. One without scanners trusts its map."""
+    scanners = config.vehicle.scanners
+    return not scanners or sum([each.field_of_view for each in scanners]) >= 0.99 * math.tau
 
 
 def _course_error(

@@ -109,10 +109,10 @@ class MotionGuidance:
             intents.add(self._dead_spots)
         self._pass_through = PassThrough(config, tracking.body.traits)
         self._pilot: PassagePilot | None = None
-        if shield.filter.passage is not None:
+        if shield.filter.body is not None and shield.filter.body.uses_passages:
             from swarm_consensus.robot.guidance import passage_pilot  # noqa: PLC0415 - round robots start without it
 
-            self._pilot = passage_pilot.PassagePilot(config, shield.filter.passage)
+            self._pilot = passage_pilot.PassagePilot(config, shield.filter.body)
         self._preferred: PreferredVelocity | None = None  # of this tick; None if the robot stops
         self._original: Vector | None = None  # m/s, before deadlock resolution; None if that did not apply
         self.decision = TickDecision()
@@ -152,8 +152,8 @@ class MotionGuidance:
         self._preferred = None
         self._original = None
         self._shield.filter.corridor.requested = None
-        if self._shield.filter.passage is not None:
-            self._shield.filter.passage.requested = False
+        if self._shield.filter.body is not None:
+            self._shield.filter.body.requested = False
         self.decision = TickDecision(None if stop is None else stop.hold)
         pose = self._tracking.pose
         if self._tracking.body.is_parked:

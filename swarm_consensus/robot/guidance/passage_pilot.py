@@ -23,9 +23,9 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.positioning import UnicycleSteering
 from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.safety.body.rule import BodyRule
+from swarm_consensus.safety.body.shape import NOISE, STEERING, distances_to
 from swarm_consensus.safety.limits import Limit
-from swarm_consensus.safety.rectangle.rule import PassageRule
-from swarm_consensus.safety.rectangle.shape import NOISE, STEERING, distances_to
 
 _SPACING: Final = 0.04  # m between points on mapped walls
 _NEAR: Final = 0.3  # m beyond the turning clearance, within which the rover looks for a passage
@@ -34,7 +34,7 @@ _TIGHT: Final = 0.015  # m of its room to steer that the rover does without in a
 _STILL: Final = 0.02  # m/s, of a preferred velocity that has no direction
 _ALONG: Final = 0.5  # cosine of the largest angle between the preferred velocity and a passage that it leads through
 _STRAIGHT: Final = 0.97  # the same for a path that does not bend
-_FACING: Final = 0.3  # rad from its course, within which the rover asks for passage mode
+_FACING: Final = 0.3  # rad from its course, within which the rover asks for creep mode
 _LINED_UP: Final = 0.04  # m from the line
 _LOOKAHEAD: Final = 0.35  # m, over which a lateral error is corrected; half of that in front of a passage
 _SMOOTHING_S: Final = 0.3  # time constant of the lateral error and of the line
@@ -58,7 +58,7 @@ class PassagePilot:
         What has slowed the last command down, or None.
     """
 
-    def __init__(self, config: AgentConfig, rule: PassageRule) -> None:
+    def __init__(self, config: AgentConfig, rule: BodyRule) -> None:
         self._rule = rule
         self._period = config.period
         self._needs = clearances(config)
@@ -87,7 +87,7 @@ class PassagePilot:
         offsets = (np.concatenate(self._sources(here)) - here) * cmath.rect(1.0, -pose.heading)
         rule.requested = bool((np.abs(offsets[offsets.real * speed > 0.0]) < self._needs.turning + STEERING).any())
         self.blocker = None
-        if not rule.is_active:
+        if not rule.creeps:
             return command
         share = rule.speed / max(abs(speed), rule.speed)
         turn = share * min(max(command.yaw_rate, -self._steering.yaw_rate / share), self._steering.yaw_rate / share)
@@ -111,16 +111,16 @@ class PassagePilot:
         self.blocker = None
         self._pause -= self._period
         if abs(wanted) < _STILL:
-            self._line = self._line if rule.is_active else None
-            return STOP if rule.is_active else None
+            self._line = self._line if rule.creeps else None
+            return STOP if rule.creeps else None
         sources = self._sources(here)
         walls, way = np.concatenate(sources), wanted / abs(wanted)
-        can_turn = not rule.is_active or self._has_room(walls, here)
+        can_turn = not rule.creeps or self._has_room(walls, here)
         self._watch(pose, was_blocked or (self._line is None and not can_turn), is_crowded and can_turn, can_turn)
         self._choose_line(sources, here, way, cmath.rect(1.0, pose.heading), can_turn)
         if self._line is not None:
             return self._follow(self._line, walls, wanted, pose, can_turn)
-        return self._leave(walls - here, way, pose.heading, can_turn) if rule.is_active else None
+        return self._leave(walls - here, way, pose.heading, can_turn) if rule.creeps else None
 
     def _sources(self, here: complex) -> list[Points]:
         floor = self._rule.floor
@@ -250,7 +250,7 @@ class PassagePilot:
             angle, sign = angle + math.pi, -sign
         angle = math.remainder(angle, math.tau)
         self._gear = sign
-        rule.requested = rule.is_active or abs(angle) < _FACING
+        rule.requested = rule.creeps or abs(angle) < _FACING
         speed = min(rule.speed if self._is_shunting else abs(speed), rule.speed, 0.6 * self._steering.gain * lookahead)
         return self._steered(sign * speed, angle)
 

@@ -203,6 +203,7 @@ class VehicleTracking(SetpointFollower):
         self.blind = ""
         self._has_set_out = False
         self._tick = -1  # of the last `observe`
+        self._joystick_until = 0  # tick at which the last command of the takeover input expires
         self._has_coasted = False  # it has missed ticks, and has not been near its setpoint since
         self.is_stale = False  # no odometry has arrived, as opposed to an unusable one
         self.passes: VelocityCommand | None = None
@@ -233,22 +234,23 @@ class VehicleTracking(SetpointFollower):
         if not body.traits.flies:
             self.stall.update(None if body.away else pose)
         shield.observe(given.tick, None if pose is None else pose.position)
+        off = None if body.off is None else RobotPlace(*body.rest_point)
         if self._perception.has_scanners:
-            off = None if body.off is None else RobotPlace(*body.rest_point)
             shield.filter.see(given.tick, given.scans, shield.peers.here, off, bool(body.away) or not started)
-        if shield.filter.teammates is not None:
-            speed = 0.0 if pose is None else abs(spatial(pose.odometry.velocity)[0])
-            shield.filter.follow_teammates(shield.peers, speed, shield.admitted)
-        passage = shield.filter.passage
-        if passage is not None:
+        rule = shield.filter.body
+        if rule is not None:
+            place: tuple[complex, float] | None = None
             if pose is not None:
                 odometry = pose.odometry
                 age = min(max(given.tick - odometry.tick, 0) * self._period, DEADMAN_S) if odometry.tick > 0 else 0.0
-                passage.momentum.observe(spatial(odometry.velocity)[0], spatial(odometry.angular_velocity)[2], age)
-            place: tuple[complex, float] | None = None
-            if pose is not None and body.off is None:  # a pose that has jumped may show room to turn where none is
+                rule.momentum.observe(spatial(odometry.velocity)[0], spatial(odometry.angular_velocity)[2], age)
                 place = complex(pose.position[0], pose.position[1]), pose.heading
-            shield.filter.follow_passages(shield.peers.here, place)
+            shield.filter.follow_body(shield.peers.here, off, place)
+        if shield.filter.teammates is not None:
+            if given.external is not None and given.external.command is not None:
+                self._joystick_until = given.tick + self._config.takeover
+            speed = 0.0 if pose is None else abs(spatial(pose.odometry.velocity)[0])
+            shield.filter.follow_teammates(shield.peers, speed, shield.admitted, given.tick < self._joystick_until)
 
     @property
     def off(self) -> Hold | None:
@@ -298,18 +300,24 @@ class VehicleTracking(SetpointFollower):
         if sensed is not None and sensed.glance is not None and pose is not None and may_turn:
             sensed.glance = None if self.gaze.glance(sensed.glance, pose.heading) else sensed.glance
         turned = self.gaze.turned(command)
-        command = command if command is STOP else turned
-        if self._shield.filter.is_in_passage:  # the monitors must not expect a motion that the gate refuses
-            share = self._shield.gate.share(spatial(command.linear), command.yaw_rate, self._tick)
-            command = VelocityCommand(share * command.linear, share * command.yaw_rate) if share else STOP
-        teammates = self._shield.filter.teammates
-        if teammates is not None and abs(spatial(command.linear)[0]) > teammates.limit:  # it may still turn
-            command = VelocityCommand(command.linear.clip(-teammates.limit, teammates.limit), command.yaw_rate)
+        command = command if command is STOP else self._allowed(turned)
         if not self.body.traits.flies:
             self.stall.command(command)
         self.body.response.command(command)
         self._coasting.update(command, 0.0 if pose is None else pose.heading)
         return command
+
+    def _allowed(self, command: VelocityCommand) -> VelocityCommand:
+        """Return what the gate will pass of a rover's command. The monitors must not expect any other motion."""
+        rule, teammates = self._shield.filter.body, self._shield.filter.teammates
+        if teammates is not None and abs(spatial(command.linear)[0]) > teammates.limit:  # it may still turn
+            command = VelocityCommand(command.linear.clip(-teammates.limit, teammates.limit), command.yaw_rate)
+        if rule is None or (rule.shape.is_round and not rule.is_checking):
+            return command
+        share = self._shield.gate.share(spatial(command.linear), command.yaw_rate, self._tick)
+        if share:
+            return VelocityCommand(share * command.linear, share * command.yaw_rate)
+        return VelocityCommand(STOP.linear, command.yaw_rate) if rule.shape.is_round else STOP
 
     def _follow(
         self, pose: VehiclePose, step: ShieldStep, stop: ActiveStop | None, decision: TickDecision

@@ -13,22 +13,22 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from typing import Any, Final
+from typing import Final
 
 import numpy as np
-import shapely
 from mypy_extensions import i64
 
 from swarm_consensus.safety.config import PeopleModel, SafetyConfig
+from swarm_consensus.safety.sensing.mapped_walls import WallReturns
 from swarm_consensus.safety.sensing.outline import offset_from_edge
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.sensing.shared_views import SharedViews, first_entry
 from swarm_consensus.safety.sensing.view import SEEN, ScanView
 from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.utilities.arrays import Vector, dot
 
 _CREEP: Final = 0.95  # share of the contact speed that is always allowed; the rest covers the drive's speed error
-_AIM: Final = 0.01  # rad, heading error that a return on a wall may have
 _STEPS: Final = 64
 
 
@@ -56,10 +56,8 @@ class PeopleLimit:
         slowing = lag * np.log(speeds / creep) + (speeds - creep) / vehicle.braking
         self._speeds: list[float] = speeds.tolist()
         self._needs: list[float] = (self._walk * (ahead + slowing) + speeds * ahead).tolist()  # m, with a new scan
-        self._tolerances = [model.error + vehicle.uncertainty for model in vehicle.scanners]  # m
-        rings = [shapely.LinearRing(wall.polygon) for wall in config.walls]
-        self._walls = shapely.multilinestrings(rings) if rings else None
-        shapely.prepare(self._walls)
+        self._vehicle = vehicle
+        self._walls = WallReturns(config) if config.walls else None
         # s; younger scans count as this old, so that the limit does not pulse with each scan
         self._least_age: float = 1.0 / min([model.rate for model in vehicle.scanners]) + config.period
         self._tail: Vector = (0.0, 0.0, 0.0)  # m/s
@@ -76,11 +74,7 @@ class PeopleLimit:
         """Return for each beam whether it ends on a wall of the map within `radius`, m; empty without walls."""
         if self._walls is None:
             return []
-        near = scan.ranges < 1.5 * radius
-        found: Any = np.zeros(len(near), dtype=bool)
-        points = shapely.points(scan.points()[near])
-        found[near] = shapely.dwithin(self._walls, points, self._tolerances[scan.scanner] + _AIM * scan.ranges[near])
-        beams: list[bool] = found.tolist()
+        beams: list[bool] = self._walls.among(scan, 1.5 * radius).tolist()
         return beams
 
     def update(self, views: Sequence[ScanView], own: RobotPlace, now: float, clearance: float) -> None:
@@ -102,6 +96,15 @@ class PeopleLimit:
         self._tail = (rate * x, rate * y, rate * z)
         excess = length - (self._lag + 0.5 * speed / self._braking) * speed
         self.pace = max(speed - max(excess, 0.0) / self._period, 0.0)
+
+    def corner_limit(self, forward: float, yaw_rate: float) -> float:
+        """Return the limit for a rectangle's corners, m/s, given its measured velocity, m/s and rad/s.
+
+        It is zero while a turn makes them too fast, so that they brake as the tail does.
+        """
+        limit = self.speed if self.slows else RESERVE * self.speed
+        fastest: float = self._vehicle.fastest_point(min(abs(forward), limit), yaw_rate)
+        return limit if _CREEP * fastest <= limit else 0.0
 
     def resumed(self, before: Vector, wanted: Vector) -> Vector:
         """Return the velocity from which the setpoint accelerates, m/s: the tail's, if it has waited for that."""

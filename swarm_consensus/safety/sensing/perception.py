@@ -14,6 +14,7 @@ from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.memory import ScanMemory
 from swarm_consensus.safety.sensing.near_zone import NearZone
 from swarm_consensus.safety.sensing.outline import FreeOutline
+from swarm_consensus.safety.sensing.overhang import Overhang
 from swarm_consensus.safety.sensing.people import PeopleLimit
 from swarm_consensus.safety.sensing.scan import Scan, ScanError, cleaned
 from swarm_consensus.safety.sensing.sectors import Sectors
@@ -61,6 +62,7 @@ class Perception:
             each.min_range > vehicle.radius and each.field_of_view >= math.tau and not each.mask
             for each in self._models
         )
+        self._overhang = Overhang(config) if count and (config.anywhere or config.teammates is not None) else None
         self._sectors = Sectors()
         self._views: dict[int, ScanView] = {}  # the newest of each scanner
         self._times = [-math.inf] * count  # s, of each scanner's newest usable scan
@@ -155,8 +157,8 @@ class Perception:
         """Set `fault` for this tick."""
         self.fault = self.fault or hold
 
-    def update(self, scans: Sequence[Scan], own: RobotPlace, clearance: float, margin: float) -> None:
-        """Add the result of `receive`.
+    def update(self, scans: Sequence[Scan], own: RobotPlace, clearance: float, margin: float) -> list[Scan]:
+        """Add the result of `receive`, and return it without doubtful beams, and with the `Overhang` of teammates.
 
         All space within the `clearance` of the robot's segment is free, and its body is within a further `margin`; m.
         """
@@ -168,12 +170,21 @@ class Perception:
         radius = horizon
         if people is not None:
             radius = max(radius, clearance + margin + self._stopping + people.distance(self._age))
+        radius = max(radius + self._travel, self.least_range)
+        added: list[Scan] = []
         for scan, doubtful in zip(scans, doubts, strict=True):
-            self._add(scan, doubtful, max(radius + self._travel, self.least_range), horizon, clearance)
+            has_doubts = True in doubtful
+            if has_doubts and np.count_nonzero(~(np.isnan(scan.ranges) | doubtful)) < 2:
+                continue
+            added.append(scan if self._overhang is None else self._overhang.grown(scan, radius))
+            self._add(added[-1], doubtful, radius, horizon, clearance)
+            if has_doubts:
+                scan.ranges[doubtful] = math.nan  # in place, so that the map keeps what is near
         if scans or not self._is_traced:
             self._trace(own, clearance, horizon)
         if people is not None:
             people.update(self.views, own, self._now, clearance + margin)
+        return added
 
     def retrace(self, own: RobotPlace, clearance: float) -> None:
         """Trace the outline again, because the last one began with a `clearance` that may not have been free, m."""
@@ -184,9 +195,7 @@ class Perception:
         model, people = self._models[scan.scanner], self.people
         wide = scan.widened(model.error, radius) if scan.blur or self._zones[scan.scanner].horizon else scan
         if True in doubtful:
-            if np.count_nonzero(~(np.isnan(scan.ranges) | doubtful)) < 2:
-                return
-            scan.ranges[doubtful] = wide.ranges[doubtful] = math.nan  # in place, so that the map keeps what is near
+            scan.ranges[doubtful] = wide.ranges[doubtful] = math.nan
         explained = [] if people is None else people.explained(scan, radius)
         view = self._views[scan.scanner] = ScanView(wide, model, radius, explained, doubtful)
         if wide is not scan:

@@ -1,6 +1,7 @@
 """Where the centre of a moving teammate can be: clear of mapped walls, and of the walls that the scans show.
 
-A moving robot keeps `GAP` from everything (A21). A run of returns without such a gap, which is too long for one robot,
+A robot may come nearer to mapped walls only in passages and approach corridors, and its gate keeps it on that floor.
+It keeps `GAP` from everything else (A21). A run of returns without such a gap, which is too long for one robot,
 therefore contains none. Among people only mapped walls count, since a person can close the gap beside a robot.
 """
 
@@ -12,8 +13,10 @@ from collections.abc import Iterable
 import numpy as np
 import shapely
 
+from swarm_consensus.safety.body.shape import NOISE as ODOMETRY_NOISE
+from swarm_consensus.safety.body.shape import SLIP
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.corridor import MOUTH
+from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, overrun
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.teammate_model import TeammateModel, TeammateShape
 from swarm_consensus.safety.teammates.hiding_places import TOLERANCE, centre_of
@@ -22,29 +25,58 @@ from swarm_consensus.utilities.arrays import Array, length
 
 GAP = 0.12  # m
 NOISE = 0.02  # m, bound on the error of a range relative to its neighbours
+_PLAY = 0.2  # m beside a passage's band, or behind a corridor, in which a rover may manoeuvre
 _MOST_WALLS = 24  # of one scan, the longest first
 _AXES = np.array([(math.cos(angle), math.sin(angle)) for angle in np.arange(4) * math.pi / 4]).T
+
+
+def own_floor(config: SafetyConfig, model: TeammateModel) -> shapely.Geometry:
+    """Return where this robot's measured centre must be, so that the true one is on every teammate's floor."""
+    vehicle = config.vehicle
+    wide = _mapped_space(config).buffer(-(vehicle.radius + vehicle.uncertainty + ODOMETRY_NOISE + SLIP))
+    floor = wide.union(_narrow_places(config, model, vehicle.footprint is None))
+    shapely.prepare(floor)
+    return floor
+
+
+def _mapped_space(config: SafetyConfig) -> shapely.Geometry:
+    walls = shapely.union_all([shapely.Polygon(each.polygon) for each in config.obstacles])
+    return shapely.Polygon(config.fence).difference(walls)
+
+
+def _narrow_places(config: SafetyConfig, model: TeammateModel, is_round: bool) -> shapely.Geometry:
+    """Return where a measured centre may be although the bounding circle is not free."""
+    lines = [[each.point(-each.length - MOUTH), each.point(0.0)] for each in config.corridors]
+    corridors = shapely.MultiLineString(lines).buffer(HALF_WIDTH + 0.5 * _PLAY, cap_style="square")
+    return shapely.union_all([corridors, *[band.buffer(_PLAY, quad_segs=2) for band in model.passages if not is_round]])
 
 
 class TeammateFloor:
     def __init__(self, config: SafetyConfig, model: TeammateModel) -> None:
         vehicle, largest = config.vehicle, max(shape.radius for shape in model.shapes)
-        beside = MOUTH + vehicle.uncertainty + max(peer.reach + 2.0 * peer.localisation[0] for peer in config.roster)
-        lines = [[each.point(-each.length), each.point(0.0)] for each in config.corridors]
-        corridors = shapely.MultiLineString(lines).buffer(beside, cap_style="square")
-        walls = shapely.union_all([shapely.Polygon(each.polygon) for each in config.obstacles])
-        inside = shapely.Polygon(config.fence).difference(walls)
-        self._mapped = {
-            shape: inside.buffer(vehicle.uncertainty - shape.radius, quad_segs=2).union(corridors)
-            for shape in model.shapes
-        }
-        self._stations = corridors.buffer(largest + GAP)  # where robots keep no gap
-        self._unmapped = inside.buffer(-vehicle.uncertainty - NOISE, quad_segs=1)  # other returns add nothing
+        inside, own = _mapped_space(config), vehicle.uncertainty
+        theirs = max(peer.localisation[0] for peer in config.roster)
+        depth = own + theirs + overrun(vehicle)  # m, by which a body may seem to be inside a station
+        self._mapped: dict[TeammateShape, shapely.Geometry] = {}
+        for shape in model.shapes:
+            narrow = _narrow_places(config, model, shape.inner == shape.radius)
+            narrow = narrow.buffer(own + theirs + ODOMETRY_NOISE + SLIP, join_style="mitre")
+            narrow = narrow.intersection(inside.buffer(depth - shape.inner, quad_segs=2))
+            self._mapped[shape] = inside.buffer(own - shape.radius, quad_segs=2).union(narrow)
+        self._inside = inside.buffer(own, quad_segs=2)
+        self._stations = _narrow_places(config, model, True).buffer(2.0 * largest)  # where robots keep no gap
+        error = max([NOISE, *[each.error for each in vehicle.scanners]])
+        self._unmapped = inside.buffer(-own - error, quad_segs=1)  # other returns add nothing
         shapely.prepare([self._stations, self._unmapped])
         self._vehicle = vehicle
         self._uses_scans = config.people is None
         self._largest = largest
         self._speed = model.speed
+
+    def around(self, centre: shapely.Point, radius: float) -> shapely.Geometry:
+        """Return the space that a body can reach within a `radius` of its centre, m, without crossing a mapped wall."""
+        parts = shapely.get_parts(self._inside.intersection(centre.buffer(radius, cap_style="square")))
+        return shapely.union_all(parts[shapely.intersects(parts, centre)])
 
     def by_shape(self, scans: Iterable[Scan], reach: float) -> dict[TeammateShape, shapely.Geometry]:
         """Return the floor for views of a `reach`, m; none if this robot lacks its own gap, and must creep."""
@@ -56,10 +88,9 @@ class TeammateFloor:
             is_near, centre = scan.ranges < reach + longest, centre_of(scan, vehicle)
             points = scan.points()[is_near]
             moved = np.outer(np.flatnonzero(is_near) * scan.time_increment, scan.velocity)
-            counts = ~shapely.contains_xy(self._stations, *points.T)
+            counts = shapely.contains_xy(self._unmapped, *points.T) & ~shapely.contains_xy(self._stations, *points.T)
             if (counts & (length(points - moved - (centre.x, centre.y)) < vehicle.radius + GAP)).any():
                 return {}
-            counts &= shapely.contains_xy(self._unmapped, *points.T)
             walls += self._walls(points[counts], longest)
         lines = shapely.simplify(shapely.MultiLineString(walls), TOLERANCE, preserve_topology=False)
         spare = GAP - TOLERANCE - max(each.error for each in vehicle.scanners)

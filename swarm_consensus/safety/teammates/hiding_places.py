@@ -47,15 +47,15 @@ class HidingPlaces:
         start, end = sweep_times(views, vehicle)
         self._smear = 0.5 * RESERVE * speed * (end - start)  # m, of a teammate about the middle of that time
         centres = [centre_of(view, vehicle) for view in views]
-        self._centre = centres[0]
+        self.centre = centres[0]
         bodies = [each.buffer(vehicle.radius, quad_segs=4) for each in centres]
-        seen = [_within(simplified(list(view.xs), list(view.ys)), self._centre, reach) for view in views]
+        seen = [_within(simplified(list(view.xs), list(view.ys)), self.centre, reach) for view in views]
         if len(seen) == 1 and seen[0].covers(bodies[0]):
             self._free = seen[0]
-            self._edge = self._centre.distance(shapely.linearrings(list(views[0].xs), list(views[0].ys)))  # m
+            self._edge = self.centre.distance(shapely.linearrings(list(views[0].xs), list(views[0].ys)))  # m
         else:
             self._free = shapely.union_all(seen + bodies)
-            self._edge = self._centre.distance(self._free.boundary) - TOLERANCE
+            self._edge = self.centre.distance(self._free.boundary) - TOLERANCE
 
     def cleared(self, shape: TeammateShape) -> shapely.Geometry:
         """Return where no centre was in the middle of the sweeps, because a beam would have met that teammate."""
@@ -82,7 +82,7 @@ class HidingPlaces:
         The teammate's centre stays on the `floor`, and this robot's body within the `outline`. Without a floor, walls
         count as teammates.
         """
-        cleared, centre = self._swept(shape), self._centre
+        cleared, centre = self._swept(shape), self.centre
         core = shape.solid - self._smear
         depth = math.sqrt(shape.solid**2 - self._smear**2) if core > 0.0 else core  # m, of a centre behind a return
         behind_edge = self._edge + depth

@@ -1,11 +1,10 @@
-"""An upper bound on the length of a rover's path, from its commands and its measured speed (A20)."""
+"""An upper bound on the length of a rover's path, from its commands and its measured speed (A16)."""
 
 from __future__ import annotations
 
 import math
 from collections import deque
 
-from swarm_consensus.safety.teammate_model import with_inertia
 from swarm_consensus.safety.vehicle import VehicleModel
 
 
@@ -13,7 +12,7 @@ class PathLength:
     """In each tick, call `observe`, and `note` with the command. It remembers `memory` seconds."""
 
     def __init__(self, vehicle: VehicleModel, period: float, memory: float) -> None:
-        self._vehicle = with_inertia(vehicle)
+        self._vehicle = vehicle.with_inertia()
         self._period = period
         self._hold = period + vehicle.silence  # s, for which a command lasts if the node fails
         self._steps: deque[tuple[float, float, float]] = deque(maxlen=math.ceil(memory / period) + 1)  # s, s, m/s

@@ -32,6 +32,7 @@ from swarm_consensus.safety.teammate_model import TeammateModel, oldest_sweep, s
 from swarm_consensus.safety.teammates.contact import ContactWatch
 from swarm_consensus.safety.teammates.floor import TeammateFloor
 from swarm_consensus.safety.teammates.hiding_places import HidingPlace, HidingPlaces, simplified
+from swarm_consensus.safety.teammates.impasse import impasse_of
 from swarm_consensus.safety.teammates.path_length import PathLength
 from swarm_consensus.safety.teammates.sweep import sweep_times
 from swarm_consensus.safety.teammates.visibility import VisibilityMonitor
@@ -42,17 +43,20 @@ MANUAL_SPEED = 0.3  # m/s, under a joystick out of contact
 TEAMMATES = Limit("teammates")
 _FURTHER = 1.0  # m beyond the last gap, up to which a scan is searched
 _STANDOFF = 0.12  # m
+_BERTH = 0.25  # m beyond both radii, that a robot keeps from where another has shut down
+_STILL = 0.01  # m/s, of a limit that allows no useful motion
+_STUCK_S = 3.0
 _PACE = 0.95  # share of the steady speed at which the setpoint moves, so that the vehicle can catch up
 _PLACED = Hold(Reason.NO_QUORUM, "joining: waiting until no robot relies on its earlier position")
 
 
 class TeammateRule:
-    """Call `update` in each tick after the scans, and `path.note` with the command.
+    """Call `observe` and `update` in each tick after the scans, and `path.note` with the command.
 
     Attributes
     ----------
-    is_manual
-        Set it while a person drives the robot.
+    impasse
+        Why the robot has been unable to move for some time, and what a person can do; None if it can move.
     nearest
         The hiding place that limits the speed in this tick, if the scans do.
     horizon
@@ -66,7 +70,7 @@ class TeammateRule:
         self._perception = perception
         self._age = 1.5 * scan_period(vehicle)  # s, of a sweep when it is last used, unless the next one is lost
         self._scans: dict[int, Scan] = {}  # the newest of each scanner
-        self._scanned: tuple[list[ScanView], bool, HidingPlace] = [], False, HidingPlace(math.inf)  # a cache
+        self._scanned: tuple[object, HidingPlace] = None, HidingPlace(math.inf)  # a cache, with its inputs
         self._limit = 0.0
         self._pace = 0.0
         self._placed_at = 0  # tick
@@ -74,7 +78,9 @@ class TeammateRule:
         self.path = PathLength(vehicle, config.period, model.window + oldest_sweep(vehicle))
         self.contact = ContactWatch(config, model)
         self.visibility = VisibilityMonitor()
-        self.is_manual = False
+        self._has_joystick = False
+        self._stuck = 0.0  # s for which the limit has been about zero
+        self.impasse: Hold | None = None
         self.nearest: HidingPlace | None = None
         fastest = RESERVE * config.roster[config.index].speed
         own, earlier = [self.path.steady_length(fastest, self._age + time) for time in (0.0, model.window)]
@@ -85,7 +91,8 @@ class TeammateRule:
     @property
     def limit(self) -> float:
         """The greatest command, m/s."""
-        return min(self._limit, MANUAL_SPEED) if self.is_manual and not self.contact.is_in_contact else self._limit
+        is_fetched = self._has_joystick and not self.contact.is_in_contact
+        return min(self._limit, MANUAL_SPEED) if is_fetched else self._limit
 
     @property
     def pace(self) -> float:
@@ -95,28 +102,35 @@ class TeammateRule:
     @property
     def hold(self) -> Hold | None:
         """Why the robot must stand."""
-        return _PLACED if self._is_waiting else None if self.is_manual else self.contact.hold
+        return _PLACED if self._is_waiting else None if self._has_joystick else self.contact.hold
 
-    def update(self, peers: PeerTable, speed: float, is_admitted: bool, is_located: bool, is_on_floor: bool) -> None:
-        """Set the limits, given the vehicle's measured speed, m/s.
+    def observe(self, peers: PeerTable, speed: float, is_admitted: bool, has_joystick: bool) -> None:
+        """Begin a tick with the vehicle's measured speed, m/s. `has_joystick`: the takeover input has a command."""
+        config, pairing, tick = self._config, peers.pairing, int(peers.liveness.tick)
+        assert pairing is not None
+        self._has_joystick = has_joystick
+        self.path.observe(tick * config.period, speed)
+        self._note_scans(tick * config.period)
+        self.contact.update(peers.liveness)
+        self._placed_at = max(self._placed_at, peers.placed_at, tick if config.anywhere and not is_admitted else 0)
+        self._is_waiting = self._placed_at > 0 and tick <= self._placed_at + pairing.trusted + 1
 
-        The robot `is_located` while its vehicle is at its segment, and `is_on_floor` while that is where teammates
-        assume that robots move.
+    def update(self, peers: PeerTable, is_located: bool, creeps: bool, off_floor: float) -> None:
+        """Set the limits.
+
+        The robot `is_located` while its vehicle is at its segment. It is `off_floor`, m, from where teammates assume
+        that robots move.
         """
         config, pairing, tick = self._config, peers.pairing, int(peers.liveness.tick)
         assert pairing is not None
         now = tick * config.period
-        self.path.observe(now, speed)
-        self._note_scans(now)
-        self.contact.update(peers.liveness)
-        self._placed_at = max(self._placed_at, peers.placed_at, tick if config.anywhere and not is_admitted else 0)
-        self._is_waiting = self._placed_at > 0 and tick <= self._placed_at + pairing.trusted + 1
         doubted = {robot for robot in range(len(config.roster)) if not peers.is_at_state(robot)}
         is_located = is_located and config.index not in doubted
         pairing.update(tick, doubted, is_located and not self._is_waiting)
         self._limit = 0.0
         self._pace = 0.0
         self.nearest = None
+        self.impasse = None
         if self._is_waiting or config.index == self._model.base:
             return
         knows_fleet = self._knows_fleet(peers.liveness, pairing)
@@ -131,18 +145,40 @@ class TeammateRule:
         if gap >= self.horizon:
             self._limit = math.inf
             self._pace = math.inf
-        elif is_on_floor:
+        elif not off_floor:
             self._allow(gap, now)
             if views and all(gaps.get(robot, math.inf) >= self.horizon for robot in self.visibility.invisible):
-                nearest = self._nearest_by_scans(views, is_located)
+                nearest = self._nearest_by_scans(views, is_located, creeps)
                 self._allow(nearest.gap, sweep_times(views, config.vehicle)[0])
                 self.nearest = nearest if gap <= max(nearest.gap, 0.0) < self.horizon else None
+        step = config.period if self._pace < _STILL else -config.period
+        self._stuck = min(max(self._stuck + step, 0.0), _STUCK_S)
+        if self._stuck > 0.5 * _STUCK_S:
+            self.impasse = impasse_of(config, peers, [each for each in others if gaps[each] < _STANDOFF], off_floor)
 
-    def keep(self, into: Constraints, gain: float) -> None:
-        """Keep some gap, since without one the robot could not even back away. Safety does not need this."""
+    def keep(self, into: Constraints, peers: PeerTable, gain: float) -> None:
+        """Keep some gap, since without one the robot could not even back away. Safety does not need this.
+
+        A robot that has shut down needs one too when it starts again, unless the scans show that it is gone.
+        """
         if self.nearest is not None:
             gap, direction, _ = self.nearest
             into.add(math.cos(direction), math.sin(direction), 0.0, 0.0, gain * max(gap - _STANDOFF, 0.0), TEAMMATES)
+        roster, here = self._config.roster, complex(peers.here.x, peers.here.y)
+        hidden = max(shape.radius - shape.solid for shape in self._model.shapes)
+        for robot in peers.silent.departed:
+            place = peers.liveness.parked_at(robot)
+            if place is None or place == here:
+                continue
+            spare = abs(place - here) - self._config.vehicle.radius - roster[robot].radius - hidden - _BERTH
+            if spare < roster[self._config.index].speed / gain and not self._is_vacated(place):
+                way = (place - here) / abs(place - here)
+                limit = Limit("teammates", name=f"{roster[robot].name}, which is switched off")
+                into.add(way.real, way.imag, 0.0, 0.0, gain * max(spare, 0.0), limit)
+
+    def _is_vacated(self, place: complex) -> bool:
+        polygons = [simplified(list(view.xs), list(view.ys)) for view in self._perception.views]
+        return bool(shapely.contains_xy(polygons, place.real, place.imag).any())
 
     def _knows_fleet(self, liveness: Liveness, pairing: Pairing) -> bool:
         """Return whether no robot that has joined unnoticed can move before this tick's command has ended.
@@ -185,17 +221,21 @@ class TeammateRule:
         views, vehicle = self._perception.views, self._config.vehicle
         return views if views and now - sweep_times(views, vehicle)[0] <= oldest_sweep(vehicle) else []
 
-    def _nearest_by_scans(self, views: list[ScanView], is_located: bool) -> HidingPlace:
-        if (views, is_located) != self._scanned[:2]:
-            vehicle = self._config.vehicle
-            reach = min(max(self._scanned[2].gap, 0.0) + _FURTHER, self.horizon) + vehicle.radius
+    def _nearest_by_scans(self, views: list[ScanView], is_located: bool, creeps: bool) -> HidingPlace:
+        inputs, nearest = self._scanned
+        if inputs != (views, is_located, creeps):
+            vehicle, shapes = self._config.vehicle, self._model.shapes
+            reach = min(max(nearest.gap, 0.0) + _FURTHER, self.horizon) + vehicle.radius
             scan = self._scans[0] if [view.time for view in views] == [self._scans[0].time] else None
             places = HidingPlaces(views, vehicle, self._model.speed, reach, scan)
-            outline = simplified(*self._perception.outline.corners())
+            if creeps:  # S11 does not keep its body within the outline
+                outline = self._floor.around(places.centre, vehicle.radius + self.horizon / (1.0 + self._model.ratio))
+            else:
+                outline = simplified(*self._perception.outline.corners())
             floors = self._floor.by_shape(self._scans.values(), reach) if is_located else {}
-            nearest = min(places.nearest(shape, floors.get(shape), outline) for shape in self._model.shapes)
-            self._scanned = views, is_located, nearest
-        return self._scanned[2]
+            nearest = min(places.nearest(shape, floors.get(shape), outline) for shape in shapes)
+            self._scanned = (views, is_located, creeps), nearest
+        return nearest
 
     def _monitor(self, peers: PeerTable, pairing: Pairing, views: list[ScanView]) -> None:
         config, model = self._config, self._model

@@ -12,7 +12,7 @@ import shapely
 
 from swarm_consensus.safety.sensing.scan import ScanError, cleaned
 from swarm_consensus.safety.sensing.view import ScanView
-from swarm_consensus.safety.teammate_model import TeammateModel, shape_of
+from swarm_consensus.safety.teammate_model import VISIBLE, TeammateModel, shape_of
 from swarm_consensus.safety.teammates.floor import NOISE
 from swarm_consensus.safety.teammates.hiding_places import HidingPlaces
 from swarm_consensus.safety.vehicle import VehicleModel
@@ -80,7 +80,7 @@ def _sight_problems(scenario: Scenario) -> Iterator[str]:
     models = {entry.vehicle: model_of(scenario, entry.vehicle) for entry in movers(scenario)}
     for name, model in models.items():
         other = max(models, key=lambda each: abs(models[each].height - model.height))
-        if shape_of(replace(model, footprint=None), [*models.values()]).solid < 0.5 * model.radius:
+        if shape_of(replace(model, footprint=None), [*models.values()]).solid < VISIBLE * model.radius:
             yield (
                 f"the scanner of a {other}, at {models[other].height:g} m, hardly meets a {name}, whose height_m is "
                 f"{model.height:g} and radius_m {model.radius:g}; mount all scanners at one height_m"

@@ -17,7 +17,6 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Obstacle, Robot, Scenario, Sensors
 from swarm_consensus.scenario.configuration import peer_of
-from swarm_consensus.scenario.dead_spots import teammates_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import PlacedRobot, prisms, solids, start_gap
@@ -35,7 +34,6 @@ class SiteConfig(SafetyConfig):
         models = [model_of(scenario, entry.vehicle) for entry in scenario.robots for _ in names_of(entry)]
         self.roster = tuple(peer_of(PlacedRobot("", "", each, np.zeros(3), 0.0, 0.0, Sensors())) for each in models)
         self.index, self.vehicle, self.redundancy = models.index(model), model, scenario.control.redundancy
-        self.teammates = teammates_of(scenario)
         self.obstacles, self.walls = tuple(prisms(scenario)), tuple(solids(scenario, known_only=True))
         self.fence = fence_corners(scenario.bounds_m)
         self.walls_block = scenario.radio.walls == "block"

@@ -8,14 +8,15 @@ from functools import cached_property
 import shapely
 
 from swarm_consensus.motion.planning.passage import clearances, passages_of
-from swarm_consensus.safety.corridor import HALF_WIDTH, ApproachCorridor
-from swarm_consensus.safety.filter import uses_passages
-from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.safety.rectangle.shape import Rectangle
+from swarm_consensus.safety.body.shape import BodyShape
+from swarm_consensus.safety.body.station import StationSurface, free_margin
+from swarm_consensus.safety.corridor import ApproachCorridor
+from swarm_consensus.safety.filter import corridor_clearance, uses_passages
+from swarm_consensus.safety.obstacles import decomposed
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import NamedPlace, Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems, point_problems
-from swarm_consensus.scenario.checks.paths import ObstacleIndex, SiteConfig, blocked, free_regions
+from swarm_consensus.scenario.checks.paths import SiteConfig, blocked, free_regions
 from swarm_consensus.scenario.models import models_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.places import SLACK, corridor_of
@@ -23,6 +24,8 @@ from swarm_consensus.scenario.syntax.form import spell
 
 MOST = 1000
 LONGEST_NAME = 64
+_LENGTHS = [round(0.05 * step, 2) for step in range(6, 101)]  # m, the values of `approach_m` that are suggested
+_TOUCHING = 0.001  # m
 _ROOM = 0.05  # m around the entrance, in which a rover lines up
 
 
@@ -57,21 +60,23 @@ def _form_problems(place: NamedPlace, index: int, owners: dict[str, int]) -> Ite
         yield from angle_problems(f"{path}.heading_rad", place.heading_rad)
     elif place.approach_m:
         yield f"{path}.approach_m is given, but heading_rad is missing: it is the direction of the approach"
+    if place.backwards and not place.approach_m:
+        yield f"{path}.backwards is true, but approach_m is missing: it is the stretch over which the rover reverses"
     if place.controller and not place.approach_m:
         yield f"{path}.controller is true, but approach_m is missing: it is the stretch that your controller drives"
 
 
 def site_problems(scenario: Scenario) -> Iterator[str]:
-    """Report each place that no vehicle of the world can use, with the reason for the first."""
+    """Report each place that no vehicle of the world can use, with all reasons of the first."""
     if not scenario.places:
         return
     checks = [
         PlaceCheck(scenario, model, shapely.union_all(free_regions(scenario, model))) for model in models_of(scenario)
     ]
     for index, place in enumerate(scenario.places):
-        for found in sure(lambda place: [[check.objection(place) for check in checks]], place):
+        for found in sure(lambda place: [[check.objections(place) for check in checks]], place):
             if all(found):
-                yield f"places[{index}]{found[0]}"
+                yield from [f"places[{index}]{each}" for each in found[0]]
 
 
 class PlaceCheck:
@@ -93,50 +98,88 @@ class PlaceCheck:
         is_rectangle = self._model.footprint is not None and uses_passages(self._config)
         return passages_of(self._config).roomy if is_rectangle else None
 
-    def objection(self, place: NamedPlace) -> str:
-        """Return why the vehicle cannot arrive at a place or leave it, as the end of its path and a sentence; or ''."""
-        model, free = self._model, self._free
-        (x, y, *z), corridor = place.at_m, corridor_of(place, model)
+    def objections(self, place: NamedPlace) -> list[str]:
+        """Return why the vehicle cannot arrive at a place or leave it, each as the end of its path and a sentence."""
+        model, (x, y, *z), found = self._model, place.at_m, []
         if z and z[0] and model.dims == 2:
-            return f".at_m is {place.at_m}, but a rover has no altitude; give [x, y], and a heading as heading_rad"
+            found.append(
+                f".at_m is {place.at_m}, but a rover has no altitude; give [x, y], and a heading as heading_rad"
+            )
         if place.within_m and place.within_m < model.localisation[0] and not place.controller:
             error = f"the vehicle's localisation error of {model.localisation[0]:g} m"
-            return f".within_m is {place.within_m:g}, must be at least {error}; raise it, or set controller: true"
+            found.append(
+                f".within_m is {place.within_m:g}, must be at least {error}; raise it, or set controller: true"
+            )
+        corridor = corridor_of(place, model)
         if why := next(blocked(self._scenario, (x, y), float("inf") if model.dims == 3 else 0.0), ""):
-            return f".at_m is [{x:g}, {y:g}], {why}"
-        if place.heading_rad is not None and (roomy := self._roomy) is not None:
-            spot = shapely.Point(x, y)
-            if corridor is None and not roomy.intersects(spot) and free.distance(spot) + _ROOM < roomy.distance(spot):
-                return ".heading_rad is given, but the rover cannot turn there; remove it, or add approach_m"
-            free = roomy
-        if corridor is not None:
-            return self._corridor_objection(corridor, free)
-        return _clearance_objection(place, model, free)
+            found.append(f".at_m is [{x:g}, {y:g}], {why}")
+        elif corridor is not None:
+            found += [self._entrance_objection(corridor), *self._approach_objections(corridor)]
+        else:
+            found.append(self._stop_objection(place))
+        return [each for each in found if each]
 
-    def _corridor_objection(self, corridor: ApproachCorridor, free: shapely.Geometry) -> str:
-        model, entrance = self._model, corridor.point(-corridor.length)
-        if not free.contains(shapely.Point(entrance).buffer(_ROOM + model.offset)):
-            where = f"so the rover lines up at [{entrance[0]:.2f}, {entrance[1]:.2f}], which is too near a wall"
-            return f".approach_m is {corridor.length:g}, {where}; change it, or check heading_rad"
-        if self._roomy is not None:
-            shape = Rectangle(model)
-            ends = [shape.at(complex(*end), corridor.heading) for end in (entrance, (corridor.x, corridor.y))]
-            needed = clearances(self._config).beside - shape.half_width
-            gap = self._gap(shapely.union_all(ends).convex_hull, needed)
-            sentence = f" or its approach leaves {gap:.2f} m between the rover's footprint and a wall"
-            return f"{sentence}, must leave {needed:.2f} m; move it back" * (gap < needed)
-        needed = model.radius + 0.1 * HALF_WIDTH + max([2.0 * each.error for each in model.scanners], default=0.0)
-        gap = self._gap(shapely.LineString([entrance, (corridor.x, corridor.y)]), needed)
-        if gap >= needed:
+    def _stop_objection(self, place: NamedPlace) -> str:
+        roomy, spot = None if place.heading_rad is None else self._roomy, shapely.Point(place.at_m[:2])
+        if roomy is None:
+            return _clearance_objection(place, self._model, self._free)
+        if not roomy.intersects(spot) and self._free.distance(spot) + _ROOM < roomy.distance(spot):
+            needed = f"which needs {clearances(self._config).turning:.2f} m from walls"
+            return f".heading_rad is given, but the rover cannot turn there, {needed}; remove it, or add approach_m"
+        return _clearance_objection(place, self._model, roomy)
+
+    def _entrance_objection(self, corridor: ApproachCorridor) -> str:
+        free, room = self._free if self._roomy is None else self._roomy, _ROOM + self._model.offset
+
+        def has_room(length: float) -> bool:
+            return bool(free.contains(shapely.Point(corridor.point(-length)).buffer(room)))
+
+        if has_room(corridor.length):
             return ""
-        why = "its radius and the error of its scanner" if model.scanners else "its radius"
-        found = f" or its approach is {gap:.2f} m from a wall"
-        return f"{found}, must be {needed:.2f} m for the rover, by {why}; move it back"
+        (x, y), needed = corridor.point(-corridor.length), clearances(self._config).turning + room
+        lengths = [each for each in _LENGTHS if has_room(each)]
+        best = min(lengths, key=lambda each: abs(each - corridor.length), default=None)
+        repair = "check heading_rad, or move the place" if best is None else f"set it to {best:g}, or check heading_rad"
+        where = f"so the rover lines up at [{x:.2f}, {y:.2f}], which is too near a wall"
+        return f".approach_m is {corridor.length:g}, {where}: it needs {needed:.2f} m to turn; {repair}"
 
-    def _gap(self, shape: shapely.Geometry, needed: float) -> float:
-        """Return the distance from a shape to the known walls and the geofence, m. It is exact up to `needed`."""
-        fence = shapely.LinearRing(fence_corners(self._scenario.bounds_m))
-        return float(shapely.distance([*ObstacleIndex(self._scenario).shapes_near(shape, needed), fence], shape).min())
+    def _approach_objections(self, corridor: ApproachCorridor) -> Iterator[str]:
+        """The body may touch the station's surface, and needs its usual margin from all other walls."""
+        config, model, end = self._config, self._model, complex(corridor.x, corridor.y)
+        site, body = decomposed(config.obstacles, config.fence), BodyShape(model, covers_scanners=False)
+        shape = BodyShape(model, covers_scanners=uses_passages(config))
+        station = StationSurface(corridor, model, shape, site)
+        docked = body.at(end, corridor.docked_heading)
+        way = docked.union(body.at(complex(*corridor.point(-corridor.length)), corridor.docked_heading)).convex_hull
+        needed = shape.half_width - body.half_width + free_margin(model, shape)
+        near: dict[int, list[shapely.Geometry]] = {}
+        for piece in site.tree.query(way, "dwithin", needed).tolist():
+            near.setdefault(site.sources[piece], []).append(site.pieces[piece])
+        for source, pieces in sorted(near.items()):
+            wall, name = shapely.union_all(pieces), self._name_of(source)
+            if source not in station.sources:
+                left = f"{way.distance(wall):.2f} m between the rover's body and {name}, which is not the station"
+                yield f" or its approach leaves {left}, must leave {needed:.2f} m; move the place, or turn it"
+            elif (depth := _depth(way, wall)) > 0.0:
+                yield f" or its approach puts the rover's body {depth:.2f} m into {name}; move it back by as much"
+        sight = corridor_clearance(config)
+        line = shapely.LineString([corridor.point(-corridor.length), corridor.point(0.0)])
+        gap = min([line.distance(site.pieces[each]) for each in site.tree.query(line, "dwithin", sight)], default=sight)
+        if config.blocking and model.inner_radius - _TOUCHING <= gap < sight - _TOUCHING:
+            why = "for the line of sight of its links (radio.walls: block)"
+            yield f" or its approach is {gap:.2f} m from a wall, must be {sight:.2f} m {why}; move it back"
+
+    def _name_of(self, source: int) -> str:
+        known = [index for index, each in enumerate(self._scenario.obstacles) if each.known]
+        return f"obstacles[{known[source]}]" if source < len(known) else "the geofence"
+
+
+def _depth(body: shapely.Geometry, wall: shapely.Geometry) -> float:
+    """Return by how much a convex body must shrink until it touches a wall at most, m, rounded up to a centimetre."""
+    depth = 0.0
+    while body.buffer(-depth - _TOUCHING).intersects(wall):
+        depth += 0.01
+    return depth
 
 
 def _clearance_objection(place: NamedPlace, model: VehicleModel, free: shapely.Geometry) -> str:

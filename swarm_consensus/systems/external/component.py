@@ -177,7 +177,7 @@ class ExternalControl(SystemComponent):
             return None
         has_mission = robot.active_orders.task.behaviour != "external"
         if self._command is not None:
-            return Intent(steer=self._follow, path=self._rest_of_plan, is_manual=has_mission)
+            return Intent(steer=self._follow, path=self._rest_of_plan)
         if robot.energy.must_charge:
             if context.tick - self._commanded >= settings.timeout + settings.release:
                 return None

@@ -11,6 +11,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell, at_most
+from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -50,7 +51,7 @@ class ZonesJudge(Judge):
         self._visits = {pair: self._visits.get(pair, set()) for pair in inside}
         shut = {door.zone for door in record.observed(ShutDoor)}
         for robot, zone in inside:
-            spec, speed = self._zones[zone], math.hypot(*record.truth.velocity[robot, :2].tolist())
+            spec, speed = self._zones[zone], fastest_speed(self._robots[robot].model, record.truth, robot)
             limit = speed_in(spec, self._robots[robot].speed)
             self._fastest = max(self._fastest, speed / limit)
             if speed > limit:

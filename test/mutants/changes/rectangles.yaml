@@ -18,85 +18,85 @@ the shield's gate has no rectangle:
   origin: docs/specification/guarantees.md
   guarantee: S16
 a sweep ignores the command timeout:
-  file: safety/rectangle/momentum.py
+  file: safety/body/momentum.py
   old: 'period + vehicle.silence'
   new: 'period'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a sweep ignores braking:
-  file: safety/rectangle/momentum.py
+  file: safety/body/momentum.py
   old: ' + self._vehicle.stopping(fastest)'
   new: ''
   origin: docs/specification/guarantees.md
   guarantee: S16
 a sweep ignores the age of the odometry:
-  file: safety/rectangle/momentum.py
+  file: safety/body/momentum.py
   old: 'self._age * fastest + '
   new: ''
   origin: docs/specification/guarantees.md
   guarantee: S16
 a sweep ignores the arcs between its headings:
-  file: safety/rectangle/shape.py
+  file: safety/body/shape.py
   old: 'sagitta + HEADING_ERROR * way'
   new: 'HEADING_ERROR * way'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a sweep ignores reversing:
-  file: safety/rectangle/shape.py
+  file: safety/body/shape.py
   old: ' - travel.backward * fan'
   new: ''
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle ignores the heading error:
-  file: safety/rectangle/shape.py
+  file: safety/body/shape.py
   old: 'HEADING_ERROR * self.radius + SLIP'
   new: 'SLIP'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle ignores the position error:
-  file: safety/rectangle/shape.py
+  file: safety/body/shape.py
   old: 'self.sway + vehicle.uncertainty'
   new: 'self.sway'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle ignores odometry noise:
-  file: safety/rectangle/rule.py
+  file: safety/body/rule.py
   old: 'margin + NOISE'
   new: 'margin'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle drives onto unseen floor:
-  file: safety/rectangle/rule.py
+  file: safety/body/rule.py
   old: 'not floor.contains(hull, margin)'
   new: 'False'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle ignores new returns:
-  file: safety/rectangle/rule.py
+  file: safety/body/rule.py
   old: 'return SCAN  # it may'
   new: 'pass  # it may'
   origin: docs/specification/guarantees.md
   guarantee: S16
 the seen floor ignores the scanner's error:
-  file: safety/rectangle/floor.py
+  file: safety/body/floor.py
   old: 'else None), model.error)'
   new: 'else None), 0.0)'
   origin: docs/specification/guarantees.md
   guarantee: S16
 passage mode ends without room:
-  file: safety/rectangle/rule.py
+  file: safety/body/rule.py
   old: ' and self._has_room(segment, clearance):'
   new: ':'
   origin: docs/specification/guarantees.md
   guarantee: S16
 passage mode ends beside unseen floor:
-  file: safety/rectangle/rule.py
+  file: safety/body/rule.py
   old: 'floor.contains(segment, needed)'
   new: 'True'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle presumes its circle free in a door:
-  file: safety/rectangle/rule.py
+  file: safety/body/rule.py
   old: 'if self._is_placed and not'
   new: 'if False and not'
   origin: docs/specification/guarantees.md

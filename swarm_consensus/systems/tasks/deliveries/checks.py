@@ -114,7 +114,7 @@ class DeliveryChecks(TaskChecks):
         if name not in self._places:
             return unknown_place(name, list(self._places))
         if (name, mobility) not in self._refusals:
-            why = self._place_check(mobility).objection(self._places[name])
+            why = next(iter(self._place_check(mobility).objections(self._places[name])), "")
             self._refusals[name, mobility] = why and f"and places[{list(self._places).index(name)}]{why}"
         return self._refusals[name, mobility]
 

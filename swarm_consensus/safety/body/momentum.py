@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections import deque
 
-from swarm_consensus.safety.rectangle.shape import Travel
+from swarm_consensus.safety.body.shape import Travel
 from swarm_consensus.safety.vehicle import VehicleModel
 
 
@@ -16,7 +16,7 @@ class Momentum:
     """
 
     def __init__(self, vehicle: VehicleModel, period: float) -> None:
-        self._vehicle = vehicle
+        vehicle = self._vehicle = vehicle.with_inertia()
         self._hold = period + vehicle.silence  # s
         self._rim = max(vehicle.radius, vehicle.lookahead)  # m from the axle, at which a turn brakes as the drive does
         settles = 2.0 * vehicle.lag + vehicle.creep_speed / vehicle.braking
@@ -29,6 +29,11 @@ class Momentum:
         self._measured = (speed if math.isfinite(speed) else 0.0, yaw_rate if math.isfinite(yaw_rate) else 0.0)
         self._age = age
         self._commands.append((0.0, 0.0))
+
+    @property
+    def measured(self) -> tuple[float, float]:
+        """The forward speed, m/s, and the yaw rate, rad/s."""
+        return self._measured
 
     def note(self, speed: float, yaw_rate: float) -> None:
         self._commands[-1] = (speed, yaw_rate)

@@ -1,4 +1,4 @@
-"""The floor that a rover in a passage knows to be free. Points are complex numbers, m.
+"""The floor that a rover in creep mode knows to be free. Points are complex numbers, m.
 
 The outline of S11 does not serve here. It starts from a disc that is not free in a passage, it allows for a return's
 error only along its beam, and it forgets the aisle through which a rover with a blind sector must back out.
@@ -14,13 +14,15 @@ from typing import Final
 
 import numpy as np
 import shapely
+from numpy.typing import NDArray
 
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.sensing.view import ScanView
+from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import ScannerModel
 
 _INTERVAL_S: Final = 0.29  # between two scans of one scanner that extend the floor
-_EARLIER: Final = 32  # scans that wait for passage mode, of scanners with a blind sector
+_EARLIER: Final = 32  # scans that wait for creep mode, of scanners with a blind sector
 _SMOOTH: Final = 0.004  # m, by which an outline is simplified
 _CHORD: Final = math.cos(math.pi / 16)  # least share of a buffer's distance, with 8 segments per quadrant
 _MOST_CORNERS: Final = 4000
@@ -34,8 +36,6 @@ class SeenFloor:
     ----------
     free
         A region without stationary obstacles.
-    returns
-        Where the beams of each scanner's newest scan end, (k,).
     """
 
     def __init__(self, models: Sequence[ScannerModel], radius: float) -> None:
@@ -45,7 +45,7 @@ class SeenFloor:
         self._added: dict[int, float] = {}  # s, of each scanner's last scan that was used
         self._earlier: deque[Scan] = deque(maxlen=_EARLIER)  # they show the floor beside and behind the rover
         self.error = max(model.error for model in models)  # m
-        self.returns = np.zeros(0, dtype=complex)
+        self._returns: NDArray[np.complex128] | None = None  # a cache
         self.restart(shapely.Polygon())
 
     @property
@@ -55,7 +55,7 @@ class SeenFloor:
     def forget(self) -> None:
         self._scans = {}
         self._earlier.clear()
-        self.returns = self.returns[:0]
+        self._returns = None
         self.restart(shapely.Polygon())
 
     def restart(self, free: shapely.Geometry) -> None:
@@ -65,10 +65,27 @@ class SeenFloor:
 
     def receive(self, scans: Sequence[Scan]) -> None:
         """Take the `cleaned` scans of this tick."""
-        if scans:
-            self._scans.update({scan.scanner: scan for scan in scans})
-            points = np.concatenate([scan.points()[scan.ranges < self._radius] for scan in self._scans.values()])
-            self.returns = points[:, 0] + 1j * points[:, 1]
+        self._scans.update({scan.scanner: scan for scan in scans})
+        self._returns = None
+
+    @property
+    def returns(self) -> NDArray[np.complex128]:
+        """Where the beams of each scanner's newest scan end, (k,). One that is too short ends at its limit."""
+        if self._returns is None:
+            found = [np.zeros((0, 2))]
+            for scan in self._scans.values():
+                limited = replace(scan, ranges=np.maximum(scan.ranges, scan.range_min))
+                found.append(limited.points()[scan.ranges < self._radius])
+            self._returns = np.concatenate(found) @ np.array((1.0, 1.0j))
+        return self._returns
+
+    def returns_about(self, own: RobotPlace, radius: float) -> NDArray[np.complex128]:
+        """Return the `returns` within a `radius` of a robot's segment, m."""
+        tail, along = complex(own.u, own.v), complex(own.x - own.u, own.y - own.v)
+        offsets = self.returns - tail
+        if along:
+            offsets -= along * np.clip((offsets / along).real, 0.0, 1.0)
+        return self.returns[np.abs(offsets) < radius]
 
     def remember(self) -> None:
         """Keep the newest scans for later. Call it instead of `extend` while `free` is not needed."""
@@ -87,14 +104,14 @@ class SeenFloor:
         added.update({scan.scanner: scan.time for scan in due})
         return due
 
-    def contains(self, shape: shapely.Geometry, margin: float) -> bool:
-        """Return whether all within a `margin` of a shape, m, is free."""
-        return bool(self.free.contains(shape)) and not shapely.dwithin(self._edge, shape, margin)
-
-    def has_return_near(self, shape: shapely.Geometry, margin: float) -> bool:
-        (west, south, east, north), x, y = shape.bounds, self.returns.real, self.returns.imag
-        near = (x > west - margin) & (x < east + margin) & (y > south - margin) & (y < north + margin)
-        return bool(shapely.dwithin(shape, shapely.points(x[near], y[near]), margin).any())
+    def contains(self, shape: shapely.Geometry, margin: float, presumed: shapely.Geometry | None = None) -> bool:
+        """Return whether all within a `margin` of a shape, m, is free, or in a region that is `presumed` to be."""
+        if self.free.contains(shape) and not shapely.dwithin(self._edge, shape, margin):
+            return True
+        if presumed is None:
+            return False
+        rest = shape.buffer(margin / _CHORD, quad_segs=8).difference(presumed)
+        return bool(rest.is_empty or self.free.contains(rest))
 
     def _set(self, free: shapely.Geometry) -> None:
         self.free = free

@@ -1,1 +1,0 @@
-"""Wall clearance for a rectangular rover, where its bounding circle does not fit (S16)."""
