@@ -10,6 +10,7 @@ from swarm_consensus.evaluation.fleet import HandlingJudge, SidesJudge
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.evaluation.law import LawJudge
 from swarm_consensus.evaluation.sorties import MotorJudge, SortieJudge
+from swarm_consensus.evaluation.station_contacts import StationJudge, contact_stations
 from swarm_consensus.evaluation.terrain import TerrainJudge
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -70,6 +71,9 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
         from swarm_consensus.evaluation.pedestrians import PedestrianJudge  # noqa: PLC0415 - most worlds have none
 
         judges.append(PedestrianJudge(scenario, robots, tell))
+    stations = {model: contact_stations(scenario, model) for model in {robot.model for robot in robots}}
+    if any(stations.values()):
+        judges.append(StationJudge(robots, [stations[robot.model] for robot in robots], 1.0 / scenario.control.rate_hz))
     judges.append(AssumptionJudge(scenario, robots, tell))
     if any(robot.model.dims == 3 for robot in robots):
         judges.append(SortieJudge(scenario, robots, tell))

@@ -1,6 +1,6 @@
-"""Checks the assumptions of docs/specification/guarantees.md against the ground truth, and keeps each first breach.
+"""Checks the assumptions of docs/specification/guarantees.md against the ground truth.
 
-A3 always holds, because all simulated robots share one clock. A8 is not measured.
+A3, A15 and A19 hold by the construction of the simulator.
 """
 
 from __future__ import annotations
@@ -13,44 +13,30 @@ import msgspec
 import numpy as np
 import shapely
 
+from swarm_consensus.evaluation.breaches import Breach, BreachLog
 from swarm_consensus.evaluation.judge import Judge, Tell, holds_territory
+from swarm_consensus.evaluation.speeds import fastest_speed
+from swarm_consensus.evaluation.vehicle_assumptions import VehicleAssumptions
 from swarm_consensus.robot.messages import LifeState, Status
+from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.safety.body.shape import BodyShape
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.robots import SPARE
+from swarm_consensus.scenario.checks.robots import LIKELY, SPARE
 from swarm_consensus.scenario.checks.scanners import hidden_obstacles
 from swarm_consensus.scenario.checks.site import top_speed
 from swarm_consensus.scenario.checks.sortie import has_autopilot
+from swarm_consensus.scenario.models import scanners_of
 from swarm_consensus.scenario.placement import PlacedRobot, separation, start_gap
 from swarm_consensus.scenario.terrain import levelled, terrain_of
 from swarm_consensus.scenario.world import stop_of
+from swarm_consensus.simulation.physics.world import Contact
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array, length
 
 ROUND_OFF = 1e-6  # m, or m/s
 _BATCH = 100  # ticks that are checked in one array operation
 _UNKNOWN = np.full(3, np.nan)  # exceeds no bound
-
-
-class Breach(msgspec.Struct, frozen=True):
-    """The first time that an assumption did not hold."""
-
-    time: float  # s
-    assumption: str  # "A1", ...
-    robot: str
-    what: str  # the quantity and its unit
-    value: float
-    bound: float
-
-    def __str__(self) -> str:
-        found = f"{self.what} is {self.value:.3g}, bound {self.bound:.3g}"
-        return f"{self.assumption} at {self.time:.2f} s, {self.robot}: {found}"
-
-    @property
-    def row(self) -> tuple[str, str, str, str, str]:
-        """Its cells in the table of a verdict: name, bound, measured value, outcome and detail."""
-        detail = f"first at {self.time:.2f} s, {self.robot}: {self.what}"
-        return f"assumption {self.assumption}", f"{self.bound:.3g}", f"{self.value:.3g}", "broken", detail
 
 
 class AssumptionJudge(Judge):
@@ -69,7 +55,10 @@ class AssumptionJudge(Judge):
         tracking = np.array([[model.tracking] for model in models])  # what it can spare covers position errors too
         self._error = np.maximum(np.array([model.localisation for model in models]) + SPARE * tracking, tracking)
         self._parking = shapely.union_all([shapely.Polygon(corners) for corners in scenario.parking_m])
-        self._first: dict[str, Breach] = {}
+        self._restarts = [each for each in scenario.faults if each.new_computer and each.restart_s is not None]
+        self._holders: set[str] = set()  # of a territory, by their last status
+        self._log = BreachLog()
+        self._vehicles = VehicleAssumptions(scenario, robots, self._log)
         self._statuses: tuple[Status | None, ...] = (None,) * len(robots)  # of the last tick
         self._record: TickRecord | None = None  # of the coming period
         self._periods: list[tuple[TickRecord, Array]] = []  # not checked yet, with the true positions at their ends
@@ -78,18 +67,22 @@ class AssumptionJudge(Judge):
         self._off: dict[
             int, tuple[list[float], str]
         ] = {}  # where each robot lost power, and the assumption that holds it
-        self._scripted = [*_scripted(scenario, robots)]
+        for breach, other in _scripted(scenario, robots):
+            self._log.note(breach, lasts=True, other=other)
 
     def look(self, record: TickRecord) -> None:
         before, self._statuses = self._statuses, record.status
         # between two reports of a node, its last status is repeated
         fresh = [None if new is old else new for new, old in zip(record.status, before, strict=True)]
         self._record = msgspec.structs.replace(record, status=tuple(fresh))
+        self._vehicles.look(record)
+        if self._restarts:
+            self._check_territories(record)
         if self._off or False in record.alive.tolist():
             self._check_unpowered(record)
-        for obstacle in self._scenario.obstacles:
+        for index, obstacle in enumerate(self._scenario.obstacles):
             if not obstacle.known and record.tick == math.ceil(obstacle.from_s / self._period - ROUND_OFF):
-                self._check_clearance(record, shapely.Polygon(obstacle.polygon_m), obstacle.height_m)
+                self._check_clearance(record, index)
 
     def observe(self, path: Array, time: float) -> None:
         if self._record is not None and self._record.odometry:
@@ -100,11 +93,12 @@ class AssumptionJudge(Judge):
     def breaches(self) -> tuple[Breach, ...]:
         """Return the first breach of each assumption so far, in time order."""
         self._settle()
-        now = -math.inf if self._record is None else self._record.time
-        for breach in self._scripted:
-            if breach.time <= now:
-                self._keep(breach)
-        return tuple(sorted(self._first.values(), key=lambda breach: (breach.time, breach.assumption)))
+        return self._log.firsts(-math.inf if self._record is None else self._record.time + self._period + ROUND_OFF)
+
+    def causes_of(self, contact: Contact) -> list[Breach]:
+        """Return the breaches that concern the bodies of a contact at its time."""
+        self._settle()
+        return self._log.concerning((contact.first, contact.second), contact.time)
 
     def metrics(self) -> dict[str, Any]:
         """With inertia, return the number of robots that exceeded their tracking bound, and the largest excess."""
@@ -112,12 +106,8 @@ class AssumptionJudge(Judge):
         strayed = {"robots": len(self._strayed), "most_m": round(max(self._strayed.values(), default=0.0), 6)}
         return {"strayed": strayed} if any(robot.model.trails for robot in self._robots) else {}
 
-    def _keep(self, breach: Breach) -> None:
-        if breach.time < self._first.setdefault(breach.assumption, breach).time:
-            self._first[breach.assumption] = breach
-
     def _note(self, time: float, assumption: str, robot: int, what: str, value: float, bound: float) -> None:
-        self._keep(Breach(round(time, 6), assumption, self._robots[robot].name, what, float(value), float(bound)))
+        self._log.note(Breach(round(time, 6), assumption, self._robots[robot].name, what, float(value), float(bound)))
 
     def _settle(self) -> None:
         """Check the pending periods. Over a real transport, only some ticks have a robot's status."""
@@ -164,15 +154,15 @@ class AssumptionJudge(Judge):
             assert status is not None
             if status.armed == "disarmed" or status.state is LifeState.BOOTING:  # it may be carried, or has no position
                 continue
+            self._note(time, "A1", robot, "tracking error in m", error[tick, robot], self._reach[robot])
             if name not in self._strayed:
-                self._note(time, "A1", robot, "tracking error in m", error[tick, robot], self._reach[robot])
                 self._tell(time, f"{name} exceeds its tracking error bound" + f" ({status.text})" * status.is_stopped)
             self._strayed[name] = max(float(error[tick, robot] - self._reach[robot]), self._strayed.get(name, 0.0))
 
     def _check_odometry(self, records: Sequence[TickRecord], off: Array) -> None:
         """A6, for the odometry that each robot received."""
         error = np.stack((length(off[..., :2]), np.abs(off[..., 2]) * self._flies), axis=-1)
-        for tick, robot, axis in np.argwhere(error > self._error).tolist() if "A6" not in self._first else ():
+        for tick, robot, axis in np.argwhere(error > self._error).tolist():
             status, bound = records[tick].status[robot], self._error[robot, axis]
             if status is not None and status.vehicle is not None:
                 bound = max(bound, status.vehicle.vertical if axis else status.vehicle.horizontal)
@@ -216,6 +206,16 @@ class AssumptionJudge(Judge):
                 self._note(record.time, assumption, robot, "travel since it was switched off in m", moved, bound)
         self._off = {robot: self._off.get(robot, (places[robot], "A5")) for robot, on in enumerate(alive) if not on}
 
+    def _check_territories(self, record: TickRecord) -> None:
+        """A13: a robot that holds a territory loses its disk."""
+        for fault in self._restarts:
+            robot = self._index[fault.robot]
+            if fault.robot in self._holders and record.time >= (fault.restart_s or 0.0):
+                self._log.note(Breach(record.time, "A13", fault.robot, "number of lost territories", 1, 0), lasts=True)
+            if (status := record.status[robot]) is not None:
+                is_holder = holds_territory(status, robot) and record.time < (fault.restart_s or 0.0)
+                self._holders = self._holders | {fault.robot} if is_holder else self._holders - {fault.robot}
+
     def _check_room(self, record: TickRecord, robot: int) -> None:
         """A11: a world file can put a robot down inside another, which a person cannot."""
         places, present = record.truth.position, set(range(len(self._robots))) - record.off_site
@@ -238,13 +238,25 @@ class AssumptionJudge(Judge):
             if other != robot
         )
 
-    def _check_clearance(self, record: TickRecord, obstacle: shapely.Polygon, height: float) -> None:
+    def _check_clearance(self, record: TickRecord, index: int) -> None:
         """A9, when an unmapped obstacle appears."""
-        for robot, (placed, body) in enumerate(zip(self._robots, record.truth.position, strict=True)):
-            if placed.model.scanners and body[2] - placed.model.radius < height:
-                distance, least = obstacle.distance(shapely.Point(body[:2])), start_gap(placed.model)
-                if distance < least:
-                    self._note(record.time, "A9", robot, "distance to an unmapped obstacle in m", distance, least)
+        obstacle = self._scenario.obstacles[index]
+        polygon = shapely.Polygon(obstacle.polygon_m)
+        for robot, (placed, (x, y, z)) in enumerate(zip(self._robots, record.truth.position.tolist(), strict=True)):
+            model = placed.model
+            if not model.scanners or z - model.radius >= obstacle.height_m:
+                continue
+            distance, least = polygon.distance(shapely.Point(x, y)), start_gap(model)
+            if record.tick and model.dims == 2:  # its gate checks the body, from the next scan on
+                shape, speed = BodyShape(model), fastest_speed(model, record.truth, robot)
+                distance = polygon.distance(shape.at(complex(x, y), heading_of(record.truth.orientation[robot])))
+                unaware = max(each.timeout for each in model.scanners) + model.silence
+                least = shape.margin + speed * unaware + model.stopping(speed)
+            if distance < least:
+                breach = Breach(
+                    record.time, "A9", placed.name, "distance to an unmapped obstacle in m", distance, least
+                )
+                self._log.note(breach, lasts=not record.tick, other=f"obstacle_{index}")
 
 
 def _coasting(robot: PlacedRobot, period: float) -> float:
@@ -253,17 +265,22 @@ def _coasting(robot: PlacedRobot, period: float) -> float:
     return speed * (model.silence + period) + model.stopping(speed) + model.reach + model.uncertainty
 
 
-def _scripted(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterator[Breach]:
-    """Yield the breaches that the world file scripts: A7, A10 and A12."""
-    scanning = {robot.vehicle: robot for robot in reversed(robots) if robot.model.scanners}
-    for robot in scanning.values():
+def _scripted(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterator[tuple[Breach, str]]:
+    """Yield the breaches that the world file scripts, each with the only other body that it concerns, or ''."""
+    for robot in [each for each in robots if each.model.scanners]:
         for index, size, value, bound in hidden_obstacles(scenario, robot.model):
             time = scenario.obstacles[index].from_s
-            yield Breach(time, "A7", robot.name, f"{size} of obstacles[{index}] in m", value, bound)
+            yield (
+                Breach(time, "A7", robot.name, f"{size} of obstacles[{index}] in m", value, bound),
+                f"obstacle_{index}",
+            )
+        for scanner, model in zip(scanners_of(scenario.vehicles[robot.vehicle]), robot.model.scanners, strict=True):
+            if (noise := LIKELY * scanner.noise_std_m) > model.error:
+                yield Breach(0.0, "A8", robot.name, "error of a range in m", noise, model.error), ""
     for index, person in enumerate(scenario.pedestrians):
         if scenario.people is not None and top_speed(person) > scenario.people.walking_speed_m_s + ROUND_OFF:
             time, bound = max([person.from_s, *person.times_s[:1]]), scenario.people.walking_speed_m_s
-            yield Breach(time, "A10", f"pedestrians[{index}]", "speed in m/s", top_speed(person), bound)
+            yield Breach(time, "A10", f"pedestrians[{index}]", "speed in m/s", top_speed(person), bound), ""
     for fault in scenario.faults:
         if fault.new_computer and fault.restart_s is not None and scenario.control.starts == "anywhere":
-            yield Breach(fault.restart_s, "A12", fault.robot, "number of lost disks", 1.0, 0.0)
+            yield Breach(fault.restart_s, "A12", fault.robot, "number of lost disks", 1.0, 0.0), ""

@@ -14,10 +14,12 @@ from rich.table import Table
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.arrival import ArrivalRecord
-from swarm_consensus.evaluation.assumptions import AssumptionJudge, Breach
+from swarm_consensus.evaluation.assumptions import AssumptionJudge
+from swarm_consensus.evaluation.breaches import Breach
 from swarm_consensus.evaluation.judge import Expectation, at_most
 from swarm_consensus.evaluation.monitor import Event, Monitor
 from swarm_consensus.evaluation.running import ROUND_OFF, Extreme, PairBound
+from swarm_consensus.evaluation.station_contacts import StationJudge
 from swarm_consensus.evaluation.weaker import weaker
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
@@ -182,6 +184,8 @@ def judge(
         found.append(_connected(expect.connected, monitor))
     if expect.links_kept is not None:
         found.append(_links(scenario, monitor))
+    touches, contacts = len(contacts), collisions(monitor, contacts)
+    metrics = ({"station_contacts": touches - len(contacts)} if touches > len(contacts) else {}) | metrics
     first = "; ".join(f"{c.first} and {c.second} at {c.time:.2f} s" for c in contacts[:3])
     found += at_most("contacts", expect.contacts, len(contacts), first)
     if expect.min_separation_m is not None:
@@ -215,6 +219,12 @@ def judge(
         events=_events(monitor, contacts),
         breaches=breaches,
     )
+
+
+def collisions(monitor: Monitor, contacts: Sequence[Contact]) -> Sequence[Contact]:
+    """Return the contacts without the touches at stations that the world file asks for. Call `Monitor.settle` first."""
+    stations = next((each for each in monitor.judges if isinstance(each, StationJudge)), None)
+    return contacts if stations is None else [each for each in contacts if not stations.is_intended(each)]
 
 
 def _yes(name: str, wanted: bool, found: bool, detail: str) -> Expectation:

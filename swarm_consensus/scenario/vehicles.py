@@ -73,7 +73,7 @@ class Vehicle(Strict, frozen=True):
     localisation_m: tuple[ErrorBound, ErrorBound] | None = None  # bound on the position error: horizontal, vertical
     creep_tracking_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # rover: tracking_m at a quarter speed
     scanner: Scanner | tuple[Scanner, ...] | None = None  # one scanner, or up to 8; default: no obstacle sensing
-    footprint_m: tuple[Side, Side] | None = None  # rover: length and width, centred on its axle; instead of radius_m
+    footprint_m: tuple[Side, Side] | None = None  # rover: length and width about its axle, or Nav2's list of corners
 
 
 class Origin(Strict, frozen=True):

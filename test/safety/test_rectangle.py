@@ -42,7 +42,7 @@ class GatedRover:
         scenario = parse(json.dumps(self.site.world(vehicle)), "aisle")
         self.config: AgentConfig = agent_configs(scenario, place(scenario, np.random.default_rng(0)))[0]
         self.polygons = [each.polygon_m for each in scenario.obstacles]
-        self.rule = BodyRule(self.config, turning_clearance(self.config))
+        self.rule = BodyRule(self.config, turning_clearance(self.config), uses_passages=True)
         self.gate = CommandGate(self.config, self.rule)
         self.response = RoverResponse(self.config.vehicle, STEP)
         self.position, self.heading, self.tick = complex(position), heading, 0
@@ -59,7 +59,7 @@ class GatedRover:
             found.append(cleaned(scan, model))
         self.rule.momentum.observe(*self.response.velocity, 0.0)
         self.rule.observe((seen, self.heading + turned), found, 0.0)
-        self.rule.update(RobotPlace(seen.real, seen.imag, 0.0), turning_clearance(self.config))
+        self.rule.update(RobotPlace(seen.real, seen.imag, 0.0), turning_clearance(self.config), None, False)
         self.gate.open(self.tick, self.rule.speed)
 
     def drive(self, speed: float, yaw_rate: float, duration: float = PERIOD) -> float:
@@ -77,7 +77,7 @@ def test_the_sweep_contains_the_body_for_any_order_of_driving_and_turning() -> N
     rng, shape = np.random.default_rng(0), BodyShape(GatedRover().config.vehicle)
     for _ in range(150):
         travel, heading = Travel(*rng.exponential(0.6, 4) * rng.integers(2, size=4)), rng.uniform(-4.0, 4.0)
-        hulls, beyond = shape.swept(0j, heading, travel)
+        hulls, beyond, _, _ = shape.swept(0j, heading, travel)
         headings = heading - travel.right + (travel.left + travel.right) * rng.beta(0.5, 0.5, 6)
         ways = rng.permutation(np.outer((travel.forward, -travel.backward), rng.dirichlet([0.3] * 3)).ravel())
         centres = np.cumsum(ways * np.exp(1j * (headings + HEADING_ERROR)))
@@ -120,7 +120,7 @@ def test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it() -> None:
         agent.tick(TickInput(tick, odometry, ()))
     assert 0.0 < agent.gated(VelocityCommand(np.zeros(3), 1.0), 9).yaw_rate <= 0.25
     assert agent.gated(VelocityCommand(np.array((1.0, 0.0, 0.0)), 0.0), 9).linear[0] == pytest.approx(0.3)
-    momentum = agent.parts.shield.filter.passage.momentum
+    momentum = agent.parts.shield.filter.body.momentum
     assert momentum.travel(0.0, 0.0).forward == pytest.approx(agent.config.vehicle.stopping(0.3))
 
 
@@ -133,12 +133,12 @@ def test_a_robot_in_an_aisle_does_not_turn_to_relocalise_when_its_pose_jumps_int
         assert tick < 10 or command.yaw_rate == 0.0
 
 
-def test_passage_mode_lasts_while_the_walls_are_in_a_blind_sector() -> None:
+def test_creep_mode_lasts_while_the_walls_are_in_a_blind_sector() -> None:
     rover = GatedRover(BLIND | {"scanner": {"field_of_view_rad": 3.2}}, 0.3, math.pi)
     rover.look()
     rover.position = -0.2
     rover.look()
-    assert rover.rule.is_active
+    assert rover.rule.creeps
 
 
 def test_old_odometry_adds_the_way_since_it_was_measured() -> None:
@@ -204,10 +204,10 @@ def test_something_that_is_put_on_free_floor_stops_the_rover() -> None:
 
 
 @pytest.mark.parametrize("vehicle", [BLIND, AMR])
-def test_passage_mode_lasts_until_the_circle_fits_and_follows_every_placement(vehicle: dict[str, Any]) -> None:
+def test_creep_mode_lasts_until_the_circle_fits_and_follows_every_placement(vehicle: dict[str, Any]) -> None:
     rover = GatedRover(vehicle, -0.4)  # 0.60 m from the corners of the mouth; the circle needs 0.68 m
     rover.look()
-    assert rover.rule.is_active
+    assert rover.rule.creeps
     rover.position = -0.8
     rover.look()
     assert rover.rule.share(0.0, 9.0) == 1.0

@@ -1,11 +1,11 @@
-"""Converts a dock file of Nav2's docking server into the section ``places``."""
+"""Converts the dock file or the parameter file of Nav2's docking server into the section ``places``."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeGuard
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.basics import LARGEST
@@ -17,20 +17,50 @@ from swarm_consensus.scenario.syntax.text import read, write
 STAGING = 0.7  # m, Nav2's default distance of the staging pose
 TOLERANCE = 0.05  # m, its default docking threshold
 _NOTE = (
-    f"the file has no tolerances, so each place has Nav2's defaults: an approach of {STAGING:g} m, to {TOLERANCE:g} m"
+    f"where the file has no tolerances, a place has Nav2's defaults: an approach of {STAGING:g} m, to {TOLERANCE:g} m"
 )
+_DIRECTION = "dock_direction is in Nav2's parameter file; import that file if a robot docks backwards"
 
 
 def docks_in(path: Path) -> Mapping[Any, Any] | None:
-    """Return the docks of a dock file by name; None if it is another kind of file."""
+    """Return the docks of a file by name; None if it is another kind of file.
+
+    Those of a parameter file also have the parameters of their plugin.
+    """
+    content = _content_of(path)
+    server = content.get("docking_server")
+    if isinstance(server, dict) and isinstance(parameters := server.get("ros__parameters"), dict):
+        return _served_docks(path, parameters)
+    docks = content.get("docks") if "image" not in content else None
+    return docks if isinstance(docks, dict) else None
+
+
+def _content_of(path: Path) -> dict[Any, Any]:
     if path.suffix.lower() not in (".yaml", ".yml") or not path.is_file():
-        return None
+        return {}
     try:
         content = read(read_text(path), str(path))[0]
     except InputError:  # the reader of maps explains it
-        return None
-    docks = content.get("docks") if isinstance(content, dict) and "image" not in content else None
-    return docks if isinstance(docks, dict) else None
+        return {}
+    return content if isinstance(content, dict) else {}
+
+
+def _served_docks(path: Path, parameters: Mapping[Any, Any]) -> Mapping[Any, Any]:
+    """Raises `InputError` if the parameters name a dock file that has no docks."""
+    names, database = parameters.get("docks"), parameters.get("dock_database")
+    docks = {str(name): parameters.get(str(name)) for name in names} if isinstance(names, list) else {}
+    if database and isinstance(database, str):
+        docks = _content_of(path.parent / database).get("docks", {})
+        if not (docks and isinstance(docks, dict)):
+            raise InputError([f"{path}: dock_database is {spell(database)}, must be a readable file with docks"])
+    plugins = parameters.get("dock_plugins")
+    only = plugins[0] if isinstance(plugins, list) and len(plugins) == 1 else None
+    for dock in [each for each in docks.values() if isinstance(each, dict)]:
+        plugin = parameters.get(str(dock.get("type") or only))
+        dock.update({"dock_direction": "forward"} | (plugin if isinstance(plugin, dict) else {}))
+        if isinstance(backwards := parameters.get("dock_backwards"), bool):  # it overrides all plugins
+            dock["dock_direction"] = "backward" if backwards else "forward"
+    return docks
 
 
 def imported_places(path: Path, docks: Mapping[Any, Any]) -> tuple[str, tuple[str, ...]]:
@@ -46,12 +76,27 @@ def imported_places(path: Path, docks: Mapping[Any, Any]) -> tuple[str, tuple[st
             continue
         if dock.get("frame", "map") not in ("map", ""):
             notes.append(f"{name} is in the frame {spell(dock['frame'])}; it is taken to be the world frame")
-        place = {"name": name, "at_m": pose[:2], "heading_rad": math.remainder(pose[2], math.tau)}
-        places.append(place | {"within_m": TOLERANCE, "approach_m": STAGING})
+        direction = str(dock.get("dock_direction", "forward")).lower()
+        if direction not in ("forward", "backward"):
+            problems.append(f"{path}: dock_direction of {name[:64]} is {spell(direction)}, must be forward or backward")
+        places.append(_place(name, pose, dock, direction == "backward"))
+    notes += [_DIRECTION] * any(isinstance(dock, dict) and "dock_direction" not in dock for dock in docks.values())
     if problems:
         raise InputError(problems[:PROBLEMS])
     return write({"places": places}), tuple(notes)
 
 
-def _is_number(value: object) -> bool:
+def _place(name: str, pose: list[float], dock: Mapping[Any, Any], backwards: bool) -> dict[str, Any]:
+    """Nav2's yaw points into the dock, whichever way the robot faces."""
+    staging, threshold = dock.get("staging_x_offset"), dock.get("docking_threshold")
+    return {
+        "name": name,
+        "at_m": pose[:2],
+        "heading_rad": math.remainder(pose[2] + math.pi * backwards, math.tau),
+        "within_m": threshold if _is_number(threshold) else TOLERANCE,
+        "approach_m": abs(staging) if _is_number(staging) else STAGING,
+    } | ({"backwards": True} if backwards else {})
+
+
+def _is_number(value: object) -> TypeGuard[float]:
     return isinstance(value, int | float) and not isinstance(value, bool) and abs(value) <= LARGEST

@@ -19,6 +19,7 @@ from swarm_consensus.scenario.limits import PROBLEMS, shortened
 from swarm_consensus.scenario.maps.usable_places import of_places, with_usable_places
 from swarm_consensus.scenario.partly import path_of, without
 from swarm_consensus.scenario.places import locate, unlocate
+from swarm_consensus.scenario.reading.footprints import convert_footprints
 from swarm_consensus.scenario.reading.inclusion import with_map
 from swarm_consensus.scenario.reading.stored import Purpose, review, warn
 from swarm_consensus.scenario.reading.terrain_file import include_terrain
@@ -187,7 +188,7 @@ class _Draft:
 def _draft_of(content: Any, folder: Path) -> _Draft:
     """Include the map and the terrain, convert degrees and places to metres, and check the form of the result."""
     content, problems = take_system_keys(content)
-    problems += _take_built_in_keys(content)
+    problems += _take_built_in_keys(content) + convert_footprints(content)
     unread, map_places = [], range(0)
     if isinstance(content, dict) and (given := content.pop("map", None)) is not None:
         try:
